@@ -2,7 +2,7 @@
  * The gateway at one position of the log as an auditor asks for it: everything that decides about mail, as rows for
  * JSON. No secret and no password hash is in it.
  */
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ReadModels } from './read-models.ts';
 import { SECTION_ROWS } from './section-rows.ts';
 import { SettingStreams } from './setting-streams.ts';
@@ -20,7 +20,7 @@ export interface GatewayState extends Readonly<Record<StateSection, readonly Sta
     readonly atMs: number;
     readonly by: string;
     readonly reason: string;
-    readonly book: RuleBook;
+    readonly book: RuleSet;
   } | null;
 }
 

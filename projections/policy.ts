@@ -3,12 +3,12 @@
  * draft beside it, with who, when and why.
  */
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
-import { RULE_BOOK_STREAM, type RuleBookEvent, ruleBookDecider } from '#domain/policy/rule-set-record.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { RULE_SET_STREAM, type RuleSetEvent, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export interface PublishedRuleBook {
-  readonly book: RuleBook;
+  readonly book: RuleSet;
   /** Log position of its publication: names the policy that a decision was made under. */
   readonly position: bigint;
   readonly atMs: number;
@@ -17,7 +17,7 @@ export interface PublishedRuleBook {
 }
 
 interface RuleBookDraft {
-  readonly book: RuleBook;
+  readonly book: RuleSet;
   readonly savedAtMs: number;
   readonly by: string;
   /** Absent or null: it waits for an operator. */
@@ -47,11 +47,11 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
   readonly #books = new Map<string, SavedRuleBook>();
 
   apply(event: RecordedEvent): void {
-    const owner = event.stream === RULE_BOOK_STREAM ? COMMON : streamId(event, RULE_BOOK_STREAM);
+    const owner = event.stream === RULE_SET_STREAM ? COMMON : streamId(event, RULE_SET_STREAM);
     if (owner === null) return;
     const { before, published, draft } = this.#books.get(owner) ?? NONE;
     const { version } = event;
-    const change = decodeEvent<RuleBookEvent>(ruleBookDecider, event);
+    const change = decodeEvent<RuleSetEvent>(ruleSetDecider, event);
     switch (change.type) {
       case 'RuleBookDraftSaved': {
         const saved = { book: change.book, savedAtMs: event.atMs, by: event.actor };
@@ -113,7 +113,7 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
     return published && { ...published, owner: own ? organisation : null };
   }
 
-  *drafts(): Iterable<RuleBook> {
+  *drafts(): Iterable<RuleSet> {
     for (const { draft } of this.#books.values()) if (draft) yield draft.book;
   }
 

@@ -1,13 +1,13 @@
 /** The sections of the gateway's state, each as rows for JSON: one table. No secret and no password hash is in it. */
 import type { Credentials } from '#domain/admin/operators/credentials.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { KEY_ROWS } from './key-rows.ts';
 import type { ReadModels } from './read-models.ts';
 import type { SettingStreams } from './setting-streams.ts';
 import { markOf, type StateRow } from './state-row.ts';
 
 /** Rows are asked for after every event, and a book may have thousands of rules. */
-const KNOWN = new WeakMap<RuleBook, readonly StateRow[]>();
+const KNOWN = new WeakMap<RuleSet, readonly StateRow[]>();
 
 const booksOf = (models: ReadModels) =>
   [null, ...models.organisations.names()].map((owner) => ({ owner, ...models.policy.of(owner) }));

@@ -15,7 +15,7 @@ import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
 import type {
   ClientFacts,
-  DeputyFacts,
+  DelegateFacts,
   FailedLookup,
   MailFacts,
   PersonFacts,
@@ -23,7 +23,6 @@ import type {
 } from '#domain/policy/facts.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { commandsGiven } from '#domain/policy/subject-commands.ts';
-
 import { type Author, wasForwarded } from './author.ts';
 import { isBounce } from './author-claim.ts';
 import { type MailProperties, propertiesOf, sensitivityLabels } from './properties.ts';
@@ -184,7 +183,10 @@ function recipientFacts(
 }
 
 /** A deputy reads in a mail program: nobody sends colleagues a PDF with a password. */
-const delegateFacts = (reader: Absence['readers'][number], addressed: ReadonlySet<string>): DeputyFacts => ({
+const delegateFacts = (
+  reader: Absence['readers'][number],
+  addressed: ReadonlySet<string>,
+): DelegateFacts => ({
   address: reader.address,
   withPrivate: reader.withPrivate,
   isAddressed: addressed.has(addressKey(reader.address)),

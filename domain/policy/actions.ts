@@ -119,7 +119,7 @@ const SENDS_NOTHING: readonly Action['do'][] = ['backToSender', 'hold', 'delete'
 export const isMoved = ({ actions }: Pass): boolean =>
   actions.some((action) => action.do === 'forward' && action.instead);
 
-export const ACTION_WORDS: readonly string[] = Object.keys(STANDS);
+export const ACTION_NAMES: readonly string[] = Object.keys(STANDS);
 
 /** Passes of one rule that contradict each other, by the index of the pass. */
 export function passOrderProblems(passes: readonly Pass[]): [number, string][] {

@@ -1,9 +1,9 @@
 /** Conditions about who writes, who reads, and what is known of them. */
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
-import { type ConditionRow, choice, type Seen, type Test, text, yesNo } from './condition-kind.ts';
+import { type ConditionDefinition, choice, type Seen, type Test, text, yesNo } from './condition-kind.ts';
 import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
-import { addressDoubts, askedProblems, compileAsked } from './named-lists.ts';
+import { addressWarnings, compileOperand, operandProblems } from './named-lists.ts';
 
 interface Addresses {
   test(matches: Matcher): Test;
@@ -15,13 +15,13 @@ interface Addresses {
  * `.example.org` for its subdomains; `/…/` is a regular expression (no look-around, no back reference); `list:NAME` for all
  * that is in a list of the book.
  */
-const addresses = (row: Addresses): ConditionRow<string | string[]> => ({
+const addresses = (row: Addresses): ConditionDefinition<string | string[]> => ({
   since: 1,
   schema: z.union([text, z.array(text).min(1)]),
-  test: (asked, { lists }) => row.test(compileAsked(asked, 'address', lists)),
+  test: (operand, { lists }) => row.test(compileOperand(operand, 'address', lists)),
   sees: row.sees,
-  problems: (asked, { lists }) => askedProblems(asked, 'address', lists),
-  doubts: (asked, { lists }) => addressDoubts(asked, lists),
+  problems: (operand, { lists }) => operandProblems(operand, 'address', lists),
+  doubts: (operand, { lists }) => addressWarnings(operand, lists),
   field: { type: 'patterns' },
   begin: [], // Whatever stood here first would stay beside what is typed.
 });
@@ -31,11 +31,11 @@ const METHODS = ['smime', 'openpgp', 'pdf', 'webmail'] as const;
 const isSenderEnrolled = (mail: MailFacts, recipient: RecipientFacts): boolean =>
   mail.senderEnrolled && !recipient.senderIsOther;
 
-export const ABOUT_PEOPLE = {
+export const ADDRESS_CONDITIONS = {
   direction: choice({
     since: 1,
     options: ['outgoing', 'incoming', 'internal'],
-    test: (asked) => (mail, recipient) => directionOf(mail.zone, recipient.isOurs) === asked,
+    test: (operand) => (mail, recipient) => directionOf(mail.zone, recipient.isOurs) === operand,
     sees: (mail, recipient) => directionOf(mail.zone, recipient.isOurs),
   }),
   sender: addresses({
@@ -49,12 +49,12 @@ export const ABOUT_PEOPLE = {
   }),
   possible: choice({
     since: 1,
-    sinceOf: (asked) => (asked === 'webmail' ? 3 : 1),
+    sinceOf: (operand) => (operand === 'webmail' ? 3 : 1),
     options: ['smime', 'openpgp', 'pdf', 'webmail', 'none'],
     test:
-      (asked) =>
+      (operand) =>
       (_mail, { possible }) =>
-        asked === 'none' ? !possible.smime && !possible.openpgp : possible[asked] === true,
+        operand === 'none' ? !possible.smime && !possible.openpgp : possible[operand] === true,
     sees: (_mail, { possible }) => METHODS.filter((method) => possible[method]).join(', ') || 'none',
   }),
   pdfPassword: yesNo({
@@ -68,8 +68,8 @@ export const ABOUT_PEOPLE = {
   enrolled: choice({
     since: 1,
     options: ['sender', 'recipient'],
-    test: (asked) => (mail, recipient) =>
-      asked === 'sender' ? isSenderEnrolled(mail, recipient) : recipient.enrolled,
+    test: (operand) => (mail, recipient) =>
+      operand === 'sender' ? isSenderEnrolled(mail, recipient) : recipient.enrolled,
     sees: (mail, recipient) =>
       [
         ...(isSenderEnrolled(mail, recipient) ? ['sender'] : []),

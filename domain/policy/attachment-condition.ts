@@ -1,11 +1,11 @@
 /** The condition about attached files: their number, names and types. */
 import { z } from 'zod';
 import { isRegExp, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
-import type { Answer } from './condition-kind.ts';
-import { type ConditionRow, text } from './condition-kind.ts';
+import type { PartialMatch } from './condition-kind.ts';
+import { type ConditionDefinition, text } from './condition-kind.ts';
 import type { MailFacts } from './facts.ts';
-import { askedProblems, compileAsked, isList, quoteDoubts } from './named-lists.ts';
-import type { BookNames } from './rule-set-definitions.ts';
+import { compileOperand, isList, operandProblems, quoteWarnings } from './named-lists.ts';
+import type { Definitions } from './rule-set-definitions.ts';
 
 /** All that are given hold. */
 interface Attachment {
@@ -16,7 +16,7 @@ interface Attachment {
 }
 
 /** The whole name counts, and none has a slash. */
-function nameDoubts(name: string): string[] {
+function nameWarnings(name: string): string[] {
   if (isRegExp(name)) return [];
   if (name.includes('/'))
     return [
@@ -30,17 +30,17 @@ export const hasUnknownFiles = ({ attachments }: MailFacts): boolean =>
   attachments.some(({ isOpaque, type }) => isOpaque || type === '');
 
 /** The condition with a third answer, `perhaps`, where it depends on content that cannot be inspected. */
-export function attachmentAnswer(asked: Attachment, names: BookNames): (mail: MailFacts) => Answer {
+export function attachmentMatch(operand: Attachment, names: Definitions): (mail: MailFacts) => PartialMatch {
   const holds = (part: Attachment): ((attachments: MailFacts['attachments']) => boolean) =>
     filesTest(part, names);
-  const all = holds(asked);
-  const counted = holds({ any: asked.any, countOver: asked.countOver });
-  const matched = holds({ name: asked.name, type: asked.type });
-  const named = holds({ any: true, name: asked.name });
+  const all = holds(operand);
+  const counted = holds({ any: operand.any, countOver: operand.countOver });
+  const matched = holds({ name: operand.name, type: operand.type });
+  const named = holds({ any: true, name: operand.name });
   return ({ attachments }) => {
     const visible = attachments.filter(({ isOpaque }) => !isOpaque);
     if (visible.length < attachments.length) {
-      if (asked.any === false) return visible.length > 0 ? 'never' : 'perhaps';
+      if (operand.any === false) return visible.length > 0 ? 'never' : 'perhaps';
       return counted(visible) && matched(attachments) ? 'always' : 'perhaps';
     }
     if (all(attachments)) return 'always';
@@ -49,23 +49,23 @@ export function attachmentAnswer(asked: Attachment, names: BookNames): (mail: Ma
 }
 
 function filesTest(
-  asked: Attachment,
-  { lists }: BookNames,
+  operand: Attachment,
+  { lists }: Definitions,
 ): (attachments: MailFacts['attachments']) => boolean {
-  const name = asked.name === undefined ? null : compileAsked(asked.name, 'text', lists);
-  const type = asked.type === undefined ? null : compileAsked(asked.type, 'text', lists);
+  const name = operand.name === undefined ? null : compileOperand(operand.name, 'text', lists);
+  const type = operand.type === undefined ? null : compileOperand(operand.type, 'text', lists);
   return (attachments) => {
-    if (asked.any !== undefined && attachments.length > 0 !== asked.any) return false;
-    if (asked.countOver !== undefined) {
+    if (operand.any !== undefined && attachments.length > 0 !== operand.any) return false;
+    if (operand.countOver !== undefined) {
       const files = attachments.filter(({ isPackage, isInside }) => !isPackage && !isInside);
-      if (files.length <= asked.countOver) return false;
+      if (files.length <= operand.countOver) return false;
     }
     if (!name && !type) return true;
     return attachments.some((one) => (!name || name(one.name)) && (!type || type(one.type)));
   };
 }
 
-export const attachment: ConditionRow<Attachment> = {
+export const attachment: ConditionDefinition<Attachment> = {
   since: 1,
   schema: z.strictObject({
     any: z.boolean().optional(),
@@ -73,8 +73,8 @@ export const attachment: ConditionRow<Attachment> = {
     type: text.optional(),
     countOver: z.number().int().nonnegative().optional(),
   }),
-  test: (asked, names) => {
-    const holds = filesTest(asked, names);
+  test: (operand, names) => {
+    const holds = filesTest(operand, names);
     return ({ attachments }) => holds(attachments);
   },
   sees: ({ attachments }) =>
@@ -84,12 +84,12 @@ export const attachment: ConditionRow<Attachment> = {
       )
       .join(', '),
   // Older versions took a wrong expression here.
-  problems: ({ name = '', type = '' }, { lists }) => askedProblems([name, type], 'part', lists),
+  problems: ({ name = '', type = '' }, { lists }) => operandProblems([name, type], 'part', lists),
   doubts: ({ name = '', type = '' }, { lists }) => [
     // Older versions took such a book, and it stays valid.
     ...regExpProblems([name, type]).map((problem) => `${problem}: it can never match`),
-    ...quoteDoubts(name, 'text', lists),
-    ...(name === '' || isList(name, lists) ? [] : nameDoubts(name)),
+    ...quoteWarnings(name, 'text', lists),
+    ...(name === '' || isList(name, lists) ? [] : nameWarnings(name)),
     ...(type === '' || isRegExp(type) || isList(type, lists) || /^[^/]+\/|^[^/]*\*/.test(type)
       ? []
       : [`'${type}' cannot match a media type such as 'application/pdf' or 'image/*'`]),

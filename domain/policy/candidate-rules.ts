@@ -5,15 +5,15 @@
  * A condition about either has three answers. `perhaps` stays `perhaps` under a `not`, so that nothing that is not known
  * ever speaks for a rule, or against one.
  */
-import { attachmentAnswer, hasUnknownFiles } from './attachment-condition.ts';
-import { type CompiledRule, type CompiledRuleBook, isLetPast } from './compile.ts';
+import { attachmentMatch, hasUnknownFiles } from './attachment-condition.ts';
+import { type CompiledRule, type CompiledRuleSet, isSkipped } from './compile.ts';
 import { type Condition, compileCondition } from './condition.ts';
-import type { Answer } from './condition-kind.ts';
+import type { PartialMatch } from './condition-kind.ts';
 import { personOf, type Who } from './directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import { ruleSieve } from './rule-filter.ts';
-import type { RuleBook } from './rule-set.ts';
-import { type BookNames, namesOf } from './rule-set-definitions.ts';
+import { ruleFilter } from './rule-filter.ts';
+import type { RuleSet } from './rule-set.ts';
+import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 
 interface Asked {
   readonly mail: MailFacts;
@@ -24,11 +24,15 @@ interface Asked {
   readonly isEarly: boolean;
 }
 
-type Answering = (asked: Asked) => Answer;
+type Answering = (asked: Asked) => PartialMatch;
 
-const OPPOSITE: Readonly<Record<Answer, Answer>> = { always: 'never', perhaps: 'perhaps', never: 'always' };
+const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
+  always: 'never',
+  perhaps: 'perhaps',
+  never: 'always',
+};
 
-export interface RulesInDoubt {
+export interface CandidateRules {
   /** In their order. Where the last one is not certain, no rule may be right, too. */
   readonly rules: readonly CompiledRule[];
   readonly endsSurely: boolean;
@@ -37,20 +41,20 @@ export interface RulesInDoubt {
 }
 
 /** False for nearly all messages: the first matching rule is then certain. */
-export const mayBeInDoubt = (mail: MailFacts, recipient: RecipientFacts): boolean =>
+export const hasUnknownFacts = (mail: MailFacts, recipient: RecipientFacts): boolean =>
   Boolean(mail.senderPerson?.unknown ?? recipient.person?.unknown) || hasUnknownFiles(mail);
 
-export function rulesInDoubt(
-  book: CompiledRuleBook,
+export function candidateRules(
+  book: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[],
   isEarly = false,
-): RulesInDoubt {
+): CandidateRules {
   const sides = new Set<Who>();
   const rules: CompiledRule[] = [];
-  const last = (isEarly ? earlySieve : sieve)(book.rules, mail, recipient, (rule, facts) => {
-    if (isLetPast(rule.rule, past)) return 'on';
+  const last = (isEarly ? earlyFilter : sieve)(book.rules, mail, recipient, (rule, facts) => {
+    if (isSkipped(rule.rule, past)) return 'on';
     const answer = answeringOf(book, rule)({ mail, recipient: facts, sides, isEarly });
     if (answer === 'never') return 'never';
     // An operator has released the message from the quarantine that this doubt caused.
@@ -61,25 +65,25 @@ export function rulesInDoubt(
   return { rules, endsSurely: last !== null, sides };
 }
 
-const sieve = ruleSieve<CompiledRule>();
-const earlySieve = ruleSieve<CompiledRule>();
+const sieve = ruleFilter<CompiledRule>();
+const earlyFilter = ruleFilter<CompiledRule>();
 
 /** Compiled when a rule is first in doubt: most books never need it. */
 const compiled = new WeakMap<CompiledRule, Answering>();
 /** A list is compiled once, however many rules name it. */
-const namesByBook = new WeakMap<RuleBook, BookNames>();
+const definitionsByRuleSet = new WeakMap<RuleSet, Definitions>();
 
-function answeringOf({ book }: CompiledRuleBook, rule: CompiledRule): Answering {
+function answeringOf({ book }: CompiledRuleSet, rule: CompiledRule): Answering {
   const known = compiled.get(rule);
   if (known) return known;
-  const names = namesByBook.get(book) ?? namesOf(book);
-  namesByBook.set(book, names);
+  const names = definitionsByRuleSet.get(book) ?? definitionsOf(book);
+  definitionsByRuleSet.set(book, names);
   const made = answering(rule.rule.when, names);
   compiled.set(rule, made);
   return made;
 }
 
-function answering(c: Condition, names: BookNames): Answering {
+function answering(c: Condition, names: Definitions): Answering {
   if ('not' in c) {
     const member = answering(c.not, names);
     return (asked) => OPPOSITE[member(asked)];
@@ -87,7 +91,7 @@ function answering(c: Condition, names: BookNames): Answering {
   if ('all' in c) return grouped(c.all, names, 'never', 'always');
   if ('any' in c) return grouped(c.any, names, 'always', 'never');
   if ('attachment' in c) {
-    const answer = attachmentAnswer(c.attachment, names);
+    const answer = attachmentMatch(c.attachment, names);
     return ({ mail }) => answer(mail);
   }
   const test = compileCondition(c, names);
@@ -106,15 +110,15 @@ function answering(c: Condition, names: BookNames): Answering {
 /** `decides`: the answer of one member that is enough. */
 function grouped(
   members: readonly Condition[],
-  names: BookNames,
-  decides: Answer,
-  otherwise: Answer,
+  names: Definitions,
+  decides: PartialMatch,
+  otherwise: PartialMatch,
 ): Answering {
   const all = members.map((member) => answering(member, names));
   return (asked) => {
     // A person counts only where nothing that is known has decided already.
     const sides = new Set<Who>();
-    const answers: Answer[] = [];
+    const answers: PartialMatch[] = [];
     for (const member of all) {
       const answer = member({ ...asked, sides });
       if (answer === decides) return decides;

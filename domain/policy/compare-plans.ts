@@ -1,14 +1,14 @@
 /** Whether a plan for a recipient demands at least what another one does. Pure. */
 import type { Method } from './facts.ts';
 import type { Copy, Protection, RecipientPlan } from './plan.ts';
-import { factsText } from './recorded-facts.ts';
-import type { RuleAsks } from './side-effects.ts';
+import { serialiseFacts } from './recorded-facts.ts';
+import type { SideEffects } from './side-effects.ts';
 
 const STRENGTH: Readonly<Record<Method, number>> = { smime: 3, openpgp: 3, webmail: 2, pdf: 1 };
 
 /** Everybody gets by `plan` what he gets by `other`, as well protected; or nobody gets anything, and nothing is lost. */
 export function protectsAsWell(plan: RecipientPlan, other: RecipientPlan): boolean {
-  if (!asksAsMuch(plan.asks, other.asks) || other.end.kind === 'deleted') return false;
+  if (!coversSideEffects(plan.asks, other.asks) || other.end.kind === 'deleted') return false;
   if (plan.end.kind === 'back-to-sender' || plan.end.kind === 'hold') return plan.copies.length === 0;
   return (
     plan.end.kind === 'delivered' &&
@@ -19,7 +19,7 @@ export function protectsAsWell(plan: RecipientPlan, other: RecipientPlan): boole
 }
 
 function isAsGood(copy: Copy, other: Copy): boolean {
-  const rest = ({ protection: _, untouched: __, ...more }: Copy): string => factsText(more);
+  const rest = ({ protection: _, untouched: __, ...more }: Copy): string => serialiseFacts(more);
   return rest(copy) === rest(other) && isProtectedAsWell(copy.protection, other.protection);
 }
 
@@ -35,13 +35,15 @@ function isProtectedAsWell(one: Protection, other: Protection): boolean {
   );
 }
 
-function asksAsMuch(asks: RuleAsks | undefined, other: RuleAsks | undefined): boolean {
+function coversSideEffects(asks: SideEffects | undefined, other: SideEffects | undefined): boolean {
   if (!other) return true;
   if (!asks) return false;
   return (
     (asks.acknowledge || !other.acknowledge) &&
     (asks.hidesSubject || !other.hidesSubject) &&
     other.alertTo.every((address) => asks.alertTo.includes(address)) &&
-    other.makeKeys.every((wanted) => asks.makeKeys.some((made) => factsText(made) === factsText(wanted)))
+    other.makeKeys.every((wanted) =>
+      asks.makeKeys.some((made) => serialiseFacts(made) === serialiseFacts(wanted)),
+    )
   );
 }

@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import type { DirectoryNames, MailFacts, RecipientFacts } from './facts.ts';
-import type { BookNames } from './rule-set-definitions.ts';
+import type { Definitions } from './rule-set-definitions.ts';
 
 export type Test = (mail: MailFacts, recipient: RecipientFacts) => boolean;
 
@@ -22,23 +22,23 @@ export type ConditionField =
   | { readonly type: 'choice'; readonly options: readonly string[] }
   | { readonly type: 'time'; readonly weekdays: readonly string[] };
 
-export interface ConditionRow<Asked> {
+export interface ConditionDefinition<Operand> {
   /** The event schema version that introduced this kind. Older gateways in a cluster cannot read it. */
   readonly since: number;
   /** For values that were introduced later than the kind. */
-  sinceOf?(asked: Asked): number;
-  readonly schema: z.ZodType<Asked>;
+  sinceOf?(operand: Operand): number;
+  readonly schema: z.ZodType<Operand>;
   /** Called once per rule. The returned test runs for each message and recipient. */
-  test(asked: Asked, names: BookNames): Test;
+  test(operand: Operand, names: Definitions): Test;
   /** The tested value, to explain why the condition did or did not match. */
-  sees(mail: MailFacts, recipient: RecipientFacts, asked: Asked): string;
+  sees(mail: MailFacts, recipient: RecipientFacts, operand: Operand): string;
   /** Errors that the schema cannot detect. They make the rule set invalid. */
-  problems?(asked: Asked, names: BookNames): readonly string[];
+  problems?(operand: Operand, names: Definitions): readonly string[];
   /** Warnings that the condition can never match; the rule set stays valid. `people` is null if the directory is not consulted. */
-  doubts?(asked: Asked, names: BookNames, people: DirectoryNames | null): readonly string[];
+  doubts?(operand: Operand, names: Definitions, people: DirectoryNames | null): readonly string[];
   readonly field: ConditionField;
   /** The field's initial value. */
-  readonly begin: Asked;
+  readonly begin: Operand;
 }
 
 export const text = z.string().min(1).max(1000);
@@ -48,10 +48,10 @@ interface YesNo {
   readonly is: Test;
 }
 
-export const yesNo = ({ since, is }: YesNo): ConditionRow<boolean> => ({
+export const yesNo = ({ since, is }: YesNo): ConditionDefinition<boolean> => ({
   since,
   schema: z.boolean(),
-  test: (asked) => (mail, recipient) => is(mail, recipient) === asked,
+  test: (operand) => (mail, recipient) => is(mail, recipient) === operand,
   sees: (mail, recipient) => (is(mail, recipient) ? 'yes' : 'no'),
   field: { type: 'yesno' },
   begin: true,
@@ -59,14 +59,14 @@ export const yesNo = ({ since, is }: YesNo): ConditionRow<boolean> => ({
 
 interface Choice<Option extends string> {
   readonly since: number;
-  sinceOf?(asked: Option): number;
+  sinceOf?(operand: Option): number;
   /** The first is the default. */
   readonly options: readonly [Option, ...Option[]];
-  test(asked: Option): Test;
+  test(operand: Option): Test;
   readonly sees: Seen;
 }
 
-export const choice = <const Option extends string>(row: Choice<Option>): ConditionRow<Option> => ({
+export const choice = <const Option extends string>(row: Choice<Option>): ConditionDefinition<Option> => ({
   since: row.since,
   ...(row.sinceOf && { sinceOf: row.sinceOf }),
   schema: z.enum(row.options) as unknown as z.ZodType<Option>, // Zod's type for it is a record of the options.
@@ -77,4 +77,4 @@ export const choice = <const Option extends string>(row: Choice<Option>): Condit
 });
 
 /** Whether a condition matches when some facts are unknown. */
-export type Answer = 'always' | 'perhaps' | 'never';
+export type PartialMatch = 'always' | 'perhaps' | 'never';

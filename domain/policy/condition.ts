@@ -3,28 +3,28 @@
  * from its one row there, so that none of them can be missing.
  */
 import { z } from 'zod';
-import { ABOUT_PEOPLE } from './address-conditions.ts';
-import type { ConditionRow, Test } from './condition-kind.ts';
-import { ABOUT_DIRECTORY } from './directory-conditions.ts';
+import { ADDRESS_CONDITIONS } from './address-conditions.ts';
+import type { ConditionDefinition, Test } from './condition-kind.ts';
+import { DIRECTORY_CONDITIONS } from './directory-conditions.ts';
 import type { DirectoryNames } from './facts.ts';
-import { ABOUT_AUTHENTICATION, ABOUT_MAIL } from './message-conditions.ts';
-import type { BookNames } from './rule-set-definitions.ts';
+import { AUTHENTICATION_CONDITIONS, MESSAGE_CONDITIONS } from './message-conditions.ts';
+import type { Definitions } from './rule-set-definitions.ts';
 
 const DEPTH_MAX = 16; // Deeper groups are not readable by an auditor.
 
 export const CONDITION_KINDS = {
-  ...ABOUT_PEOPLE,
-  ...ABOUT_DIRECTORY,
-  ...ABOUT_MAIL,
-  ...ABOUT_AUTHENTICATION,
+  ...ADDRESS_CONDITIONS,
+  ...DIRECTORY_CONDITIONS,
+  ...MESSAGE_CONDITIONS,
+  ...AUTHENTICATION_CONDITIONS,
 };
 type Kinds = typeof CONDITION_KINDS;
 type Kind = keyof Kinds;
-type Row = ConditionRow<unknown>;
-type Asked<R> = R extends { readonly schema: z.ZodType<infer Value> } ? Value : never;
+type Row = ConditionDefinition<unknown>;
+type Operand<R> = R extends { readonly schema: z.ZodType<infer Value> } ? Value : never;
 
 /** Exactly one kind and what it asks, as `{ direction: 'outgoing' }`. */
-export type SingleCondition = { [K in Kind]: { [P in K]: Asked<Kinds[K]> } }[Kind];
+export type SingleCondition = { [K in Kind]: { [P in K]: Operand<Kinds[K]> } }[Kind];
 export type Condition = { all: Condition[] } | { any: Condition[] } | { not: Condition } | SingleCondition;
 
 const KINDS = Object.keys(CONDITION_KINDS) as readonly Kind[];
@@ -43,7 +43,7 @@ export const conditionSchema: z.ZodType<Condition> = z.lazy(() =>
 );
 
 /** The condition must have passed the schema. */
-export function compileCondition(c: Condition, names: BookNames): Test {
+export function compileCondition(c: Condition, names: Definitions): Test {
   if ('all' in c) {
     const tests = c.all.map((member) => compileCondition(member, names));
     return (m, r) => tests.every((t) => t(m, r));
@@ -56,13 +56,13 @@ export function compileCondition(c: Condition, names: BookNames): Test {
     const test = compileCondition(c.not, names);
     return (m, r) => !test(m, r);
   }
-  const { row, asked } = rowOf(c);
-  return row.test(asked, names);
+  const { row, asked: operand } = definitionOf(c);
+  return row.test(operand, names);
 }
 
-export function rowOf(single: SingleCondition): { row: Row; asked: unknown } {
-  const [kind, asked] = Object.entries(single)[0] as [Kind, unknown];
-  return { row: ROWS[kind], asked };
+export function definitionOf(single: SingleCondition): { row: Row; asked: unknown } {
+  const [kind, operand] = Object.entries(single)[0] as [Kind, unknown];
+  return { row: ROWS[kind], asked: operand };
 }
 
 export interface ConditionProblem {
@@ -71,31 +71,31 @@ export interface ConditionProblem {
   readonly message: string;
 }
 
-type Told = (row: Row, asked: unknown) => readonly string[] | undefined;
+type Check = (row: Row, operand: unknown) => readonly string[] | undefined;
 
 /** What a schema cannot refuse. */
-export function conditionProblems(c: Condition, names: BookNames): ConditionProblem[] {
-  return toldOf(c, (row, asked) => row.problems?.(asked, names));
+export function conditionProblems(c: Condition, names: Definitions): ConditionProblem[] {
+  return collectProblems(c, (row, operand) => row.problems?.(operand, names));
 }
 
 /** What can never hold as it is written: the rule looks right. */
-export function conditionDoubts(
+export function conditionWarnings(
   c: Condition,
-  names: BookNames,
+  names: Definitions,
   people: DirectoryNames | null,
 ): ConditionProblem[] {
-  return toldOf(c, (row, asked) => row.doubts?.(asked, names, people));
+  return collectProblems(c, (row, operand) => row.doubts?.(operand, names, people));
 }
 
-function toldOf(c: Condition, told: Told, path = '', depth = 0): ConditionProblem[] {
+function collectProblems(c: Condition, check: Check, path = '', depth = 0): ConditionProblem[] {
   if (depth > DEPTH_MAX) return [{ path, message: 'groups are nested too deeply' }];
   const inner = (member: Condition, step: string): ConditionProblem[] =>
-    toldOf(member, told, `${path}.${step}`, depth + 1);
+    collectProblems(member, check, `${path}.${step}`, depth + 1);
   if ('all' in c) return c.all.flatMap((member, i) => inner(member, `all.${i}`));
   if ('any' in c) return c.any.flatMap((member, i) => inner(member, `any.${i}`));
   if ('not' in c) return inner(c.not, 'not');
-  const { row, asked } = rowOf(c);
-  return (told(row, asked) ?? []).map((message) => ({ path, message }));
+  const { row, asked: operand } = definitionOf(c);
+  return (check(row, operand) ?? []).map((message) => ({ path, message }));
 }
 
 /** The schema of events that a gateway must read to know all kinds in here. */
@@ -103,8 +103,8 @@ export function schemaOfCondition(c: Condition): number {
   if ('all' in c) return Math.max(1, ...c.all.map(schemaOfCondition));
   if ('any' in c) return Math.max(1, ...c.any.map(schemaOfCondition));
   if ('not' in c) return schemaOfCondition(c.not);
-  const { row, asked } = rowOf(c);
-  return row.sinceOf?.(asked) ?? row.since;
+  const { row, asked: operand } = definitionOf(c);
+  return row.sinceOf?.(operand) ?? row.since;
 }
 
 /** The subject commands that a condition refers to. */

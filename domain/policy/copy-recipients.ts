@@ -1,8 +1,8 @@
 /** Who gets something of a mail beside its recipients: copies, forwarded mail, alerts. */
-import type { RuleBook } from './rule-set.ts';
+import type { RuleSet } from './rule-set.ts';
 
 /** Addresses as the book writes them, each once. */
-export function otherReaders(book: RuleBook): string[] {
+export function copyRecipients(book: RuleSet): string[] {
   const found = book.rules
     .flatMap(({ passes }) => passes)
     .flatMap(({ deliverTo, actions }) => [

@@ -4,7 +4,7 @@
  */
 
 import type { Direction } from './facts.ts';
-import { knownAnswer } from './partial-match.ts';
+import { partialMatch } from './partial-match.ts';
 import type { Rule } from './rule.ts';
 
 /** Of mail that rules are asked about. */
@@ -18,14 +18,14 @@ export interface CoverageGap {
 
 export function coverageGaps({ rules }: { readonly rules: readonly Rule[] }): CoverageGap[] {
   return DIRECTIONS.flatMap((direction) => {
-    const answers = rules.map(({ when }) => knownAnswer(when, { direction }));
+    const answers = rules.map(({ when }) => partialMatch(when, { direction }));
     if (answers.includes('always')) return [];
     return [{ direction, covered: answers.includes('perhaps') ? 'some' : 'none' }];
   });
 }
 
 /** For the command line. */
-export function gapWords({ direction, covered }: CoverageGap): string {
+export function describeGap({ direction, covered }: CoverageGap): string {
   return covered === 'none'
     ? `There is no rule for ${direction} mail. All of it will be bounced.`
     : `The rules do not cover all ${direction} mail. Messages that match no rule will be bounced.`;

@@ -2,12 +2,12 @@
  * The decision about a mail, from all that it depends on and a rule book. Pure: the mail line decides by it, and so do the
  * dry run, the replay of an old decision, and a draft that is tried on the mail of the last days.
  */
-import type { CompiledRuleBook } from './compile.ts';
+import type { CompiledRuleSet } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import type { RecipientPlan } from './plan.ts';
 import { type Copy, UNPROTECTED } from './plan.ts';
-import { mailAsAsked, planObeying } from './plan-commands.ts';
-import { planDeputies } from './plan-delegates.ts';
+import { effectiveFacts, planWithCommands } from './plan-commands.ts';
+import { planDelegates } from './plan-delegates.ts';
 import { failedLookupsOf, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
 import { planKeys } from './plan-keys.ts';
 import { reason } from './reasons.ts';
@@ -35,17 +35,17 @@ export const viewOfOne = (view: DecisionView, recipient: RecipientFacts): Decisi
 });
 
 /** The rule book that decides about a recipient. */
-export type BookOf = (recipient: string) => CompiledRuleBook;
+export type RuleSetFor = (recipient: string) => CompiledRuleSet;
 
 /** One plan for each recipient. */
-export function decide(bookOf: BookOf, view: DecisionView): RecipientPlan[] {
+export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPlan[] {
   const { mail, recipients, past, isPortalCopy } = view;
   const others = new Map([...recipients, ...(view.others ?? [])].map((one) => [one.address, one]));
   const planOf = (recipient: RecipientFacts, others: ReadonlyMap<string, RecipientFacts>): RecipientPlan => {
-    const book = bookOf(recipient.address);
-    const planned = planObeying(book, mail, recipient, past, others);
-    const view = { book, mail: mailAsAsked(mail, planned), recipient, past, others };
-    return planDeputies(planKeys(planned, mail, recipient), view);
+    const book = ruleSetFor(recipient.address);
+    const planned = planWithCommands(book, mail, recipient, past, others);
+    const view = { book, mail: effectiveFacts(mail, planned), recipient, past, others };
+    return planDelegates(planKeys(planned, mail, recipient), view);
   };
   const hasFailures = [...others.values()].some((one) => failedLookupsOf(one).length > 0);
   const assumed = hasFailures

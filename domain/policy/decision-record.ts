@@ -5,10 +5,10 @@
  * It holds subjects, names of attachments and what is known of people: it lies sealed (node/storage/decisions/). Never a body.
  */
 import type { Condition } from './condition.ts';
-import { type BookOf, type DecisionView, decide } from './decide.ts';
+import { type DecisionView, decide, type RuleSetFor } from './decide.ts';
 import type { RecipientPlan } from './plan.ts';
-import { factsIn, factsText, watchedFacts } from './recorded-facts.ts';
-import type { RuleBook } from './rule-set.ts';
+import { parseFacts, recordingFacts, serialiseFacts } from './recorded-facts.ts';
+import type { RuleSet } from './rule-set.ts';
 
 export interface DecisionRecord {
   readonly spoolId: string;
@@ -25,23 +25,23 @@ export interface DecisionRecord {
 }
 
 /** Decides, and remembers what was asked. `fields`: of the header, that another book may ask for. */
-export function decideWatched(
-  bookOf: BookOf,
+export function decideAndRecord(
+  ruleSetFor: RuleSetFor,
   view: DecisionView,
   fields: Iterable<string>,
 ): Pick<DecisionRecord, 'view' | 'plans'> {
-  const mail = watchedFacts(view.mail);
-  const recipients = view.recipients.map(watchedFacts);
-  const watched = { ...view, mail, recipients, others: (view.others ?? []).map(watchedFacts) };
+  const mail = recordingFacts(view.mail);
+  const recipients = view.recipients.map(recordingFacts);
+  const watched = { ...view, mail, recipients, others: (view.others ?? []).map(recordingFacts) };
   for (const name of fields) mail.header(name);
-  return { view: watched, plans: decide(bookOf, inAnyCase(watched)) };
+  return { view: watched, plans: decide(ruleSetFor, inAnyCase(watched)) };
 }
 
-export const decisionText = (record: DecisionRecord): string => factsText(record);
+export const serialiseDecision = (record: DecisionRecord): string => serialiseFacts(record);
 
 /** Functions of its facts throw `NotRecorded` for what was not asked then. */
-export function decisionIn(text: string): DecisionRecord {
-  const record = factsIn(text) as DecisionRecord;
+export function parseDecision(text: string): DecisionRecord {
+  const record = parseFacts(text) as DecisionRecord;
   return { ...record, view: inAnyCase(record.view) };
 }
 
@@ -52,7 +52,7 @@ function inAnyCase(view: DecisionView): DecisionView {
 }
 
 /** Header fields that the rules ask for, lower case. */
-export function fieldsAskedBy({ rules }: RuleBook): Set<string> {
+export function referencedFields({ rules }: RuleSet): Set<string> {
   return new Set(rules.flatMap(({ when }) => fieldsIn(when)).map((name) => name.toLowerCase()));
 }
 

@@ -1,16 +1,16 @@
 /**
  * The rule book a new gateway starts with: nothing leaves in clear, everything that comes in is opened and checked.
  */
-import type { RuleBook } from './rule-set.ts';
+import type { RuleSet } from './rule-set.ts';
 
 /** The same in the words of format 2 of the log, for a gateway that reads no newer one. */
-export function defaultRuleBookIn(format: number): RuleBook {
-  if (format > 2) return DEFAULT_RULE_BOOK;
-  const text = JSON.stringify(DEFAULT_RULE_BOOK);
+export function defaultRuleSetIn(format: number): RuleSet {
+  if (format > 2) return DEFAULT_RULE_SET;
+  const text = JSON.stringify(DEFAULT_RULE_SET);
   return JSON.parse(text.replaceAll('"isBounce"', '"nullSender"').replaceAll('"problems"', 'false'));
 }
 
-export const DEFAULT_RULE_BOOK: RuleBook = {
+export const DEFAULT_RULE_SET: RuleSet = {
   version: 1,
   commands: {},
   rules: [

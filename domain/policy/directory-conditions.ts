@@ -1,20 +1,20 @@
 /** Conditions about what the directory of people says of sender and recipient. */
 import { z } from 'zod';
 import { attributeName } from '#domain/users/attribute-names.ts';
-import { type ConditionRow, text } from './condition-kind.ts';
+import { type ConditionDefinition, text } from './condition-kind.ts';
 import { type MailFacts, type PersonFacts, type RecipientFacts, UNLISTED } from './facts.ts';
-import { askedProblems, compileAsked, type NamedLists } from './named-lists.ts';
+import { compileOperand, type NamedLists, operandProblems } from './named-lists.ts';
 
 const WHO = ['sender', 'recipient'] as const;
 export type Who = (typeof WHO)[number];
 
-interface AskedAttribute {
+interface AttributeOperand {
   of: Who;
   name: string;
   matches: string | string[];
 }
 
-interface AskedGroup {
+interface GroupOperand {
   of: Who;
   is: string | string[];
 }
@@ -25,8 +25,8 @@ export const personOf = (of: Who, mail: MailFacts, recipient: RecipientFacts): P
   (of === 'sender' ? mail.senderPerson : recipient.person) ?? UNLISTED;
 
 /** An attribute under any of its names, in any case. */
-function valuesOf(attributes: PersonFacts['attributes'], asked: string): readonly string[] {
-  const wanted = attributeName(asked).toLowerCase();
+function valuesOf(attributes: PersonFacts['attributes'], operand: string): readonly string[] {
+  const wanted = attributeName(operand).toLowerCase();
   return Object.entries(attributes).flatMap(([name, values]) =>
     attributeName(name).toLowerCase() === wanted ? values : [],
   );
@@ -39,21 +39,21 @@ function seen(values: readonly string[], { unknown }: PersonFacts): string {
 }
 
 /** Of the patterns, those that fit none of the values. */
-const idle = (asked: string | readonly string[], values: readonly string[], lists: NamedLists): string[] =>
-  [asked].flat().filter((pattern) => !values.some(compileAsked(pattern, 'text', lists)));
+const idle = (operand: string | readonly string[], values: readonly string[], lists: NamedLists): string[] =>
+  [operand].flat().filter((pattern) => !values.some(compileOperand(pattern, 'text', lists)));
 
-const attribute: ConditionRow<AskedAttribute> = {
+const attribute: ConditionDefinition<AttributeOperand> = {
   since: 2,
   schema: z.strictObject({ of: z.enum(WHO), name: text, matches: patterns }),
   test: ({ of, name, matches }, { lists }) => {
-    const test = compileAsked(matches, 'text', lists);
+    const test = compileOperand(matches, 'text', lists);
     return (mail, recipient) => valuesOf(personOf(of, mail, recipient).attributes, name).some(test);
   },
   sees(mail, recipient, { of, name }) {
     const person = personOf(of, mail, recipient);
     return seen(valuesOf(person.attributes, name), person);
   },
-  problems: ({ matches }, { lists }) => askedProblems(matches, 'text', lists),
+  problems: ({ matches }, { lists }) => operandProblems(matches, 'text', lists),
   doubts: ({ name, matches }, { lists }, people) => {
     if (people === null) return [];
     const values = valuesOf(people.attributes, name);
@@ -66,18 +66,18 @@ const attribute: ConditionRow<AskedAttribute> = {
   begin: { of: 'sender', name: 'department', matches: '*' },
 };
 
-const group: ConditionRow<AskedGroup> = {
+const group: ConditionDefinition<GroupOperand> = {
   since: 2,
   schema: z.strictObject({ of: z.enum(WHO), is: patterns }),
   test: ({ of, is }, { lists }) => {
-    const test = compileAsked(is, 'text', lists);
+    const test = compileOperand(is, 'text', lists);
     return (mail, recipient) => personOf(of, mail, recipient).groups.some(test);
   },
   sees(mail, recipient, { of }) {
     const person = personOf(of, mail, recipient);
     return seen(person.groups, person);
   },
-  problems: ({ is }, { lists }) => askedProblems(is, 'text', lists),
+  problems: ({ is }, { lists }) => operandProblems(is, 'text', lists),
   doubts: ({ is }, { lists }, people) =>
     people === null
       ? []
@@ -86,4 +86,4 @@ const group: ConditionRow<AskedGroup> = {
   begin: { of: 'sender', is: '*' },
 };
 
-export const ABOUT_DIRECTORY = { attribute, group } as const;
+export const DIRECTORY_CONDITIONS = { attribute, group } as const;

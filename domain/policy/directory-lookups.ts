@@ -3,14 +3,14 @@
  * Pure.
  */
 
-import { rulesInDoubt } from './candidate-rules.ts';
-import type { CompiledRuleBook } from './compile.ts';
+import { candidateRules } from './candidate-rules.ts';
+import type { CompiledRuleSet } from './compile.ts';
 import { personOf } from './directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 
 /** Also where only the results of checks decide that are not made yet (mail-authentication.ts). */
-export function peopleAskedFor(
-  book: CompiledRuleBook,
+export function requiredDirectoryLookups(
+  book: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[],
@@ -19,7 +19,7 @@ export function peopleAskedFor(
   if (!isAsked) return [];
   // A command that would take a protection away is not obeyed: the rules are asked without it, too.
   const asked = mail.commands.size > 0 ? [mail, { ...mail, commands: new Set<string>() }] : [mail];
-  const sides = new Set(asked.flatMap((one) => [...rulesInDoubt(book, one, recipient, past, true).sides]));
+  const sides = new Set(asked.flatMap((one) => [...candidateRules(book, one, recipient, past, true).sides]));
   return [...sides].flatMap((side) => {
     const { unknown } = personOf(side, mail, recipient);
     return unknown?.because === 'not-asked' ? unknown.addresses : [];

@@ -5,17 +5,17 @@
  * Slower than the decision itself, which asks no more than it needs: for who wants to know.
  */
 
-import { isLetPast } from './compile.ts';
-import { type Condition, compileCondition, rowOf, type SingleCondition } from './condition.ts';
+import { isSkipped } from './compile.ts';
+import { type Condition, compileCondition, definitionOf, type SingleCondition } from './condition.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import type { RuleBook } from './rule-set.ts';
-import { type BookNames, namesOf } from './rule-set-definitions.ts';
+import type { RuleSet } from './rule-set.ts';
+import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 
-export type AskedCondition =
+export type EvaluatedCondition =
   | {
       readonly group: 'all' | 'any' | 'not';
       readonly holds: boolean;
-      readonly members: readonly AskedCondition[];
+      readonly members: readonly EvaluatedCondition[];
     }
   | {
       readonly condition: SingleCondition;
@@ -24,12 +24,12 @@ export type AskedCondition =
       readonly saw: string;
     };
 
-export interface AskedRule {
+export interface EvaluatedRule {
   readonly rule: string;
   /** The last one that is told: it decided, unless somebody let the mail past it. */
   readonly holds: boolean;
   readonly isLetPast: boolean;
-  readonly when: AskedCondition;
+  readonly when: EvaluatedCondition;
 }
 
 /** A header field of a stranger may be long; its beginning tells enough. */
@@ -37,36 +37,36 @@ const SAW_CHARS_MAX = 300;
 
 /** All rules up to the one that decides. */
 export function explainRules(
-  book: RuleBook,
+  book: RuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[] = [],
-): AskedRule[] {
-  const asked: AskedRule[] = [];
-  const names = namesOf(book);
+): EvaluatedRule[] {
+  const asked: EvaluatedRule[] = [];
+  const names = definitionsOf(book);
   for (const rule of book.rules) {
-    const when = ask(rule.when, mail, recipient, names);
-    const letPast = isLetPast(rule, past);
+    const when = evaluate(rule.when, mail, recipient, names);
+    const letPast = isSkipped(rule, past);
     asked.push({ rule: rule.name, holds: when.holds, isLetPast: letPast, when });
     if (when.holds && !letPast) break;
   }
   return asked;
 }
 
-function ask(
+function evaluate(
   condition: Condition,
   mail: MailFacts,
   recipient: RecipientFacts,
-  names: BookNames,
-): AskedCondition {
-  const members = (list: readonly Condition[]): AskedCondition[] =>
-    list.map((member) => ask(member, mail, recipient, names));
+  names: Definitions,
+): EvaluatedCondition {
+  const members = (list: readonly Condition[]): EvaluatedCondition[] =>
+    list.map((member) => evaluate(member, mail, recipient, names));
   const holds = compileCondition(condition, names)(mail, recipient);
   if ('all' in condition) return { group: 'all', holds, members: members(condition.all) };
   if ('any' in condition) return { group: 'any', holds, members: members(condition.any) };
   if ('not' in condition) return { group: 'not', holds, members: members([condition.not]) };
-  const { row, asked } = rowOf(condition);
+  const { row, asked } = definitionOf(condition);
   const saw = row.sees(mail, recipient, asked);
-  const told = saw.length <= SAW_CHARS_MAX ? saw : `${saw.slice(0, SAW_CHARS_MAX).toWellFormed()}…`;
-  return { condition, holds, saw: told };
+  const shortened = saw.length <= SAW_CHARS_MAX ? saw : `${saw.slice(0, SAW_CHARS_MAX).toWellFormed()}…`;
+  return { condition, holds, saw: shortened };
 }

@@ -116,7 +116,7 @@ export interface ClientFacts {
 }
 
 /** Who reads the mail of an absent colleague. */
-export interface DeputyFacts
+export interface DelegateFacts
   extends Pick<RecipientFacts, 'possible' | 'impossibleBecause' | 'client' | 'failedLookups'> {
   readonly address: string;
   /** Also what its sender marked as personal or private. */
@@ -163,7 +163,7 @@ export interface RecipientFacts {
   /** The message is from outside and only a part of it is encrypted, which exempts it from nothing. */
   readonly isPartlyEncrypted?: true;
   /** Away now, with a deputy; `alone`: only the deputy gets the mail. Absent: is there. */
-  readonly absent?: { readonly readers: readonly DeputyFacts[]; readonly alone: boolean };
+  readonly absent?: { readonly readers: readonly DelegateFacts[]; readonly alone: boolean };
   /** Marked as personal or private where only the opened mail says it. */
   readonly isPrivate?: boolean;
   /** The pair of sender and recipient has a PDF password already. */

@@ -5,17 +5,17 @@
 import { DIRECTIONS } from './coverage.ts';
 import type { Direction } from './facts.ts';
 import type { NamedLists } from './named-lists.ts';
-import { knownAnswer } from './partial-match.ts';
+import { partialMatch } from './partial-match.ts';
 import type { Rule } from './rule.ts';
 import { rulesByRecipient } from './rules-by-recipient.ts';
-import type { RuleBookProblem } from './schema-problems.ts';
+import type { RuleSetProblem } from './schema-problems.ts';
 
-export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleBookProblem[] {
+export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleSetProblem[] {
   const forwarding = rules.filter(isForward);
   if (forwarding.length < 2) return [];
   const targets = new Set(forwarding.flatMap(targetsOf));
   const placesFor = rulesByRecipient(rules, lists);
-  const told = new Map<string, RuleBookProblem>();
+  const problems = new Map<string, RuleSetProblem>();
   for (const direction of DIRECTIONS)
     for (const start of targets) {
       const way = wayFrom(start, direction, { rules, lists, placesFor });
@@ -23,9 +23,9 @@ export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleBoo
       if (!last || last.to !== start) continue;
       const path = `rules.${last.rule}.passes.0.deliverTo`;
       const stations = [start, ...way.map(({ to }) => to)].join(' → ');
-      told.set(path, { path, message: `these rules form a delivery loop: ${stations}` });
+      problems.set(path, { path, message: `these rules form a delivery loop: ${stations}` });
     }
-  return [...told.values()].slice(0, 1); // The other rules of the circle would say the same.
+  return [...problems.values()].slice(0, 1); // The other rules of the circle would say the same.
 }
 
 interface Station {
@@ -47,9 +47,9 @@ function wayFrom(start: string, direction: Direction, { rules, lists, placesFor 
     seen.add(address);
     const known = { direction, recipient: { address, lists } };
     const index =
-      placesFor(address).find((place) => knownAnswer((rules[place] as Rule).when, known) !== 'never') ?? -1;
+      placesFor(address).find((place) => partialMatch((rules[place] as Rule).when, known) !== 'never') ?? -1;
     const rule = rules[index];
-    if (!rule || !isForward(rule) || knownAnswer(rule.when, known) !== 'always') return [];
+    if (!rule || !isForward(rule) || partialMatch(rule.when, known) !== 'always') return [];
     const [to] = targetsOf(rule);
     if (to === undefined || to === address) return [];
     way.push({ rule: index, to });

@@ -13,7 +13,7 @@ const KEY_COMMANDS: Readonly<Record<string, readonly SignMethod[]>> = {
 };
 
 /** The words that rules use for them. */
-export const KEY_COMMAND_WORDS: readonly string[] = Object.keys(KEY_COMMANDS);
+export const KEY_COMMAND_NAMES: readonly string[] = Object.keys(KEY_COMMANDS);
 
 export const isKeyCommand = (word: string): boolean => Object.hasOwn(KEY_COMMANDS, word);
 
@@ -29,12 +29,14 @@ export function commandsInForce(given: WrittenCommands): Record<string, readonly
     ([command, words]) => [command, [words].flat().map(commandWord)] as const,
   );
   const written = new Set(own.flatMap(([, words]) => words));
-  const free = KEY_COMMAND_WORDS.filter((word) => !written.has(word));
+  const free = KEY_COMMAND_NAMES.filter((word) => !written.has(word));
   return { ...Object.fromEntries(free.map((word) => [word, [word]])), ...Object.fromEntries(own) };
 }
 
 /** What nobody can write in braces, and words that give two commands at once. */
-export function commandDoubts(given: WrittenCommands): { readonly path: string; readonly message: string }[] {
+export function commandWarnings(
+  given: WrittenCommands,
+): { readonly path: string; readonly message: string }[] {
   const meant = new Map<string, string>();
   return Object.entries(given).flatMap(([command, words]) =>
     [words].flat().flatMap((written) => {
@@ -56,7 +58,7 @@ export function commandDoubts(given: WrittenCommands): { readonly path: string; 
 }
 
 /** Of which kinds keys are to go along, by the commands that a sender gave. */
-export function keysAskedFor(commands: ReadonlySet<string>): SignMethod[] {
-  const asked = new Set(KEY_COMMAND_WORDS.flatMap((word) => (commands.has(word) ? KEY_COMMANDS[word]! : [])));
+export function requestedKeyKinds(commands: ReadonlySet<string>): SignMethod[] {
+  const asked = new Set(KEY_COMMAND_NAMES.flatMap((word) => (commands.has(word) ? KEY_COMMANDS[word]! : [])));
   return [...asked];
 }

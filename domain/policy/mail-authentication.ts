@@ -1,5 +1,5 @@
 /** What SPF, DKIM, DMARC and ARC say of a mail, in the words of RFC 8601 §2.7. */
-export const RESULT_WORDS = [
+export const AUTH_RESULTS = [
   'pass',
   'fail',
   'softfail',
@@ -9,19 +9,19 @@ export const RESULT_WORDS = [
   'temperror',
   'permerror',
 ] as const;
-export type ResultWord = (typeof RESULT_WORDS)[number];
+export type AuthResult = (typeof AUTH_RESULTS)[number];
 
 export interface CheckResults {
-  readonly spf: ResultWord;
+  readonly spf: AuthResult;
   /** Of the best signature. */
-  readonly dkim: ResultWord;
-  readonly dmarc: ResultWord;
-  readonly arc: ResultWord;
+  readonly dkim: AuthResult;
+  readonly dmarc: AuthResult;
+  readonly arc: AuthResult;
 }
 
 /** Of a word that the library may have of its own: nobody relies on what is not known. */
-export const resultWord = (word: unknown): ResultWord =>
-  RESULT_WORDS.find((known) => known === word) ?? 'permerror';
+export const parseAuthResult = (word: unknown): AuthResult =>
+  AUTH_RESULTS.find((known) => known === word) ?? 'permerror';
 
 /**
  * The checks that show the envelope sender to be forged; null when a bounce may go there. SPF decides where it can, because

@@ -8,15 +8,15 @@ import type { MailFacts } from './facts.ts';
 import { isKeyCommand } from './key-commands.ts';
 import { type Reason, reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
-import type { RuleBookProblem } from './schema-problems.ts';
+import type { RuleSetProblem } from './schema-problems.ts';
 
 /** Rules that demand encryption, and whose meeting requests leave without it all the same, because the whole book says so. Pure. */
 const NAMED_MAX = 3;
 
-export function openMeetings(
+export function unencryptedMeetingWarnings(
   rules: readonly Rule[],
   meetingRequests: MeetingForm = 'encrypted',
-): RuleBookProblem[] {
+): RuleSetProblem[] {
   if (meetingRequests === 'encrypted') return [];
   const demanding = rules.filter(({ passes }) =>
     passes.some(({ actions }) =>

@@ -2,48 +2,48 @@
 import { z } from 'zod';
 import { compilePart, compilePatterns } from '#domain/formats/patterns/pattern.ts';
 import { attachment } from './attachment-condition.ts';
-import { type ConditionRow, choice, text, yesNo } from './condition-kind.ts';
-import { KEY_COMMAND_WORDS } from './key-commands.ts';
-import { type CheckResults, RESULT_WORDS, type ResultWord } from './mail-authentication.ts';
-import { askedOf, askedProblems, compileAsked, quoteDoubts } from './named-lists.ts';
+import { type ConditionDefinition, choice, text, yesNo } from './condition-kind.ts';
+import { KEY_COMMAND_NAMES } from './key-commands.ts';
+import { AUTH_RESULTS, type AuthResult, type CheckResults } from './mail-authentication.ts';
+import { compileOperand, operandProblems, quoteWarnings, splitPatterns } from './named-lists.ts';
 import { time } from './time-condition.ts';
 
 /**
  * Conditions about what SPF, DKIM and DMARC say of a mail from outside. Where nothing was checked none of them holds, and so
  * `not` does: whoever wants to stop a forgery asks for `fail`.
  */
-const result = (method: keyof CheckResults): ConditionRow<ResultWord> =>
+const result = (method: keyof CheckResults): ConditionDefinition<AuthResult> =>
   choice({
     since: 2,
-    options: ['fail', ...RESULT_WORDS.filter((word) => word !== 'fail')],
+    options: ['fail', ...AUTH_RESULTS.filter((word) => word !== 'fail')],
     test:
-      (asked) =>
+      (operand) =>
       ({ authentication }) =>
-        authentication?.[method] === asked,
+        authentication?.[method] === operand,
     sees: ({ authentication }) => authentication?.[method] ?? '',
   });
 
-export const ABOUT_AUTHENTICATION = {
+export const AUTHENTICATION_CONDITIONS = {
   dmarc: result('dmarc'),
   dkim: result('dkim'),
   spf: result('spf'),
 } as const;
 
 /** Conditions about how a mail came in. */
-const listener: ConditionRow<string> = {
+const listener: ConditionDefinition<string> = {
   since: 1,
   schema: text,
-  test: (asked) => (mail) => mail.listener === asked,
+  test: (operand) => (mail) => mail.listener === operand,
   sees: (mail) => mail.listener,
   field: { type: 'text' },
   begin: 'inside',
 };
 
-const submittedBy: ConditionRow<string> = {
+const submittedBy: ConditionDefinition<string> = {
   since: 2,
   schema: text,
-  test: (asked) => {
-    const matches = compilePatterns(asked, 'text');
+  test: (operand) => {
+    const matches = compilePatterns(operand, 'text');
     return ({ submittedBy: device }) => device !== undefined && matches(device);
   },
   sees: (mail) => mail.submittedBy ?? '',
@@ -52,15 +52,15 @@ const submittedBy: ConditionRow<string> = {
 };
 
 /** The condition about sensitivity labels of Microsoft 365, by their names or GUIDs. */
-const label: ConditionRow<string | string[]> = {
+const label: ConditionDefinition<string | string[]> = {
   since: 2,
   schema: z.union([text, z.array(text).min(1)]),
-  test: (asked, { lists }) => {
-    const matches = compileAsked(asked, 'text', lists);
+  test: (operand, { lists }) => {
+    const matches = compileOperand(operand, 'text', lists);
     return ({ labels }) => labels.some(({ guid, name }) => matches(guid) || (name !== '' && matches(name)));
   },
   sees: ({ labels }) => labels.map(({ guid, name }) => (name === '' ? guid : `${name} (${guid})`)).join(', '),
-  problems: (asked, { lists }) => askedProblems(asked, 'text', lists),
+  problems: (operand, { lists }) => operandProblems(operand, 'text', lists),
   field: { type: 'texts' },
   begin: 'Confidential',
 };
@@ -68,63 +68,64 @@ const label: ConditionRow<string | string[]> = {
 export const FIELD_NAME = /^[!-9;-~]{1,76}$/;
 const MEGABYTE = 1024 * 1024;
 
-const subjectContains: ConditionRow<string> = {
+const subjectContains: ConditionDefinition<string> = {
   since: 1,
   schema: text,
   // `*` is an ordinary character here, as it always was; in a list it is not.
-  test: (asked, { lists }) => {
-    const [name] = askedOf(asked, 'part', lists).names;
+  test: (operand, { lists }) => {
+    const [name] = splitPatterns(operand, 'part', lists).names;
     if (name !== undefined) {
       const matches = lists.matcher(name, 'part');
       return (mail) => matches(mail.subject);
     }
-    const matches = compilePart(asked);
+    const matches = compilePart(operand);
     return (mail) => matches(mail.subject);
   },
   sees: ({ subject }) => subject,
-  problems: (asked, { lists }) => askedProblems(asked, 'part', lists),
-  doubts: (asked, { lists }) => quoteDoubts(asked, 'part', lists),
+  problems: (operand, { lists }) => operandProblems(operand, 'part', lists),
+  doubts: (operand, { lists }) => quoteWarnings(operand, 'part', lists),
   field: { type: 'text' },
   begin: 'confidential',
 };
 
-const command: ConditionRow<string> = {
+const command: ConditionDefinition<string> = {
   since: 1,
   schema: text,
-  test: (asked) => (mail) => mail.commands.has(asked),
+  test: (operand) => (mail) => mail.commands.has(operand),
   sees: ({ commands }) => [...commands].join(', '),
-  problems: (asked, { commands }) => (Object.hasOwn(commands, asked) ? [] : [`unknown command '${asked}'`]),
-  field: { type: 'command', own: KEY_COMMAND_WORDS },
+  problems: (operand, { commands }) =>
+    Object.hasOwn(commands, operand) ? [] : [`unknown command '${operand}'`],
+  field: { type: 'command', own: KEY_COMMAND_NAMES },
   begin: '',
 };
 
-const sizeOver: ConditionRow<number> = {
+const sizeOver: ConditionDefinition<number> = {
   since: 1,
   schema: z.number().int().nonnegative(),
-  test: (asked) => (mail) => mail.sizeBytes > asked,
+  test: (operand) => (mail) => mail.sizeBytes > operand,
   sees: ({ sizeBytes }) => String(sizeBytes),
   field: { type: 'megabytes' },
   begin: 10 * MEGABYTE,
 };
 
-const header: ConditionRow<{ name: string; matches?: string | undefined }> = {
+const header: ConditionDefinition<{ name: string; matches?: string | undefined }> = {
   since: 1,
   schema: z.strictObject({ name: text, matches: text.optional() }),
   test: ({ name, matches }, { lists }) => {
-    const test = matches === undefined ? () => true : compileAsked(matches, 'text', lists);
+    const test = matches === undefined ? () => true : compileOperand(matches, 'text', lists);
     return (mail) => mail.header(name).some((value) => test(value));
   },
   sees: (mail, _recipient, { name }) => mail.header(name).join(', '),
-  problems: ({ matches = '' }, { lists }) => askedProblems(matches, 'text', lists),
+  problems: ({ matches = '' }, { lists }) => operandProblems(matches, 'text', lists),
   doubts: ({ name, matches = '' }, { lists }) => [
     ...(FIELD_NAME.test(name) ? [] : [`'${name}' is not a valid header field name`]),
-    ...quoteDoubts(matches, 'text', lists),
+    ...quoteWarnings(matches, 'text', lists),
   ],
   field: { type: 'header' },
   begin: { name: 'X-Example' },
 };
 
-const always: ConditionRow<true> = {
+const always: ConditionDefinition<true> = {
   since: 1,
   schema: z.literal(true),
   test: () => () => true,
@@ -133,7 +134,7 @@ const always: ConditionRow<true> = {
   begin: true,
 };
 
-export const ABOUT_MAIL = {
+export const MESSAGE_CONDITIONS = {
   subjectContains,
   command,
   isEncrypted: yesNo({
@@ -153,13 +154,13 @@ export const ABOUT_MAIL = {
   priority: choice({
     since: 1,
     options: ['high', 'normal', 'low'],
-    test: (asked) => (mail) => mail.priority === asked,
+    test: (operand) => (mail) => mail.priority === operand,
     sees: (mail) => mail.priority,
   }),
   sensitivity: choice({
     since: 1,
     options: ['personal', 'private', 'company-confidential'],
-    test: (asked) => (mail) => mail.sensitivity === asked,
+    test: (operand) => (mail) => mail.sensitivity === operand,
     sees: (mail) => mail.sensitivity ?? '',
   }),
   label,

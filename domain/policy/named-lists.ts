@@ -45,7 +45,7 @@ export function namedLists(written: WrittenLists | undefined): NamedLists {
       return known;
     },
     addressDoubts(name) {
-      const known = doubts.get(name) ?? doubtsAbout(name, entriesOf(written ?? {}, name));
+      const known = doubts.get(name) ?? warningsAbout(name, entriesOf(written ?? {}, name));
       doubts.set(name, known);
       return known;
     },
@@ -70,7 +70,11 @@ interface Asked {
 const AMONG_ADDRESSES = /(?<![^\s,;])list:([^\s,;]+)/gi;
 const WHOLE_TEXT = /^\s*list:(\S+)\s*$/i;
 
-export function askedOf(written: string | readonly string[], compared: Compared, lists: NamedLists): Asked {
+export function splitPatterns(
+  written: string | readonly string[],
+  compared: Compared,
+  lists: NamedLists,
+): Asked {
   const names: string[] = [];
   const own = [written]
     .flat()
@@ -87,15 +91,15 @@ export function askedOf(written: string | readonly string[], compared: Compared,
 }
 
 export const isList = (text: string, lists: NamedLists): boolean =>
-  askedOf(text, 'text', lists).names.length > 0;
+  splitPatterns(text, 'text', lists).names.length > 0;
 
 /** Holds when the value is in one of the lists, or matches one of the other patterns. */
-export function compileAsked(
+export function compileOperand(
   written: string | readonly string[],
   compared: 'address' | 'text',
   lists: NamedLists,
 ): Matcher {
-  const { names, own } = askedOf(written, compared, lists);
+  const { names, own } = splitPatterns(written, compared, lists);
   const matchers = names.map((name) => lists.matcher(name, compared));
   if (own.length > 0) matchers.push(compilePatterns(own, compared));
   const [only] = matchers;
@@ -104,18 +108,18 @@ export function compileAsked(
 }
 
 /** The patterns themselves, for who needs them without the book. */
-export function patternsAsked(written: string | readonly string[], lists: NamedLists): string[] {
-  const { names, own } = askedOf(written, 'address', lists);
+export function expandPatterns(written: string | readonly string[], lists: NamedLists): string[] {
+  const { names, own } = splitPatterns(written, 'address', lists);
   return [...own, ...names.flatMap((name) => entriesOf(lists.written, name))];
 }
 
 /** Lists that are not there, and expressions that are refused. */
-export function askedProblems(
+export function operandProblems(
   written: string | readonly string[],
   compared: Compared,
   lists: NamedLists,
 ): string[] {
-  const { names, own } = askedOf(written, compared, lists);
+  const { names, own } = splitPatterns(written, compared, lists);
   const unknown = names.filter((name) => !Object.hasOwn(lists.written, name));
   return [
     ...unknown.map((name) => `unknown list '${name}'`),
@@ -123,34 +127,34 @@ export function askedProblems(
   ];
 }
 
-const DOUBTS_MAX = 5; // Of one list; each condition that uses it says them.
+const WARNINGS_MAX = 5; // Of one list; each condition that uses it says them.
 
 /** What no address can match, in the condition and in the lists that it names. */
-export function addressDoubts(written: string | readonly string[], lists: NamedLists): string[] {
-  const { names, own } = askedOf(written, 'address', lists);
-  const ownDoubts = own.length > 0 || names.length === 0 ? addressPatternProblems(own) : [];
-  return [...ownDoubts, ...names.flatMap(lists.addressDoubts)];
+export function addressWarnings(written: string | readonly string[], lists: NamedLists): string[] {
+  const { names, own } = splitPatterns(written, 'address', lists);
+  const ownWarnings = own.length > 0 || names.length === 0 ? addressPatternProblems(own) : [];
+  return [...ownWarnings, ...names.flatMap(lists.addressDoubts)];
 }
 
 const QUOTED = /^\s*(?:"[^"]+"|'[^']+'|[“„”][^“”]+[“”]|[‘‚’][^‘’]+[‘’]|«[^»]+»|»[^«]+«)\s*$/;
 
 /** A search engine wants quotation marks, and a word processor makes curly ones, which YAML takes for a part of the text. */
-export function quoteDoubts(written: string, compared: 'text' | 'part', lists: NamedLists): string[] {
-  const { names, own } = askedOf(written, compared, lists);
+export function quoteWarnings(written: string, compared: 'text' | 'part', lists: NamedLists): string[] {
+  const { names, own } = splitPatterns(written, compared, lists);
   return [...own, ...names.flatMap((name) => entriesOf(lists.written, name))]
     .filter((text) => QUOTED.test(text))
-    .slice(0, DOUBTS_MAX)
+    .slice(0, WARNINGS_MAX)
     .map(
       (text) =>
         `${text}: the quotation marks are part of the text to match; remove them if that is not intended`,
     );
 }
 
-const doubtsAbout = (name: string, entries: readonly string[]): string[] =>
+const warningsAbout = (name: string, entries: readonly string[]): string[] =>
   entries.length === 0
     ? []
     : addressPatternProblems(entries)
-        .slice(0, DOUBTS_MAX)
+        .slice(0, WARNINGS_MAX)
         .map((problem) => `list '${name}': ${problem}`);
 
 /** Of the entries, each with its place. */

@@ -2,9 +2,9 @@
 
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { Condition } from './condition.ts';
-import type { Answer } from './condition-kind.ts';
+import type { PartialMatch } from './condition-kind.ts';
 import type { Direction } from './facts.ts';
-import { compileAsked, type NamedLists } from './named-lists.ts';
+import { compileOperand, type NamedLists } from './named-lists.ts';
 
 /** What is absent may be anything. */
 export interface KnownFacts {
@@ -14,22 +14,26 @@ export interface KnownFacts {
   readonly commands?: ReadonlySet<string>;
 }
 
-const sure = (holds: boolean): Answer => (holds ? 'always' : 'never');
-const OPPOSITE: Readonly<Record<Answer, Answer>> = { always: 'never', perhaps: 'perhaps', never: 'always' };
+const sure = (holds: boolean): PartialMatch => (holds ? 'always' : 'never');
+const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
+  always: 'never',
+  perhaps: 'perhaps',
+  never: 'always',
+};
 
 /** A condition is asked about each address that its book forwards to. */
 const matchers = new WeakMap<NamedLists, Map<Condition, Matcher>>();
 
-export function knownAnswer(c: Condition, known: KnownFacts): Answer {
+export function partialMatch(c: Condition, known: KnownFacts): PartialMatch {
   if ('always' in c) return 'always';
-  if ('not' in c) return OPPOSITE[knownAnswer(c.not, known)];
+  if ('not' in c) return OPPOSITE[partialMatch(c.not, known)];
   if ('all' in c) {
-    const answers = c.all.map((member) => knownAnswer(member, known));
+    const answers = c.all.map((member) => partialMatch(member, known));
     if (answers.includes('never')) return 'never';
     return answers.includes('perhaps') ? 'perhaps' : 'always';
   }
   if ('any' in c) {
-    const answers = c.any.map((member) => knownAnswer(member, known));
+    const answers = c.any.map((member) => partialMatch(member, known));
     if (answers.includes('always')) return 'always';
     return answers.includes('perhaps') ? 'perhaps' : 'never';
   }
@@ -38,7 +42,7 @@ export function knownAnswer(c: Condition, known: KnownFacts): Answer {
   if ('recipient' in c && known.recipient) {
     const { address, lists } = known.recipient;
     const made = matchers.get(lists) ?? new Map<Condition, Matcher>();
-    const matches = made.get(c) ?? compileAsked(c.recipient, 'address', lists);
+    const matches = made.get(c) ?? compileOperand(c.recipient, 'address', lists);
     matchers.set(lists, made.set(c, matches));
     return sure(matches(address));
   }

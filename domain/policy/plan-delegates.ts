@@ -5,14 +5,14 @@
  * absent one gets the mail then.
  */
 
-import type { CompiledRuleBook } from './compile.ts';
-import type { DeputyFacts, MailFacts, RecipientFacts } from './facts.ts';
+import type { CompiledRuleSet } from './compile.ts';
+import type { DelegateFacts, MailFacts, RecipientFacts } from './facts.ts';
 import type { Copy, RecipientPlan } from './plan.ts';
-import { planInDoubt } from './plan-uncertain.ts';
+import { planUnderUncertainty } from './plan-uncertain.ts';
 import { type Reason, reason } from './reasons.ts';
 
-export interface DeputyView {
-  readonly book: CompiledRuleBook;
+export interface DelegateView {
+  readonly book: CompiledRuleSet;
   readonly mail: MailFacts;
   readonly recipient: RecipientFacts;
   readonly past: readonly string[];
@@ -20,16 +20,16 @@ export interface DeputyView {
   readonly others?: ReadonlyMap<string, RecipientFacts>;
 }
 
-export function planDeputies(plan: RecipientPlan, view: DeputyView): RecipientPlan {
+export function planDelegates(plan: RecipientPlan, view: DelegateView): RecipientPlan {
   const { recipient } = view;
   const { readers = [], alone = false } = recipient.absent ?? {};
   const isOwn = (copy: Copy): boolean => copy.deliverTo === recipient.address;
   if (readers.length === 0 || plan.end.kind !== 'delivered' || !plan.copies.some(isOwn)) return plan;
   const reasons = [...plan.reasons];
   const copies: Copy[] = [];
-  for (const deputy of readers) {
-    const { address } = deputy;
-    const result = copiesFor(deputy, view);
+  for (const delegate of readers) {
+    const { address } = delegate;
+    const result = copiesFor(delegate, view);
     if (Array.isArray(result)) {
       reasons.push(reason('step.delegateCopy', { address }));
       copies.push(...result);
@@ -41,22 +41,22 @@ export function planDeputies(plan: RecipientPlan, view: DeputyView): RecipientPl
 
 /** Or why there is none. */
 function copiesFor(
-  deputy: DeputyFacts,
-  { book, mail, recipient, past, others }: DeputyView,
+  delegate: DelegateFacts,
+  { book, mail, recipient, past, others }: DelegateView,
 ): Copy[] | Reason {
-  if (!deputy.withPrivate && (recipient.isPrivate || isPersonal(mail.sensitivity)))
+  if (!delegate.withPrivate && (recipient.isPrivate || isPersonal(mail.sensitivity)))
     return reason('cause.private');
-  if (deputy.isAddressed) return reason('cause.delegateIsRecipient');
-  const { possible, impossibleBecause, client } = deputy;
+  if (delegate.isAddressed) return reason('cause.delegateIsRecipient');
+  const { possible, impossibleBecause, client } = delegate;
   const { absent: _, client: __, ...same } = recipient;
   const read: RecipientFacts = { ...same, possible, impossibleBecause, ...(client && { client }) };
-  const own = planInDoubt(book, mail, read, past, others);
+  const own = planUnderUncertainty(book, mail, read, past, others);
   if (own.end.kind !== 'delivered') return reason('cause.noDelegateKey');
   const copies = own.copies.filter(({ deliverTo }) => deliverTo === recipient.address);
   const { asItCame, opened } = recipient.closed ?? { asItCame: false, opened: false };
   const open = copies.filter(({ untouched, decrypt }) => !(decrypt && !untouched ? opened : asItCame));
   if (open.length === 0) return reason('cause.onlyRecipientDecrypts');
-  return open.map((copy) => ({ ...copy, deliverTo: deputy.address, deputyFor: recipient.address }));
+  return open.map((copy) => ({ ...copy, deliverTo: delegate.address, deputyFor: recipient.address }));
 }
 
 /** The labels that senders give to mail that is about a person, not about work. */

@@ -7,12 +7,12 @@
  */
 
 import type { MailFacts, RecipientFacts, SignMethod } from './facts.ts';
-import { keysAskedFor } from './key-commands.ts';
+import { requestedKeyKinds } from './key-commands.ts';
 import type { Copy, RecipientPlan } from './plan.ts';
 import { methodName, reason } from './reasons.ts';
 
 export function planKeys(plan: RecipientPlan, mail: MailFacts, recipient: RecipientFacts): RecipientPlan {
-  const ordered = recipient.isOurs ? [] : keysAskedFor(mail.commands);
+  const ordered = recipient.isOurs ? [] : requestedKeyKinds(mail.commands);
   const ruled = plan.copies.flatMap(({ keys = [] }) => keys);
   const kinds = [...new Set([...ordered, ...ruled])];
   if (kinds.length === 0) return plan;

@@ -8,30 +8,30 @@
  */
 
 import { hasUnknownFiles } from './attachment-condition.ts';
-import { mayBeInDoubt, rulesInDoubt } from './candidate-rules.ts';
+import { candidateRules, hasUnknownFacts } from './candidate-rules.ts';
 import { protectsAsWell } from './compare-plans.ts';
-import type { CompiledRule, CompiledRuleBook } from './compile.ts';
+import type { CompiledRule, CompiledRuleSet } from './compile.ts';
 import { personOf } from './directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import { planRecipient, type RecipientPlan, UNPROTECTED } from './plan.ts';
 import { formatReason, type Reason, reason } from './reasons.ts';
-import { factsText } from './recorded-facts.ts';
+import { serialiseFacts } from './recorded-facts.ts';
 
 /** Why a mail is held that goes on when the directory has said it. */
 export const PERSON_UNKNOWN = 'person-unknown';
 
 /** As `planRecipient`. */
-export function planInDoubt(
-  book: CompiledRuleBook,
+export function planUnderUncertainty(
+  book: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[] = [],
   others: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
-  if (!mayBeInDoubt(mail, recipient)) return planRecipient(book, mail, recipient, past, others);
+  if (!hasUnknownFacts(mail, recipient)) return planRecipient(book, mail, recipient, past, others);
   const planBy = (rules: readonly CompiledRule[]): RecipientPlan =>
     planRecipient({ ...book, rules }, mail, recipient, past, others);
-  const { rules, endsSurely, sides } = rulesInDoubt(book, mail, recipient, past);
+  const { rules, endsSurely, sides } = candidateRules(book, mail, recipient, past);
   const [unknown] = [...sides].flatMap((side) => personOf(side, mail, recipient).unknown ?? []);
   if (!unknown && !hasUnknownFiles(mail)) return planBy(book.rules);
   const plans = rules.map((rule) => planBy([{ ...rule, matches: () => true }]));
@@ -89,4 +89,4 @@ const withoutClearSignatures = (plan: RecipientPlan): RecipientPlan => ({
 
 /** Equal for plans that do the same. */
 export const effectOf = ({ copies, end, keysApart, asks }: RecipientPlan): string =>
-  factsText([copies, end, keysApart, asks]);
+  serialiseFacts([copies, end, keysApart, asks]);

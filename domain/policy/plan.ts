@@ -5,7 +5,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import { type Action, isMoved, type Pass } from './actions.ts';
-import { type CompiledRuleBook, chooseRule } from './compile.ts';
+import { type CompiledRuleSet, chooseRule } from './compile.ts';
 import { commandsIn } from './condition.ts';
 import { CLIENT_KEY_MISSING, chooseEncryption, type EncryptionChoice } from './encryption.ts';
 import { directionOf, type MailFacts, type Method, type RecipientFacts, type SignMethod } from './facts.ts';
@@ -15,7 +15,7 @@ import { chooseFiles } from './large-files.ts';
 import { forMeeting } from './meeting-requests.ts';
 import { methodName, type Reason, reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
-import { asksOf, type RuleAsks } from './side-effects.ts';
+import { type SideEffects, sideEffectsOf } from './side-effects.ts';
 import { isTypoCommand } from './subject-commands.ts';
 
 /** `if-possible`: rather without than late. */
@@ -85,7 +85,7 @@ export interface RecipientPlan {
   /** Kinds of the author's keys that go to this recipient in a mail of their own; absent: none. */
   readonly keysApart?: readonly SignMethod[];
   /** Absent: nothing but the copies. */
-  readonly asks?: RuleAsks;
+  readonly asks?: SideEffects;
   /** A directory has not said what a rule asks about a person (plan-in-doubt.ts): at first the mail waits for it. */
   readonly inDoubt?: { readonly waitMs: number; readonly why: string };
   /** The plan depends on a lookup that failed (plan-failed-lookup.ts), and applies only after a wait: the reason. */
@@ -100,14 +100,14 @@ export const UNPROTECTED: Protection = { sign: null, signForm: 'clear', encrypt:
 
 /** `others`: facts about those whom the rules name (others-named.ts). */
 export function planRecipient(
-  book: CompiledRuleBook,
+  book: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[] = [],
   others: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
   const reasons: Reason[] = [];
-  let asks: RuleAsks | null = null;
+  let asks: SideEffects | null = null;
   const direction = directionOf(mail.zone, recipient.isOurs);
   reasons.push(reason(`step.direction.${direction}`));
   const plan = (rule: string | null, copies: Copy[], end: RecipientPlan['end']): RecipientPlan => ({
@@ -133,7 +133,7 @@ export function planRecipient(
   const name = chosen.rule.name;
   reasons.push(reason('step.rule', { rule: name }));
   if (recipient.keySearch) reasons.push(reason('step.keyLookup', { results: recipient.keySearch }));
-  asks = asksOf(chosen.rule, mail, recipient, reasons);
+  asks = sideEffectsOf(chosen.rule, mail, recipient, reasons);
   const copies: Copy[] = [];
   for (const written of chosen.rule.passes) {
     const pass = forMeeting(written, mail, book.book.meetingRequests, reasons);
@@ -159,7 +159,7 @@ export function planRecipient(
 function explained(
   end: RecipientPlan['end'],
   { when }: Rule,
-  { book }: CompiledRuleBook,
+  { book }: CompiledRuleSet,
   mail: MailFacts,
 ): RecipientPlan['end'] {
   if (end.kind !== 'back-to-sender' || end.failure !== 'no-rule-matches') return end;

@@ -4,17 +4,17 @@
  */
 import type { Pass } from './actions.ts';
 import { type Condition, commandsIn } from './condition.ts';
-import { knownAnswer } from './partial-match.ts';
+import { partialMatch } from './partial-match.ts';
 import type { Rule } from './rule.ts';
-import type { RuleBookProblem } from './schema-problems.ts';
+import type { RuleSetProblem } from './schema-problems.ts';
 
 const NONE: ReadonlySet<string> = new Set();
 /** Commands are obeyed from inside only. */
 const FROM_INSIDE = ['outgoing', 'internal'] as const;
 
-export function loweredProtections(rules: readonly Rule[]): RuleBookProblem[] {
+export function protectionDowngrades(rules: readonly Rule[]): RuleSetProblem[] {
   const commands = new Set(rules.flatMap(({ when }) => commandsIn(when)));
-  const told = new Map<string, RuleBookProblem>();
+  const problems = new Map<string, RuleSetProblem>();
   for (const command of commands)
     for (const direction of FROM_INSIDE) {
       const given = { direction, commands: new Set([command]) };
@@ -22,31 +22,31 @@ export function loweredProtections(rules: readonly Rule[]): RuleBookProblem[] {
       for (const [index, rule] of rules.entries()) {
         const protects = isProtective(rule);
         const isTurnedOn =
-          knownAnswer(rule.when, without) === 'never' && knownAnswer(rule.when, given) !== 'never';
+          partialMatch(rule.when, without) === 'never' && partialMatch(rule.when, given) !== 'never';
         const isTurnedOff =
-          knownAnswer(rule.when, given) === 'never' && knownAnswer(rule.when, without) !== 'never';
+          partialMatch(rule.when, given) === 'never' && partialMatch(rule.when, without) !== 'never';
         if (protects ? !isTurnedOff : !isTurnedOn) continue;
         // Who would decide in its place.
         const other = nextRule(rules, index, protects ? given : without, !protects, rule);
         if (!other) continue;
         const [weak, strong] = protects ? [other, rule] : [rule, other];
         const message = `the command '${command}' would remove protection and is ignored in that case: '${strong.name}' applies instead of '${weak.name}'`;
-        told.set(`${index} ${command}`, { path: `rules.${index}.when`, message });
+        problems.set(`${index} ${command}`, { path: `rules.${index}.when`, message });
       }
     }
-  return [...told.values()];
+  return [...problems.values()];
 }
 
 /** Behind `index`: the first rule that protects, or does not, up to the one that leaves no mail to the next. */
 function nextRule(
   rules: readonly Rule[],
   index: number,
-  known: Parameters<typeof knownAnswer>[1],
+  known: Parameters<typeof partialMatch>[1],
   protects: boolean,
   from: Rule,
 ): Rule | null {
   for (const rule of rules.slice(index + 1)) {
-    const answer = knownAnswer(rule.when, known);
+    const answer = partialMatch(rule.when, known);
     if (answer === 'never' || excludes(from.when, rule.when)) continue;
     if (isProtective(rule) === protects) return rule;
     if (answer === 'always') return null;

@@ -22,7 +22,7 @@ export class NotRecorded extends Error {
 const answersOf = new WeakMap<object, Map<string, unknown>>();
 
 /** The same facts, which remember what their functions answer from now on. */
-export function watchedFacts<Facts extends object>(facts: Facts): Facts {
+export function recordingFacts<Facts extends object>(facts: Facts): Facts {
   const watched = { ...facts } as Record<string, unknown>;
   for (const [name, fact] of Object.entries(facts)) {
     if (typeof fact === 'function') watched[name] = watchedFunction(fact as ByName);
@@ -41,9 +41,9 @@ function watchedFunction(ask: ByName): ByName {
 }
 
 /** Throws TypeError for what has no text, such as a function that was not watched. */
-export const factsText = (value: unknown): string => JSON.stringify(marked(value));
+export const serialiseFacts = (value: unknown): string => JSON.stringify(marked(value));
 
-export const factsIn = (text: string): unknown => unmarked(JSON.parse(text));
+export const parseFacts = (text: string): unknown => unmarked(JSON.parse(text));
 
 function marked(value: unknown): unknown {
   if (value === null) return null;

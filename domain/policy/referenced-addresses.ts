@@ -1,8 +1,8 @@
 /** People whom a rule names beside the recipients of a mail: who gets it too, and who is told of it. Pure. */
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import type { Action } from './actions.ts';
-import { mayBeInDoubt, rulesInDoubt } from './candidate-rules.ts';
-import { type CompiledRuleBook, chooseRule } from './compile.ts';
+import { candidateRules, hasUnknownFacts } from './candidate-rules.ts';
+import { type CompiledRuleSet, chooseRule } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 
 type Naming = Extract<Action, { do: 'forward' | 'alert' }>;
@@ -17,15 +17,15 @@ export function addressesIn(written: readonly string[]): string[] {
 }
 
 /** By the rule that decides about this recipient, or by each that may, while a directory has not said all about people. */
-export function othersNamed(
-  book: CompiledRuleBook,
+export function referencedAddresses(
+  book: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[],
   words: readonly Naming['do'][] = ['forward', 'alert'],
 ): string[] {
-  const rules = mayBeInDoubt(mail, recipient)
-    ? rulesInDoubt(book, mail, recipient, past).rules
+  const rules = hasUnknownFacts(mail, recipient)
+    ? candidateRules(book, mail, recipient, past).rules
     : [chooseRule(book, mail, recipient, past)];
   const actions = rules.flatMap((one) => one?.rule.passes.flatMap((pass) => pass.actions) ?? []);
   return addressesIn(

@@ -2,14 +2,14 @@
 
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { Condition } from './condition.ts';
-import { compileAsked, namedLists } from './named-lists.ts';
-import type { RuleBook } from './rule-set.ts';
+import { compileOperand, namedLists } from './named-lists.ts';
+import type { RuleSet } from './rule-set.ts';
 
-export function groupsAsked({ rules, lists }: RuleBook): Matcher {
+export function referencedGroups({ rules, lists }: RuleSet): Matcher {
   const named = namedLists(lists);
   const tests = rules
     .flatMap(({ when }) => groupsIn(when))
-    .map((asked) => compileAsked(asked, 'text', named));
+    .map((asked) => compileOperand(asked, 'text', named));
   return (group) => tests.some((test) => test(group));
 }
 

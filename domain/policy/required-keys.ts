@@ -2,13 +2,13 @@
  * Whether the decision about a recipient depends on a key that is not known: a rule asks for it, in a condition or as what it
  * would encrypt with. Only then is it worth a search. Pure.
  */
-import type { CompiledRuleBook } from './compile.ts';
+import type { CompiledRuleSet } from './compile.ts';
 import { directionOf, type MailFacts, type RecipientFacts, type SignMethod } from './facts.ts';
-import { planObeying } from './plan-commands.ts';
+import { planWithCommands } from './plan-commands.ts';
 
 /** Empty for whoever has a key of any kind: he is written to with that one. */
-export function keysAskedFor(
-  book: CompiledRuleBook,
+export function requiredKeys(
+  book: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[],
@@ -30,6 +30,6 @@ export function keysAskedFor(
     pdf: possible.pdf,
     ...(possible.webmail !== undefined && { webmail: possible.webmail }),
   };
-  planObeying(book, mail, { ...recipient, possible: watched }, past);
+  planWithCommands(book, mail, { ...recipient, possible: watched }, past);
   return [...asked];
 }

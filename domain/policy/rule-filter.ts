@@ -11,14 +11,14 @@ import type { MailFacts, RecipientFacts } from './facts.ts';
 export type Step = 'never' | 'on' | 'end';
 
 /** Gives the rule that the walk ends with. For the same facts, `ask` must say `never` each time or at no time. */
-export type RuleSieve<Rule> = (
+export type RuleFilter<Rule> = (
   rules: readonly Rule[],
   mail: MailFacts,
   recipient: RecipientFacts,
   ask: (rule: Rule, recipient: RecipientFacts) => Step,
 ) => Rule | null;
 
-interface Sifted<Rule> {
+interface Filtered<Rule> {
   /** So many of the book's rules were asked. */
   asked: number;
   /** Those of them that may hold for somebody. */
@@ -26,15 +26,15 @@ interface Sifted<Rule> {
 }
 
 /** Nearly every rule asks for the direction, so recipients who are ours are sifted apart from the others. */
-type BySide<Rule> = readonly [theirs: Sifted<Rule>, ours: Sifted<Rule>];
+type BySide<Rule> = readonly [theirs: Filtered<Rule>, ours: Filtered<Rule>];
 
 const FEW_RULES = 8; // Asking them again costs less than remembering.
 
 /** One for each kind of question. It remembers a mail for as long as its facts are in use. */
-export function ruleSieve<Rule>(): RuleSieve<Rule> {
+export function ruleFilter<Rule>(): RuleFilter<Rule> {
   const known = new WeakMap<MailFacts, Map<readonly Rule[], BySide<Rule>>>();
 
-  function siftedFor(rules: readonly Rule[], mail: MailFacts, isOurs: boolean): Sifted<Rule> {
+  function siftedFor(rules: readonly Rule[], mail: MailFacts, isOurs: boolean): Filtered<Rule> {
     const books = known.get(mail) ?? new Map<readonly Rule[], BySide<Rule>>();
     const sides: BySide<Rule> = books.get(rules) ?? [
       { asked: 0, left: [] },
@@ -46,8 +46,8 @@ export function ruleSieve<Rule>(): RuleSieve<Rule> {
 
   return (rules, mail, recipient, ask) => {
     if (rules.length <= FEW_RULES) return rules.find((rule) => ask(rule, recipient) === 'end') ?? null;
-    const sifted = siftedFor(rules, mail, recipient.isOurs);
-    for (const rule of sifted.left) if (ask(rule, recipient) === 'end') return rule;
+    const filtered = siftedFor(rules, mail, recipient.isOurs);
+    for (const rule of filtered.left) if (ask(rule, recipient) === 'end') return rule;
     let looks = 0;
     const watched = new Proxy(recipient, {
       get(facts, name: keyof RecipientFacts) {
@@ -55,12 +55,12 @@ export function ruleSieve<Rule>(): RuleSieve<Rule> {
         return facts[name];
       },
     });
-    while (sifted.asked < rules.length) {
-      const rule = rules[sifted.asked] as Rule;
+    while (filtered.asked < rules.length) {
+      const rule = rules[filtered.asked] as Rule;
       const before = looks;
       const step = ask(rule, watched);
-      sifted.asked += 1;
-      if (step !== 'never' || looks > before) sifted.left.push(rule);
+      filtered.asked += 1;
+      if (step !== 'never' || looks > before) filtered.left.push(rule);
       if (step === 'end') return rule;
     }
     return null;

@@ -8,21 +8,21 @@
 import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isMoved } from './actions.ts';
 import type { Condition } from './condition.ts';
-import { namedLists, patternsAsked } from './named-lists.ts';
+import { expandPatterns, namedLists } from './named-lists.ts';
 import type { Rule } from './rule.ts';
-import type { RuleBook } from './rule-set.ts';
+import type { RuleSet } from './rule-set.ts';
 
 /** Patterns of addresses, for `compilePatterns`. */
-export function ruledRecipients(book: RuleBook): string[] {
+export function ruleOnlyRecipients(book: RuleSet): string[] {
   const lists = namedLists(book.lists);
   const patterns = book.rules.filter(isElsewhere).flatMap(({ when }) => {
     const found = recipientsOf(when);
-    return found === 'everybody' ? ['*'] : found === 'unsaid' ? [] : patternsAsked(found, lists);
+    return found === 'everybody' ? ['*'] : found === 'unsaid' ? [] : expandPatterns(found, lists);
   });
   return [...new Set(patterns)].sort();
 }
 
-export function ruledRecipientMatcher(patterns: readonly string[]): Matcher {
+export function ruleOnlyRecipientMatcher(patterns: readonly string[]): Matcher {
   return patterns.length === 0 ? () => false : compilePatterns(patterns, 'address');
 }
 

@@ -3,15 +3,15 @@
  */
 import { z } from 'zod';
 import { type NamedDays, namedDayProblems, namedDaysSchema } from './date-lists.ts';
-import { commandDoubts, commandsInForce } from './key-commands.ts';
+import { commandsInForce, commandWarnings } from './key-commands.ts';
 import { listProblems, listsSchema, type NamedLists, namedLists } from './named-lists.ts';
-import type { RuleBookProblem } from './schema-problems.ts';
+import type { RuleSetProblem } from './schema-problems.ts';
 
 const COMMAND_WORDS_MAX = 50; // One for each language of Europe.
 const written = z.string().min(1).max(1000);
 
 /** As they stand in a rule book. */
-export const nameSchemas = {
+export const definitionSchemas = {
   /** Subject line commands: word in a rule → what the sender writes, without braces. Some are there without it (key-commands.ts). */
   commands: z
     .record(
@@ -25,25 +25,25 @@ export const nameSchemas = {
   days: namedDaysSchema.optional(),
 };
 
-const names = z.strictObject(nameSchemas);
+const names = z.strictObject(definitionSchemas);
 type WrittenNames = z.infer<typeof names>;
 
-export interface BookNames {
+export interface Definitions {
   /** By command: what senders write, by `commandWord`. */
   readonly commands: Readonly<Record<string, readonly string[]>>;
   readonly lists: NamedLists;
   readonly days: NamedDays;
 }
 
-export const namesOf = ({ commands, lists, days = {} }: WrittenNames): BookNames => ({
+export const definitionsOf = ({ commands, lists, days = {} }: WrittenNames): Definitions => ({
   commands: commandsInForce(commands),
   lists: namedLists(lists),
   days,
 });
 
-export const nameProblems = ({ lists = {}, days = {} }: WrittenNames): RuleBookProblem[] => [
+export const definitionProblems = ({ lists = {}, days = {} }: WrittenNames): RuleSetProblem[] => [
   ...listProblems(lists),
   ...namedDayProblems(days),
 ];
 
-export const nameDoubts = ({ commands }: WrittenNames): RuleBookProblem[] => commandDoubts(commands);
+export const nameWarnings = ({ commands }: WrittenNames): RuleSetProblem[] => commandWarnings(commands);

@@ -12,14 +12,14 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 import type { Action } from './actions.ts';
 import { CONDITION_KINDS, schemaOfCondition } from './condition.ts';
 import type { Rule } from './rule.ts';
-import { type RuleBook, readRuleBook } from './rule-set.ts';
+import { parseRuleSet, type RuleSet } from './rule-set.ts';
 import { typoTarget } from './subject-commands.ts';
 
-export const RULE_BOOK_STREAM = 'policy/rule-book';
+export const RULE_SET_STREAM = 'policy/rule-book';
 
 /** Null: the book that all have in common. */
-export const ruleBookStream = (organisation: string | null): string =>
-  organisation === null ? RULE_BOOK_STREAM : `${RULE_BOOK_STREAM}/${organisation}`;
+export const ruleSetStream = (organisation: string | null): string =>
+  organisation === null ? RULE_SET_STREAM : `${RULE_SET_STREAM}/${organisation}`;
 
 /** That of all keys but the `OLD_KEYS`, of commands with several words, and of the newest actions and words of actions. */
 const NEW_WORDS = 2;
@@ -35,13 +35,13 @@ const NEW_ACTIONS: ReadonlySet<string> = new Set([
   'alert',
 ] satisfies Action['do'][]);
 /** That of the newest word that this program knows. */
-export const RULE_BOOK_SCHEMA = Math.max(
+export const RULE_SET_SCHEMA = Math.max(
   WITH_COMMAND_FORMS,
   ...Object.values(CONDITION_KINDS).map(({ since }) => since),
 );
 
-export type RuleBookCommand =
-  | { readonly type: 'SaveRuleBookDraft'; readonly book: RuleBook; readonly at: Instant }
+export type RuleSetCommand =
+  | { readonly type: 'SaveRuleBookDraft'; readonly book: RuleSet; readonly at: Instant }
   | { readonly type: 'DiscardRuleBookDraft'; readonly at: Instant }
   /** `seen`: when the draft that is meant was saved. */
   | { readonly type: 'PublishRuleBookDraft'; readonly seen?: Instant | undefined; readonly at: Instant }
@@ -56,13 +56,13 @@ export type RuleBookCommand =
   /** The book before the present one is published again; a draft stays. */
   | { readonly type: 'UndoRuleBook'; readonly at: Instant };
 
-export type RuleBookEvent =
-  | { readonly type: 'RuleBookDraftSaved'; readonly book: RuleBook; readonly at: Instant }
+export type RuleSetEvent =
+  | { readonly type: 'RuleBookDraftSaved'; readonly book: RuleSet; readonly at: Instant }
   | { readonly type: 'RuleBookDraftDiscarded'; readonly at: Instant }
   | { readonly type: 'RuleBookDraftScheduled'; readonly from: Instant | null; readonly at: Instant }
-  | { readonly type: 'RuleBookPublished'; readonly book: RuleBook; readonly at: Instant };
+  | { readonly type: 'RuleBookPublished'; readonly book: RuleSet; readonly at: Instant };
 
-export type RuleBookRefusal =
+export type RuleSetRefusal =
   | 'malformed'
   | 'no-draft'
   | 'draft-changed'
@@ -70,31 +70,31 @@ export type RuleBookRefusal =
   | 'time-is-past'
   | 'nothing-before';
 
-export interface RuleBookRecord {
-  readonly published: { readonly book: RuleBook; readonly at: Instant } | null;
-  readonly draft: { readonly book: RuleBook; readonly at: Instant; readonly from?: Instant | null } | null;
+export interface RuleSetRecord {
+  readonly published: { readonly book: RuleSet; readonly at: Instant } | null;
+  readonly draft: { readonly book: RuleSet; readonly at: Instant; readonly from?: Instant | null } | null;
   /** What was in force before; absent: nothing. */
-  readonly before?: RuleBook | undefined;
+  readonly before?: RuleSet | undefined;
 }
 
-export const ruleBookDecider: Decider<RuleBookCommand, RuleBookEvent, RuleBookRecord, RuleBookRefusal> = {
+export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord, RuleSetRefusal> = {
   zero: { published: null, draft: null },
   decide,
   evolve,
   schemas: {
-    RuleBookDraftSaved: RULE_BOOK_SCHEMA,
+    RuleBookDraftSaved: RULE_SET_SCHEMA,
     RuleBookDraftDiscarded: 1,
     RuleBookDraftScheduled: 1,
-    RuleBookPublished: RULE_BOOK_SCHEMA,
+    RuleBookPublished: RULE_SET_SCHEMA,
   },
   // A book without the newest words can be published while a cluster is being upgraded.
-  schemaOf: (event) => ('book' in event ? schemaOfBook(event.book) : 1),
+  schemaOf: (event) => ('book' in event ? schemaOfRuleSet(event.book) : 1),
 };
 
 /** Beside them each key of a book is new. */
 const OLD_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
 
-export function schemaOfBook(book: RuleBook): number {
+export function schemaOfRuleSet(book: RuleSet): number {
   const words = Object.values(book.commands).flat().map(commandWord);
   if (words.some((word) => /^\[.+\]$/.test(word) || typoTarget(word) !== null)) return WITH_COMMAND_FORMS;
   const isOld =
@@ -118,7 +118,7 @@ function schemaOfRule({ when, passes }: Rule): number {
   return Math.max(schemaOfCondition(when), isNew ? NEW_WORDS : 1, hasWebmail ? WITH_WEBMAIL : 1);
 }
 
-function decide(command: RuleBookCommand, record: RuleBookRecord): Decision<RuleBookEvent, RuleBookRefusal> {
+function decide(command: RuleSetCommand, record: RuleSetRecord): Decision<RuleSetEvent, RuleSetRefusal> {
   const { draft } = record;
   const { at } = command;
   const from = draft?.from ?? null;
@@ -126,7 +126,7 @@ function decide(command: RuleBookCommand, record: RuleBookRecord): Decision<Rule
   switch (command.type) {
     case 'SaveRuleBookDraft': {
       if (from !== null) return refuse('draft-is-scheduled');
-      const read = readRuleBook(command.book);
+      const read = parseRuleSet(command.book);
       if ('problems' in read) return refuse('malformed');
       return accept({ type: 'RuleBookDraftSaved', book: read.book, at: command.at });
     }
@@ -147,13 +147,13 @@ function decide(command: RuleBookCommand, record: RuleBookRecord): Decision<Rule
     case 'UndoRuleBook': {
       if (!record.before) return refuse('nothing-before');
       if (from !== null) return refuse('draft-is-scheduled');
-      const kept: RuleBookEvent[] = draft ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }] : [];
+      const kept: RuleSetEvent[] = draft ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }] : [];
       return accept({ type: 'RuleBookPublished', book: record.before, at }, ...kept);
     }
   }
 }
 
-function evolve(record: RuleBookRecord, event: RuleBookEvent): RuleBookRecord {
+function evolve(record: RuleSetRecord, event: RuleSetEvent): RuleSetRecord {
   switch (event.type) {
     case 'RuleBookDraftSaved':
       return { ...record, draft: { book: event.book, at: event.at } };

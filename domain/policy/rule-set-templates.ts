@@ -1,11 +1,11 @@
 /** Three rule books to begin with. Bounces, incoming and internal mail are treated as by the rules of a new gateway. */
 import type { Action } from './actions.ts';
-import { DEFAULT_RULE_BOOK } from './default-rule-set.ts';
+import { DEFAULT_RULE_SET } from './default-rule-set.ts';
 import type { Rule } from './rule.ts';
-import type { RuleBook } from './rule-set.ts';
+import type { RuleSet } from './rule-set.ts';
 
-export const READY_BOOKS = ['where-possible', 'board-and-hr', 'everything-or-pdf'] as const;
-export type ReadyBook = (typeof READY_BOOKS)[number];
+export const RULE_SET_TEMPLATES = ['where-possible', 'board-and-hr', 'everything-or-pdf'] as const;
+export type RuleSetTemplate = (typeof RULE_SET_TEMPLATES)[number];
 
 const OUTGOING = { direction: 'outgoing' } as const;
 const SIGN: Action = { do: 'sign', form: 'clear' };
@@ -53,18 +53,18 @@ const MISTYPED: Rule = {
   passes: [{ actions: [{ do: 'backToSender' }] }],
 };
 
-function withOutgoing(outgoing: readonly Rule[]): RuleBook {
+function withOutgoing(outgoing: readonly Rule[]): RuleSet {
   return {
     version: 1,
     commands: { secure: [...SECURE_WORDS, ...SECURE_WORDS.map((word) => `[${word}]`)], mistyped: '~secure' },
-    rules: DEFAULT_RULE_BOOK.rules.flatMap((rule) =>
+    rules: DEFAULT_RULE_SET.rules.flatMap((rule) =>
       rule.name === 'Outgoing' ? [MISTYPED, ...outgoing] : [rule],
     ),
   };
 }
 
 /** `confidential`: for `board-and-hr`, the senders whose mail never leaves in clear, as patterns. */
-export function readyBook(name: ReadyBook, confidential: readonly string[] = []): RuleBook {
+export function ruleSetTemplate(name: RuleSetTemplate, confidential: readonly string[] = []): RuleSet {
   switch (name) {
     case 'where-possible':
       return withOutgoing(WHERE_POSSIBLE);

@@ -2,7 +2,7 @@
 import { addressPatterns } from '#domain/formats/patterns/address-pattern.ts';
 import { isWholeAddress } from '#domain/formats/patterns/pattern.ts';
 import type { Condition } from './condition.ts';
-import { askedOf, type NamedLists } from './named-lists.ts';
+import { type NamedLists, splitPatterns } from './named-lists.ts';
 import type { Rule } from './rule.ts';
 
 /** Places in the book, in order; some of these rules may not hold after all. `address` is in lower case. */
@@ -21,7 +21,7 @@ export function rulesByRecipient(rules: readonly Rule[], lists: NamedLists): (ad
 function onlyFor(c: Condition, lists: NamedLists): string[] | null {
   if ('all' in c) return c.all.map((member) => onlyFor(member, lists)).find((only) => only !== null) ?? null;
   if (!('recipient' in c)) return null;
-  const { names, own } = askedOf(c.recipient, 'address', lists);
+  const { names, own } = splitPatterns(c.recipient, 'address', lists);
   const patterns = addressPatterns(own);
   return names.length === 0 && patterns.every(isWholeAddress) ? patterns : null;
 }

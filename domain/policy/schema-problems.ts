@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 
-export interface RuleBookProblem {
+export interface RuleSetProblem {
   /** Path into the rule book, e.g. `rules.2.passes.0.actions.1`. */
   readonly path: string;
   readonly message: string;
@@ -12,10 +12,10 @@ type Issue = z.core.$ZodIssue;
 type Step = PropertyKey;
 
 /** `input` is the whole that was refused. */
-export function schemaProblems(issue: Issue, input: unknown, above: readonly Step[] = []): RuleBookProblem[] {
+export function schemaProblems(issue: Issue, input: unknown, above: readonly Step[] = []): RuleSetProblem[] {
   const path = [...above, ...issue.path];
   const value = valueAt(input, path);
-  const problem = (message: string): RuleBookProblem[] => [{ path: path.join('.'), message }];
+  const problem = (message: string): RuleSetProblem[] => [{ path: path.join('.'), message }];
   const last = path.at(-1);
   if (last === 'otherwise' && (value === undefined || value === null))
     return problem('specify what happens when no method is possible: back-to-sender, hold or clear');

@@ -5,18 +5,18 @@
  */
 import type { Condition } from './condition.ts';
 import { DIRECTIONS } from './coverage.ts';
-import { knownAnswer } from './partial-match.ts';
+import { partialMatch } from './partial-match.ts';
 import type { Rule } from './rule.ts';
-import type { RuleBookProblem } from './schema-problems.ts';
+import type { RuleSetProblem } from './schema-problems.ts';
 
-export function shadowedRules(rules: readonly Rule[]): RuleBookProblem[] {
+export function shadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
   /** Of each direction the rule that leaves none of its mail to the next. */
   const last = new Map<string, Rule>();
   /** Conditions that all have to hold, and the rules so far that have them: what it costs grows with the book, not its square. */
   const having = new Map<string, number[]>();
   const needed = rules.map(({ when }) => partsOf(when));
   return rules.flatMap((rule, index) => {
-    const open = DIRECTIONS.filter((direction) => knownAnswer(rule.when, { direction }) !== 'never');
+    const open = DIRECTIONS.filter((direction) => partialMatch(rule.when, { direction }) !== 'never');
     const before = open.map((direction) => last.get(direction));
     const byDirection = before.every((one) => one !== undefined) ? before[0] : undefined;
     const parts = needed[index]!;
@@ -25,7 +25,7 @@ export function shadowedRules(rules: readonly Rule[]): RuleBookProblem[] {
       for (const part of parts)
         having.set(part, [...(having.get(part) ?? []), index].slice(0, RULES_A_PART_MAX));
       for (const direction of open)
-        if (!last.has(direction) && knownAnswer(rule.when, { direction }) === 'always')
+        if (!last.has(direction) && partialMatch(rule.when, { direction }) === 'always')
           last.set(direction, rule);
     }
     if (!found) return [];

@@ -5,7 +5,7 @@ import { type Reason, reason } from './reasons.ts';
 import { addressesIn } from './referenced-addresses.ts';
 import type { Rule } from './rule.ts';
 
-export interface RuleAsks {
+export interface SideEffects {
   /** The sender is told what became of the mail. */
   readonly acknowledge: boolean;
   readonly alertTo: readonly string[];
@@ -16,12 +16,12 @@ export interface RuleAsks {
 }
 
 /** Null: nothing. */
-export function asksOf(
+export function sideEffectsOf(
   { passes }: Rule,
   mail: MailFacts,
   recipient: RecipientFacts,
   reasons: Reason[],
-): RuleAsks | null {
+): SideEffects | null {
   const actions = passes.flatMap((pass) => pass.actions);
   const acknowledge = actions.some((action) => action.do === 'acknowledge');
   const alertTo = addressesIn(actions.flatMap((action) => (action.do === 'alert' ? action.to : [])));

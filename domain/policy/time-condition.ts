@@ -1,9 +1,9 @@
 /** The condition about when a mail came in: weekdays, hours, dates and named days, by the clock of a time zone. */
 import { z } from 'zod';
-import type { ConditionRow } from './condition-kind.ts';
+import type { ConditionDefinition } from './condition-kind.ts';
 import { compileDays } from './date-lists.ts';
 import { clockIn, dayBefore, isDate, isTimeZone, weekdayOf } from './local-time.ts';
-import type { BookNames } from './rule-set-definitions.ts';
+import type { Definitions } from './rule-set-definitions.ts';
 
 const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 
@@ -47,7 +47,7 @@ function dayOf(date: string, minute: number, { begin, end }: Range): string | nu
 
 const ALL_DAY: Range = { begin: 0, end: MINUTES_A_DAY };
 
-function problemsOf({ zone, hours, days, from, until, weekdays }: Time, names: BookNames): string[] {
+function problemsOf({ zone, hours, days, from, until, weekdays }: Time, names: Definitions): string[] {
   const dates = [from, until].filter((date) => date !== undefined);
   return [
     ...(isTimeZone(zone) ? [] : [`unknown time zone '${zone}': use a name such as Europe/Berlin`]),
@@ -65,7 +65,7 @@ function problemsOf({ zone, hours, days, from, until, weekdays }: Time, names: B
   ];
 }
 
-export const time: ConditionRow<Time> = {
+export const time: ConditionDefinition<Time> = {
   since: 2,
   schema: z.strictObject({
     weekdays: z.array(z.enum(WEEKDAYS)).min(1).optional(),

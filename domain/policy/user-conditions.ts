@@ -1,28 +1,28 @@
 /** What rules ask about one person, and what they would be told. Pure. */
 
 import { type Condition, compileCondition, type SingleCondition } from './condition.ts';
-import type { Answer } from './condition-kind.ts';
+import type { PartialMatch } from './condition-kind.ts';
 import type { MailFacts, PersonFacts, RecipientFacts } from './facts.ts';
-import type { RuleBook } from './rule-set.ts';
-import { type BookNames, namesOf } from './rule-set-definitions.ts';
+import type { RuleSet } from './rule-set.ts';
+import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 
-export interface PersonAsked {
+export interface UserCondition {
   readonly rule: string;
   /** Of the kind `group` or `attribute`. */
   readonly condition: SingleCondition;
   /** `perhaps`: a directory does not say it. */
-  readonly answer: Answer;
+  readonly answer: PartialMatch;
 }
 
 /** Of every rule that asks about groups or attributes, as if the person were the sender, or the recipient, of a mail. */
-export function askedAboutPerson(book: RuleBook, person: PersonFacts): PersonAsked[] {
-  const names = namesOf(book);
+export function userConditions(book: RuleSet, person: PersonFacts): UserCondition[] {
+  const names = definitionsOf(book);
   return book.rules.flatMap(({ name: rule, when }) =>
     aboutPeople(when).map((condition) => ({ rule, condition, answer: answerOf(condition, names, person) })),
   );
 }
 
-function answerOf(condition: SingleCondition, names: BookNames, person: PersonFacts): Answer {
+function answerOf(condition: SingleCondition, names: Definitions, person: PersonFacts): PartialMatch {
   const mail = { senderPerson: person } as MailFacts;
   const holds = compileCondition(condition, names)(mail, { person } as RecipientFacts);
   if (person.unknown && (!holds || person.unknown.isOld)) return 'perhaps';

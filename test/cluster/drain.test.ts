@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -17,12 +17,12 @@ import { runningCommand } from './running-command.ts';
 const WITHIN_MS = 120_000;
 const DOMAIN = 'ours.example';
 const GIVEN_UP = 'given-up.example';
-const REST: RuleBook['rules'][number] = {
+const REST: RuleSet['rules'][number] = {
   name: 'rest',
   when: { always: true },
   passes: [{ actions: [{ do: 'nothing' }] }],
 };
-const REVIEW: RuleBook['rules'][number] = {
+const REVIEW: RuleSet['rules'][number] = {
   name: 'review',
   when: { recipient: 'review@*' },
   passes: [{ actions: [{ do: 'hold' }] }],
@@ -77,7 +77,7 @@ after(async () => {
   await ofSender.close();
 });
 
-async function publish(rules: RuleBook['rules']): Promise<void> {
+async function publish(rules: RuleSet['rules']): Promise<void> {
   const { version } = await stays.admin.query<{ version: number }>('policy.state');
   await stays.admin.change('policy.saveDraft', { book: { version: 1, commands: {}, rules }, version });
   await stays.admin.change('policy.publish', { version: version + 1, reason: 'test' });

@@ -12,7 +12,7 @@ import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { dies } from '../support/cluster/kill-gateway.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';
@@ -87,12 +87,10 @@ async function conversationWith(recipient: string): Promise<Conversation> {
 }
 
 /** Waits until the standby tells it so. */
-async function tells(holds: (status: GatewayStatus) => boolean): Promise<readonly ToldAlarm[]> {
-  let last: { status: GatewayStatus; alarms: readonly ToldAlarm[] } | null = null;
+async function tells(holds: (status: GatewayStatus) => boolean): Promise<readonly Alert[]> {
+  let last: { status: GatewayStatus; alarms: readonly Alert[] } | null = null;
   const asked = async (): Promise<boolean> => {
-    last = await standby.admin.query<{ status: GatewayStatus; alarms: readonly ToldAlarm[] }>(
-      'status.overview',
-    );
+    last = await standby.admin.query<{ status: GatewayStatus; alarms: readonly Alert[] }>('status.overview');
     return holds(last.status);
   };
   await until(asked, WITHIN_MS, () => `${JSON.stringify(last, null, 1)}\n${cluster.output()}`);

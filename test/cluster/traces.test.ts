@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { MailFlow, MailPage, MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { HeldEverywhere } from '#node/admin/features/mail/queue/queue-types.ts';
 import { stopEngines } from '../support/cluster/etcd-leash.ts';
@@ -91,7 +91,7 @@ describe('the traces of a cluster', () => {
     const byHand = `byhand@${DOMAIN}`;
     const { version, published } = await first.admin.query<{
       version: number;
-      published: { book: RuleBook };
+      published: { book: RuleSet };
     }>('policy.state');
     const hold = { name: 'By hand', when: { recipient: byHand }, passes: [{ actions: [{ do: 'hold' }] }] };
     const book = { ...published.book, rules: [hold, ...published.book.rules] };

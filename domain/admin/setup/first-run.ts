@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
-import { READY_BOOKS } from '#domain/policy/rule-set-templates.ts';
+import { RULE_SET_TEMPLATES } from '#domain/policy/rule-set-templates.ts';
 
 export const firstRunStream = (node: string): string => `first-run/${node}`;
 
@@ -66,7 +66,7 @@ export const answersSchema = z.strictObject({
     ])
     .nullish(),
   rules: z
-    .strictObject({ book: z.enum(READY_BOOKS), always: z.array(word).max(LIST_MAX).default([]) })
+    .strictObject({ book: z.enum(RULE_SET_TEMPLATES), always: z.array(word).max(LIST_MAX).default([]) })
     .nullish(),
 });
 

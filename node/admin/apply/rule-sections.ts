@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
-import { coverageGaps, gapWords } from '#domain/policy/coverage.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { coverageGaps, describeGap } from '#domain/policy/coverage.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
 import type {
@@ -40,7 +40,7 @@ async function planBook(
   organisation?: string,
 ): Promise<Step[]> {
   const { gateway } = planning;
-  const read = readRuleBook(given);
+  const read = parseRuleSet(given);
   if ('problems' in read) {
     for (const problem of read.problems) planning.problem(within(path, problem.path), problem.message);
     return [];
@@ -49,7 +49,7 @@ async function planBook(
   const isNew =
     organisation !== undefined && !(await organisationsOf(gateway)).some(({ name }) => name === organisation);
   const state = isNew ? null : await stateOf(gateway, organisation);
-  const present = state?.published?.book ?? DEFAULT_RULE_BOOK;
+  const present = state?.published?.book ?? DEFAULT_RULE_SET;
   const lines = difference(present, book);
   if (state?.isCommon) lines.push('~ rules of its own, in place of the common ones');
   if (lines.length === 0) return [];
@@ -60,7 +60,7 @@ async function planBook(
   // The gateway knows the groups and attributes of people, too.
   const { doubts } = await gateway.change<RuleSource>('policy.checkSource', { source: JSON.stringify(book) });
   for (const doubt of doubts) planning.doubt(within(path, doubt.path), doubt.message);
-  for (const gap of coverageGaps(book)) planning.doubt(path, gapWords(gap));
+  for (const gap of coverageGaps(book)) planning.doubt(path, describeGap(gap));
   const run = async (reason: string): Promise<void> => {
     const { version } = state ?? (await stateOf(gateway, organisation));
     // A draft that is there waits for a second person, whose approval is for that version.
@@ -75,7 +75,7 @@ async function planBook(
 
 export const ruleBookSection: Section = {
   name: 'ruleBook',
-  present: async (gateway) => (await stateOf(gateway)).published?.book ?? DEFAULT_RULE_BOOK,
+  present: async (gateway) => (await stateOf(gateway)).published?.book ?? DEFAULT_RULE_SET,
   plan: (given, planning) => planBook(planning, ['ruleBook'], given),
 };
 

@@ -10,7 +10,7 @@ import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { flowMetrics } from '#node/admin/features/monitoring/metrics/flow-metrics.ts';
-import { isReady, toldAlarms } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { CLUSTER_CONDITIONS } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-types.ts';
@@ -48,7 +48,7 @@ export function serveHealth(app: FastifyInstance, sources: HealthSources): void 
     const status = await statusOrNull(sources.status);
     const ready = status !== null && isReady(status);
     const alarms =
-      status === null ? ['status-unreachable'] : toldAlarms(status, Date.now()).map((a) => a.code);
+      status === null ? ['status-unreachable'] : allAlerts(status, Date.now()).map((a) => a.code);
     const mode = status === null ? 'unknown' : (status.cluster?.condition ?? 'single');
     return reply.code(ready ? 200 : 503).send({ ready, mode, alarms });
   });
@@ -137,7 +137,7 @@ function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void
     for (const item of [alarms, ends]) item.reset();
     if (status === null) return;
     backup.set(Math.floor((status.backupAtMs ?? 0) / 1000));
-    for (const { code, severity } of toldAlarms(status, Date.now())) alarms.inc({ code, severity });
+    for (const { code, severity } of allAlerts(status, Date.now())) alarms.inc({ code, severity });
     for (const [kind, atMs] of Object.entries(status.firstEndsMs))
       ends.set({ kind }, Math.floor(atMs / 1000));
   };

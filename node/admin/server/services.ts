@@ -36,9 +36,9 @@ import { guardedRelease } from '#node/admin/features/mail/queue/cluster-queue.ts
 import { type DigestService, digestService } from '#node/admin/features/mail/queue/quarantine-digest.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { tlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
-import type { AlarmWatch } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
-import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
+import { channelAlerts } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
 import { statusService } from '#node/admin/features/monitoring/status/status-service.ts';
 import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
@@ -58,11 +58,11 @@ import type { recordReader } from '#node/admin/features/policy/records/record-re
 import { dryRunLookups } from '#node/admin/features/policy/rules/dry-run-lookups.ts';
 import { dryRuns } from '#node/admin/features/policy/rules/dry-runs.ts';
 import { policyService } from '#node/admin/features/policy/rules/policy-service.ts';
-import { backupAlarms } from '#node/admin/features/system/backup/backup-alerts.ts';
+import { backupAlerts } from '#node/admin/features/system/backup/backup-alerts.ts';
 import type { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { backupService } from '#node/admin/features/system/backup/backup-service.ts';
 import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
-import { systemAlarms } from '#node/admin/features/system/host/system-alerts.ts';
+import { systemAlerts } from '#node/admin/features/system/host/system-alerts.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import {
   applianceKeeper,
@@ -74,7 +74,7 @@ import { serverCertificatesService } from '#node/admin/features/system/server-ce
 import { settingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
 import { settingsService } from '#node/admin/features/system/settings/settings-service.ts';
 import { setupService } from '#node/admin/features/system/setup/setup-service.ts';
-import { upgradeAlarms } from '#node/admin/features/system/upgrade/upgrade-alerts.ts';
+import { upgradeAlerts } from '#node/admin/features/system/upgrade/upgrade-alerts.ts';
 import { upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
@@ -82,7 +82,7 @@ import type { readings } from '#node/admin/features/users/directory-sync/reading
 import { erasureService } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import type { AlarmSources } from '#node/admin/server/api/alert-source.ts';
+import type { AlertSources } from '#node/admin/server/api/alert-source.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
@@ -107,7 +107,7 @@ type FeatureServices = ReturnType<typeof featureServices>['services'];
 /** One set of read models, one clock, and the clients that the process keeps open. */
 export interface ServerDeps extends ServiceDeps {
   readonly nowMs: () => number;
-  readonly alarmWatch: AlarmWatch;
+  readonly alarmWatch: AlertMonitor;
   readonly cluster: ReturnType<typeof clusterClient>;
   readonly others: ReturnType<typeof othersClient>;
   readonly fetch: ReturnType<typeof fetchClient>;
@@ -148,16 +148,16 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const trace = clusterTraces(askTraces);
   const applier = settingsApplier(deps);
   const cloud = cloudService(deps, cloudTests(deps, askTraces));
-  const alarmSources: AlarmSources = {
+  const alarmSources: AlertSources = {
     // One line for each topic that has alarms of its own (docs/development/developing.md).
     checkpointStamps: checkpointStampAlarms(models),
-    channels: channelAlarms(deps),
-    backup: backupAlarms(deps),
+    channels: channelAlerts(deps),
+    backup: backupAlerts(deps),
     signIn: breakGlassAlarms(deps),
-    system: systemAlarms(deps),
+    system: systemAlerts(deps),
     serverCertificates: renewalAlarms(deps),
     network: networkAlarms(applianceKeeper()),
-    upgrade: upgradeAlarms(models),
+    upgrade: upgradeAlerts(models),
   };
   const status = statusService(deps, alarmSources);
   const upgrading = upgrades(deps, status, installerAt(process.env.SEALGATE_UPGRADE_SOCKET));

@@ -9,8 +9,8 @@ import { serveTraces } from '#node/admin/features/mail/messages/serve-traces.ts'
 import { clusterQueue } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { localQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { serveQueueRequest } from '#node/admin/features/mail/queue/serve-queue.ts';
-import { answerAlarmMail } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
-import { alarmWatch } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import { handleAlertEmailRequest } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
+import { createAlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { alertsJob } from '#node/admin/features/monitoring/alerts/alerts-job.ts';
 import { localRecords } from '#node/admin/features/policy/records/local-records.ts';
 import { recordReader } from '#node/admin/features/policy/records/record-reader.ts';
@@ -82,7 +82,7 @@ export const start: StartProcess = async (context) => {
   const waiting = localQueue({ ...deps, journal, looks, traces: held });
   const queue = clusterQueue(waiting, gateways, others.waiting);
   const mailDeps = { ...deps, gateways, others, nowMs };
-  const watch = alarmWatch({ ...mailDeps, fetch, leads: () => cluster.leads('alarms') });
+  const watch = createAlertMonitor({ ...mailDeps, fetch, leads: () => cluster.leads('alarms') });
   const backups = backupRunner({ ...deps, nowMs });
   const reading = { ...deps, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
   const outbox = shutdown.add(sessionOutbox(reading, outboxFile(layout)));
@@ -95,7 +95,7 @@ export const start: StartProcess = async (context) => {
       (request) =>
         services.system.answer(request) ??
         upgrading.answer(request) ??
-        answerAlarmMail(mailDeps, request) ??
+        handleAlertEmailRequest(mailDeps, request) ??
         serveQueueRequest(waiting, request),
       log,
     ),

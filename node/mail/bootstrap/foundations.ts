@@ -4,8 +4,8 @@
  * Idempotent: run at every start, by whichever process comes first; a crash half-way is finished at the next start.
  */
 
-import { defaultRuleBookIn } from '#domain/policy/default-rule-set.ts';
-import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-set-record.ts';
+import { defaultRuleSetIn } from '#domain/policy/default-rule-set.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -28,12 +28,12 @@ export async function ensureInitialState(
     atMs,
   });
   await authority.ensure(meta('authority'));
-  const { length } = await ledger.readStream(RULE_BOOK_STREAM);
+  const { length } = await ledger.readStream(RULE_SET_STREAM);
   if (length < 2) {
-    const save = { type: 'SaveRuleBookDraft' as const, book: defaultRuleBookIn(readsFormat()), at: atMs };
-    if (length === 0) await execute(ledger, ruleBookDecider, RULE_BOOK_STREAM, save, meta('draft'));
+    const save = { type: 'SaveRuleBookDraft' as const, book: defaultRuleSetIn(readsFormat()), at: atMs };
+    if (length === 0) await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta('draft'));
     const publish = { type: 'PublishRuleBookDraft' as const, at: atMs };
-    await execute(ledger, ruleBookDecider, RULE_BOOK_STREAM, publish, meta('publish'));
+    await execute(ledger, ruleSetDecider, RULE_SET_STREAM, publish, meta('publish'));
   }
   if (!settings.tryOut) return;
   const stream = mailDomainStream(DEMO_DOMAIN);

@@ -7,10 +7,10 @@
 import { Readable } from 'node:stream';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
 import {
+  type AuthResult,
   type CheckedMail,
   type CheckResults,
-  type ResultWord,
-  resultWord,
+  parseAuthResult,
 } from '#domain/policy/mail-authentication.ts';
 import { mayConnect } from '#node/platform/fetch/address-guard.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
@@ -46,13 +46,13 @@ export async function checkMail(
     const spf = found.spf || null;
     // A server of the own network has taken it from somebody whom only that server has seen.
     const isRelayed = !mayConnect(peerAddress, null) && spf?.status.result !== 'pass';
-    const dkimWords = (dkim.results ?? []).map(({ status }) => resultWord(status.result));
-    const dmarcWord = dmarc ? resultWord(dmarc.status.result) : 'none';
+    const dkimWords = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
+    const dmarcWord = dmarc ? parseAuthResult(dmarc.status.result) : 'none';
     const words: CheckResults = {
-      spf: isRelayed ? 'none' : resultWord(spf?.status.result),
+      spf: isRelayed ? 'none' : parseAuthResult(spf?.status.result),
       dkim: best(dkimWords),
       dmarc: isRelayed && dmarcWord === 'fail' ? 'none' : dmarcWord,
-      arc: arc ? resultWord(arc.status.result) : 'none',
+      arc: arc ? parseAuthResult(arc.status.result) : 'none',
     };
     const parts = [
       ...(dkim.results ?? []).map(({ info }) => info),
@@ -72,10 +72,10 @@ export async function checkMail(
   }
 }
 
-const RANKS: readonly ResultWord[] = ['pass', 'temperror', 'fail', 'policy', 'permerror', 'neutral', 'none'];
+const RANKS: readonly AuthResult[] = ['pass', 'temperror', 'fail', 'policy', 'permerror', 'neutral', 'none'];
 
 /** One good signature is enough (RFC 6376 §6.1). */
-const best = (words: readonly ResultWord[]): ResultWord =>
+const best = (words: readonly AuthResult[]): AuthResult =>
   RANKS.find((word) => words.includes(word)) ?? 'none';
 
 /** Each method on a line of its own; what a stranger has put into one breaks none. */

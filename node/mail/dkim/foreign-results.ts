@@ -3,7 +3,7 @@
  */
 
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
-import { type CheckResults, resultWord } from '#domain/policy/mail-authentication.ts';
+import { type CheckResults, parseAuthResult } from '#domain/policy/mail-authentication.ts';
 
 export const forgedResults = (header: Header, hostname: string): HeaderField[] =>
   fieldsNamed(header, 'authentication-results').filter(({ value }) => claims(value, hostname));
@@ -17,7 +17,7 @@ export function writtenResults(header: Header, hostname: string): CheckResults |
   if (!field) return null;
   const words = (method: string): string[] =>
     [...field.value.matchAll(new RegExp(`;\\s*${method}=([a-z]+)`, 'g'))].map(([, word = '']) => word);
-  const first = (method: string) => resultWord(words(method)[0] ?? 'none');
+  const first = (method: string) => parseAuthResult(words(method)[0] ?? 'none');
   const dkim = words('dkim').includes('pass') ? 'pass' : first('dkim');
   return { spf: first('spf'), dkim, dmarc: first('dmarc'), arc: first('arc') };
 }

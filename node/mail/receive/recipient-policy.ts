@@ -4,7 +4,7 @@
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
-import { ruledRecipientMatcher } from '#domain/policy/rule-only-recipients.ts';
+import { ruleOnlyRecipientMatcher } from '#domain/policy/rule-only-recipients.ts';
 import { DEFAULT_RECIPIENT_CHECK, RECIPIENT_CHECKS, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { publishedFile } from '#node/platform/files/published-file.ts';
@@ -102,10 +102,10 @@ function parseSnapshot(text: string): Snapshot {
     domains,
     checks: new Map(domains.map((domain) => [domain, checks[domain] ?? DEFAULT_RECIPIENT_CHECK])),
     people: new Set(people),
-    isRuled: ruledRecipientMatcher(ruled),
+    isRuled: ruleOnlyRecipientMatcher(ruled),
     ownRules: new Map(
       ownRules.flatMap((own) => {
-        const isServed = ruledRecipientMatcher(own.ruled);
+        const isServed = ruleOnlyRecipientMatcher(own.ruled);
         return own.domains.map((domain) => [domain, isServed] as const);
       }),
     ),

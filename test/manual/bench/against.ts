@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { benchGateway, importFile, PARTNER, PASS_THROUGH, protectedBy, SENDER } from './bench-gateway.ts';
@@ -26,7 +26,7 @@ interface Measure extends Pick<Load, 'from' | 'to' | 'keepConnections' | 'file'>
 }
 
 interface Setting {
-  readonly rules: RuleBook['rules'];
+  readonly rules: RuleSet['rules'];
   readonly furnish?: (gateway: Gateway) => Promise<void>;
   readonly measures: readonly Measure[];
 }

@@ -2,18 +2,18 @@
  * The product under measurement: a whole gateway as in the tests, with a rule book of the bench and a given next hop.
  */
 import { readFileSync } from 'node:fs';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 
 export const SENDER = 'alice@example.org';
 export const PARTNER = 'bob@partner.example';
 
-export const PASS_THROUGH: RuleBook['rules'] = [
+export const PASS_THROUGH: RuleSet['rules'] = [
   { name: 'Everything', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
 ];
 
-export function protectedBy(method: 'smime' | 'openpgp' | 'pdf'): RuleBook['rules'] {
+export function protectedBy(method: 'smime' | 'openpgp' | 'pdf'): RuleSet['rules'] {
   return [
     {
       name: 'Outgoing',
@@ -38,7 +38,7 @@ export function protectedBy(method: 'smime' | 'openpgp' | 'pdf'): RuleBook['rule
 
 export async function benchGateway(
   nextHopPort: number,
-  rules: RuleBook['rules'],
+  rules: RuleSet['rules'],
   settings: Record<string, object> = {},
   program?: string,
 ): Promise<Gateway> {
@@ -54,14 +54,14 @@ export async function benchGateway(
 }
 
 /** The domain of the bench, and its rules. */
-export async function furnish(gateway: Gateway, rules: RuleBook['rules']): Promise<void> {
+export async function furnish(gateway: Gateway, rules: RuleSet['rules']): Promise<void> {
   await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'bench' });
   await publish(gateway, rules);
 }
 
-export async function publish({ admin }: Gateway, rules: RuleBook['rules']): Promise<void> {
+export async function publish({ admin }: Gateway, rules: RuleSet['rules']): Promise<void> {
   const state = await admin.query<{ version: number }>('policy.state');
-  const book: RuleBook = { version: 1, commands: {}, rules };
+  const book: RuleSet = { version: 1, commands: {}, rules };
   await admin.change('policy.saveDraft', { book, version: state.version, reason: 'bench' });
   const draft = await admin.query<{ version: number }>('policy.state');
   await admin.change('policy.publish', { version: draft.version, reason: 'bench' });

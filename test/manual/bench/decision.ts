@@ -1,9 +1,9 @@
 /** P22: the decision for 20 recipients with a rule book of 1,000 rules, of which the last one holds. */
-import { compileRuleBook } from '#domain/policy/compile.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
 import type { Condition } from '#domain/policy/condition.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 
 const RULES = 1000;
@@ -39,9 +39,9 @@ function ruleBook() {
     when: n === RULES - 1 ? { always: true } : conditionOf(n),
     passes,
   }));
-  const read = readRuleBook({ version: 1, rules });
+  const read = parseRuleSet({ version: 1, rules });
   if ('problems' in read) throw new Error(JSON.stringify(read.problems[0]));
-  return compileRuleBook(read.book);
+  return compileRuleSet(read.book);
 }
 
 const MAIL: MailFacts = {

@@ -1,5 +1,5 @@
 /** P27: a mail under a rule book of 10 to 5,000 rules, of which the last one holds, and the publication of the book. A book has no more. */
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { conditionOf } from './decision.ts';
@@ -12,7 +12,7 @@ const SIZES = [10, 100, 1000, 5000];
 const RECIPIENTS = 20;
 const MAILS = 100;
 
-const rulesOf = (count: number): RuleBook['rules'] => [
+const rulesOf = (count: number): RuleSet['rules'] => [
   ...Array.from({ length: count - 1 }, (_, n) => ({
     name: `rule ${n}`,
     when: conditionOf(n),
@@ -22,7 +22,7 @@ const rulesOf = (count: number): RuleBook['rules'] => [
 ];
 
 /** Each delivers the mail of one address elsewhere: the gateway looks for circles among them. */
-const forwardsOf = (count: number): RuleBook['rules'] => [
+const forwardsOf = (count: number): RuleSet['rules'] => [
   ...Array.from({ length: count - 1 }, (_, n) => ({
     name: `rule ${n}`,
     when: { recipient: `old-${n}@example.org` },
@@ -36,7 +36,7 @@ export function bench(): Promise<BenchRow[]> {
     const to = Array.from({ length: RECIPIENTS }, (_, n) => addressOfPartner(n));
     const traffic = { from: SENDER, to, mail: mailOf(SENDER, to), mails: MAILS };
     await carry(stand, { ...traffic, mails: 2 * MAILS });
-    const publishing = (what: string, rules: RuleBook['rules']): Promise<number> =>
+    const publishing = (what: string, rules: RuleSet['rules']): Promise<number> =>
       costOf(`${rules.length} ${what} published`, stand.gateway, 1, async () => {
         await publish(stand.gateway, rules);
         await carry(stand, { ...traffic, mails: 1 });

@@ -4,7 +4,7 @@ import type { Draft } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -27,7 +27,7 @@ const RULES = [
   { ...protectedBy('openpgp')[0], name: 'OpenPGP', when: { sender: BY_OPENPGP } },
   INCOMING,
   ...PASS_THROUGH,
-] as RuleBook['rules'];
+] as RuleSet['rules'];
 
 export async function onStand<T>(measure: (stand: Stand) => Promise<T>): Promise<T> {
   const sink = await countingSink();

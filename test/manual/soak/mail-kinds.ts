@@ -1,6 +1,6 @@
 /** The mails of a soak: what is sent, how often, and what has to arrive. */
 import { readFileSync } from 'node:fs';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { importFile, PARTNER, protectedBy, SENDER } from '../bench/bench-gateway.ts';
 import { gpgHome } from '../bench/gpg-home.ts';
@@ -30,12 +30,12 @@ export interface MailKind {
 }
 
 const [, INCOMING] = protectedBy('smime');
-const towards = (recipient: string, method: 'smime' | 'openpgp' | 'pdf'): RuleBook['rules'] =>
+const towards = (recipient: string, method: 'smime' | 'openpgp' | 'pdf'): RuleSet['rules'] =>
   protectedBy(method)
     .slice(0, 1)
     .map((rule) => ({ ...rule, name: method, when: { recipient } }));
 
-export const RULES: RuleBook['rules'] = [
+export const RULES: RuleSet['rules'] = [
   ...towards(BOB, 'smime'),
   ...towards(PARTNER, 'openpgp'),
   ...towards('patient@*', 'pdf'),

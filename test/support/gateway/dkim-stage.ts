@@ -1,5 +1,5 @@
 /** A gateway with a DNS server of the test's own, and rules that sign, or leave mails alone. */
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { addOurDomain } from './our-domain.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';
@@ -31,7 +31,7 @@ export interface LeavingMail {
   readonly text?: string;
 }
 
-export async function publishRules(gateway: Gateway, rules: RuleBook['rules']): Promise<void> {
+export async function publishRules(gateway: Gateway, rules: RuleSet['rules']): Promise<void> {
   const version = async (): Promise<number> =>
     (await gateway.admin.query<{ version: number }>('policy.state')).version;
   const book = { version: 1, commands: {}, rules };
@@ -39,7 +39,7 @@ export async function publishRules(gateway: Gateway, rules: RuleBook['rules']): 
   await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
 }
 
-export const RULES: RuleBook['rules'] = [
+export const RULES: RuleSet['rules'] = [
   { name: 'back', when: { subjectContains: 'go back' }, passes: [{ actions: [{ do: 'backToSender' }] }] },
   { name: 'alone', when: { subjectContains: 'as it is' }, passes: [{ actions: [{ do: 'nothing' }] }] },
   {

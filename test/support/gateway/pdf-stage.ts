@@ -1,6 +1,6 @@
 /** What the PDF stories share: letters of Alice, the carriers and notices they become, rules and policy. */
 import { type PdfPolicy, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { CapturedMail } from './mail-catcher.ts';
 import type { Gateway } from './run-gateway.ts';
 import { submit } from './submit.ts';
@@ -17,7 +17,7 @@ export interface Letter {
 }
 
 export interface PdfStage {
-  publish(rules: RuleBook['rules']): Promise<void>;
+  publish(rules: RuleSet['rules']): Promise<void>;
   setPolicy(change: Partial<PdfPolicy>): Promise<void>;
   /** Gives its Message-ID, which its carriers have and its notice names. */
   send(letter: Letter): Promise<string>;
@@ -34,7 +34,7 @@ export function pdfStage(gateway: Gateway): PdfStage {
     async publish(rules) {
       const version = async (): Promise<number> =>
         (await gateway.admin.query<{ version: number }>('policy.state')).version;
-      const book: RuleBook = { version: 1, commands: {}, rules };
+      const book: RuleSet = { version: 1, commands: {}, rules };
       await gateway.admin.change('policy.saveDraft', { book, version: await version() });
       await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
     },

@@ -73,7 +73,7 @@ import { type KeyEvent, keyRecordDecider } from '#domain/pki/keys/key-record.ts'
 import { type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { type ReachEvent, reachDecider } from '#domain/pki/partners/key-assignments.ts';
 import { type PartnerEvent, partnerDecider } from '#domain/pki/partners/partner.ts';
-import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-set-record.ts';
+import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
 import { type DeputyEvent, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
 import { DIRECTORIES_STREAM, type DirectoriesEvent, directoriesDecider } from '#domain/users/directories.ts';
 import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';
@@ -107,7 +107,7 @@ export type Happening = { readonly actor?: string; readonly reason?: string; rea
   | { readonly pdfAccess: string; readonly event: PdfAccessEvent }
   | { readonly pdfTemplate: string; readonly event: TemplateEvent }
   | { readonly event: PdfPolicyEvent; readonly pdfPolicy: true }
-  | { readonly event: RuleBookEvent; readonly rules: true; readonly of?: string }
+  | { readonly event: RuleSetEvent; readonly rules: true; readonly of?: string }
   | { readonly organisation: string; readonly event: OrganisationEvent }
   | { readonly absent: string; readonly event: DeputyEvent }
   | { readonly event: TimeStampEvent; readonly timeStamps: true }
@@ -217,7 +217,7 @@ function encoded(happening: Happening): { stream: string } & ReturnType<typeof e
     const stream = organisationStream(happening.organisation);
     return { stream, ...encodeEvent(organisationDecider, happening.event) };
   }
-  return { stream: ruleBookStream(happening.of ?? null), ...encodeEvent(ruleBookDecider, happening.event) };
+  return { stream: ruleSetStream(happening.of ?? null), ...encodeEvent(ruleSetDecider, happening.event) };
 }
 
 export function recorded(...happenings: readonly Happening[]): RecordedEvent[] {

@@ -11,7 +11,7 @@ import type {
   ImportReport,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import {
@@ -76,8 +76,8 @@ const trust = (id: string | undefined): Promise<unknown> =>
   gateway.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
 
 /** What the overview says of keys that wait for a decision. */
-async function undecided(): Promise<ToldAlarm['facts'] | null> {
-  const { alarms } = await gateway.admin.query<{ alarms: readonly ToldAlarm[] }>('status.overview');
+async function undecided(): Promise<Alert['facts'] | null> {
+  const { alarms } = await gateway.admin.query<{ alarms: readonly Alert[] }>('status.overview');
   return alarms.find(({ code }) => code === 'keys-undecided')?.facts ?? null;
 }
 

@@ -22,7 +22,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { backupName, readBackupName } from '#node/admin/backup/format/backup-name.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
@@ -77,7 +77,7 @@ const send = (to: string): Promise<string> =>
 
 async function publishRules(): Promise<void> {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  const book = DEFAULT_RULE_BOOK;
+  const book = DEFAULT_RULE_SET;
   const plain = {
     name: 'plain',
     when: { recipient: '*@down.example' },

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
@@ -23,7 +23,7 @@ const clear = (deliverTo?: string) => ({
   actions: [{ do: 'nothing' as const }],
   ...(deliverTo !== undefined && { deliverTo }),
 });
-const BOOK: RuleBook = {
+const BOOK: RuleSet = {
   version: 1,
   commands: {},
   rules: [

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { UndecidedAuthority } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
@@ -48,7 +48,7 @@ after(async () => {
 
 async function detach(detachKeys: boolean): Promise<void> {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  const book = { ...DEFAULT_RULE_BOOK, detachKeys };
+  const book = { ...DEFAULT_RULE_SET, detachKeys };
   await gateway.admin.change('policy.saveDraft', { book, version });
   await gateway.admin.change('policy.publish', { version: version + 1, reason: 'test' });
 }

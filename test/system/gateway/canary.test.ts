@@ -10,7 +10,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { decryptKey, readPrivateKey } from 'openpgp';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
@@ -236,7 +236,7 @@ describe('secrets that go through the gateway', () => {
     const { gateway } = stage;
     const pdf = pdfStage(gateway);
     await pdf.setPolicy({ portalUrl: PUBLIC, secondFactor: 'mail' });
-    const encrypt: RuleBook['rules'][number]['passes'][number]['actions'][number] = {
+    const encrypt: RuleSet['rules'][number]['passes'][number]['actions'][number] = {
       do: 'encrypt',
       methods: ['pdf'],
       otherwise: 'hold',

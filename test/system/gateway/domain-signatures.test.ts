@@ -1,7 +1,7 @@
 /** Two running gateways as partners of each other: each signs as its domain and encrypts to the other's, nobody has keys. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -20,7 +20,7 @@ let theirs: Side;
 async function side(domain: string, person: string): Promise<Side> {
   const gateway = await runGateway();
   await addOurDomain(gateway, domain);
-  const state = await gateway.admin.query<{ version: number; published: { book: RuleBook } }>('policy.state');
+  const state = await gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
   const { book } = state.published;
   const outgoing = book.rules.find(({ name }) => name === 'Outgoing');
   for (const action of outgoing?.passes[0]?.actions ?? [])

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
 import type { Condition } from '#domain/policy/condition.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
@@ -26,12 +26,12 @@ const protect: Action[] = [
   { do: 'sign', form: 'clear' },
   { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender', headers: 'copied' },
 ];
-const rule = (name: string, when: Condition, actions = pass): RuleBook['rules'][number] => ({
+const rule = (name: string, when: Condition, actions = pass): RuleSet['rules'][number] => ({
   name,
   when,
   passes: [{ actions }],
 });
-const BOOK: RuleBook = {
+const BOOK: RuleSet = {
   version: 1,
   commands: { secure: 'secure' },
   rules: [

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 
@@ -56,7 +56,7 @@ it('tells the postmaster once', async () => {
   assert.match(mail.text, /\d{4}-\d\d-\d\d {2}receive\.tlsCertificate/);
   await gateway.stop();
   await gateway.start();
-  const { alarms } = await gateway.admin.query<{ alarms: ToldAlarm[] }>('status.overview');
+  const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');
   assert.ok(alarms.some(({ code }) => code === 'certificate-ending'));
   const { rows } = await gateway.admin.query<{ rows: unknown[] }>('audit.events', { search: 'EndingsTold' });
   assert.equal(rows.length, 1);

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type ReadyBook, readyBook } from '#domain/policy/rule-set-templates.ts';
+import { type RuleSetTemplate, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { awaitRestart } from '#node/admin/cli/commands/config.ts';
 import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';
@@ -54,7 +54,7 @@ async function sealgate(...words: string[]): Promise<{ status: number; said: str
 describe('the ready-made rule books, by dry runs', () => {
   const CLEAR = 'signed by smime, not encrypted';
   const PDF = 'encrypted PDF, its carrier signed';
-  const CASES: Record<ReadyBook, Record<'plain' | 'board' | 'foreign', RegExp | string>> = {
+  const CASES: Record<RuleSetTemplate, Record<'plain' | 'board' | 'foreign', RegExp | string>> = {
     'where-possible': { plain: CLEAR, board: CLEAR, foreign: 'in clear' },
     'board-and-hr': { plain: CLEAR, board: PDF, foreign: 'in clear' },
     'everything-or-pdf': { plain: PDF, board: PDF, foreign: /^back to the sender/ },
@@ -74,7 +74,7 @@ describe('the ready-made rule books, by dry runs', () => {
     it(name, async () => {
       const { version } = await admin.query<{ version: number }>('policy.state');
       await admin.change('policy.saveDraft', {
-        book: readyBook(name as ReadyBook, ['hr-*@example.org']),
+        book: ruleSetTemplate(name as RuleSetTemplate, ['hr-*@example.org']),
         version,
       });
       const { draft } = await admin.query<{ draft: { problems: []; gaps: [] } }>('policy.state');

@@ -8,10 +8,10 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { childrenOf } from '../../support/fault/process-tree.ts';
@@ -32,7 +32,7 @@ before(async () => {
   gateway = await runGateway();
   await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  const book: RuleBook = {
+  const book: RuleSet = {
     version: 1,
     commands: {},
     rules: [
@@ -182,7 +182,7 @@ describe('a spooled file that cannot be read', () => {
     assert.deepEqual([known?.sender, known?.recipients], [alice, ['gina@partner.example']]);
     assert.deepEqual(readdirSync(gateway.layout.spoolReady), []);
     assert.deepEqual(readFileSync(join(gateway.layout.spoolHold, `${known?.holdId}.sgf`)), flipped);
-    const { alarms } = await gateway.admin.query<{ alarms: ToldAlarm[] }>('status.overview');
+    const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');
     assert.deepEqual(alarms.find((alarm) => alarm.code === 'mails-damaged')?.facts, { count: 2 });
     await keyArrives('gina@partner.example');
     await send('after the damage', 'gina@partner.example');

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
@@ -28,7 +28,7 @@ const sealgate = (...args: string[]): string =>
     stdio: 'pipe',
   }).toString();
 
-async function publish(meetingRequests: RuleBook['meetingRequests']): Promise<void> {
+async function publish(meetingRequests: RuleSet['meetingRequests']): Promise<void> {
   const rules = [
     {
       name: 'in',

@@ -15,7 +15,7 @@ import { after, before, it } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import type { MailFlow } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { AlarmMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
+import type { AlertMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Rsyslog, rsyslog } from '../../support/gateway/rsyslog.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -31,7 +31,7 @@ const [ANNA, BOB, TEAM] = ['anna@example.org', 'bob@partner.example', 'it@exampl
 let gateway: Gateway;
 let logs: Rsyslog;
 let spoolId = '';
-const signed: AlarmMessage[] = [];
+const signed: AlertMessage[] = [];
 const hook = createServer(async (request, response) => {
   const body = await text(request);
   const { 'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signature } = request.headers;

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type NoticeTemplate, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
 import type { Action } from '#domain/policy/actions.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { freePort } from '../../support/free-port.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
@@ -27,7 +27,7 @@ let gateway: Gateway;
 let partner: OpensslPartner;
 
 async function publish({ admin }: Gateway, rules: unknown): Promise<void> {
-  const book: RuleBook = { version: 1, commands: {}, rules: rules as RuleBook['rules'] };
+  const book: RuleSet = { version: 1, commands: {}, rules: rules as RuleSet['rules'] };
   const version = async (): Promise<number> =>
     (await admin.query<{ version: number }>('policy.state')).version;
   await admin.change('policy.saveDraft', { book, version: await version() });

@@ -1,7 +1,7 @@
 /** The real Exim and OpenSMTPD as clients and as next hops of the gateway, and protected mail between Exim and Postfix. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { freePort } from '../../support/free-port.ts';
 import { publishRules } from '../../support/gateway/dkim-stage.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
@@ -60,7 +60,7 @@ before(async () => {
     await addOurDomain(gateway, domain);
   await publishRules(gateway, [
     { name: 'as it is', when: { subjectContains: 'unchanged' }, passes: [{ actions: [{ do: 'nothing' }] }] },
-    ...DEFAULT_RULE_BOOK.rules,
+    ...DEFAULT_RULE_SET.rules,
   ]);
   await untilStartTls(gateway);
   partner = opensslPartner(bob);

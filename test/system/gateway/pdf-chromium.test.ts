@@ -1,14 +1,14 @@
 /** A gateway whose PDFs Chromium prints: through the mail line, once for all recipients, and without it. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { type PdfPartner, passwordIn, pdfOf, pdfPartner } from '../../support/gateway/pdf-partner.ts';
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { CHROMIUM } from '../../support/node/formats/render/browser-here.ts';
 
-type Action = RuleBook['rules'][number]['passes'][number]['actions'][number];
+type Action = RuleSet['rules'][number]['passes'][number]['actions'][number];
 
 const bob = 'bob@partner.example';
 const carol = 'carol@partner.example';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { PdfPairDetail } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import {
@@ -37,7 +37,7 @@ const encrypt = (
   headers: 'copied',
 });
 
-const RULES: RuleBook['rules'] = [
+const RULES: RuleSet['rules'] = [
   {
     name: 'signed carrier',
     when: { recipient: 'signed@partner.example' },

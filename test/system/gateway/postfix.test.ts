@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
@@ -16,7 +16,7 @@ import { type Postfix, postfix } from '../../support/node/mail/send/real-servers
 
 const WAIT_MS = 90_000;
 const TRUSTED_HOST = '127.0.0.17';
-const BOOK: RuleBook = {
+const BOOK: RuleSet = {
   version: 1,
   commands: {},
   rules: [{ name: 'all', when: { recipient: '*' }, passes: [{ actions: [{ do: 'nothing' }] }] }],

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { freePort } from '../../support/free-port.ts';
 import { keepAway } from '../../support/gateway/keep-away.ts';
@@ -26,7 +26,7 @@ after(() => gateway?.remove());
 
 interface Overview {
   readonly status: GatewayStatus;
-  readonly alarms: readonly ToldAlarm[];
+  readonly alarms: readonly Alert[];
 }
 
 /** Names of the processes that are told to be down, everywhere the same. */

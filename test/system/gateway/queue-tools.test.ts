@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { QueuedEverywhere, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { freePort } from '../../support/free-port.ts';
@@ -15,7 +15,7 @@ import { cli } from '../../support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const ann = 'ann@example.org';
-const BOOK: RuleBook = {
+const BOOK: RuleSet = {
   version: 1,
   commands: {},
   rules: [{ name: 'all', when: { recipient: '*' }, passes: [{ actions: [{ do: 'nothing' }] }] }],

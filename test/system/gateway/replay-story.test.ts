@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { DraftComparison, Replay } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
@@ -18,7 +18,7 @@ import { until } from '../../support/gateway/until.ts';
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
 const WAIT_MS = 20_000;
-type Rules = RuleBook['rules'];
+type Rules = RuleSet['rules'];
 
 const clear: Rules[number]['passes'] = [{ actions: [{ do: 'nothing' }] }];
 const marked = (value: string): Rules[number]['passes'] => [
@@ -33,12 +33,12 @@ const ids = new Map<string, string>();
 const version = async (): Promise<number> =>
   (await gateway.admin.query<{ version: number }>('policy.state')).version;
 
-async function draft(rules: Rules, commands: RuleBook['commands'] = {}): Promise<void> {
-  const book: RuleBook = { version: 1, commands, rules };
+async function draft(rules: Rules, commands: RuleSet['commands'] = {}): Promise<void> {
+  const book: RuleSet = { version: 1, commands, rules };
   await gateway.admin.change('policy.saveDraft', { book, version: await version() });
 }
 
-async function publish(rules: Rules, commands: RuleBook['commands'] = {}): Promise<void> {
+async function publish(rules: Rules, commands: RuleSet['commands'] = {}): Promise<void> {
   await draft(rules, commands);
   await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
 }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -15,11 +15,11 @@ const bob = 'bob@partner.example';
 let gateway: Gateway;
 let partner: OpensslPartner;
 
-async function publish(rules: RuleBook['rules'], commands: RuleBook['commands'] = {}): Promise<void> {
+async function publish(rules: RuleSet['rules'], commands: RuleSet['commands'] = {}): Promise<void> {
   await publishBook({ version: 1, commands, rules });
 }
 
-async function publishBook(book: RuleBook): Promise<void> {
+async function publishBook(book: RuleSet): Promise<void> {
   const version = async (): Promise<number> =>
     (await gateway.admin.query<{ version: number }>('policy.state')).version;
   await gateway.admin.change('policy.saveDraft', { book, version: await version() });
@@ -164,12 +164,12 @@ describe('rules', () => {
       headers: 'copied',
     };
     const drop: Action = { do: 'delete' };
-    const rule = (name: string, when: RuleBook['rules'][number]['when'], action: Action) => ({
+    const rule = (name: string, when: RuleSet['rules'][number]['when'], action: Action) => ({
       name,
       when,
       passes: [{ actions: [action] }],
     });
-    const before = await gateway.admin.query<{ published: { book: RuleBook } }>('policy.state');
+    const before = await gateway.admin.query<{ published: { book: RuleSet } }>('policy.state');
     const names = {
       commands: { secure: ['secure', 'sicher'] },
       lists: { projects: ['Falcon', 'Operation *'] },

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { PdfPairRow } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
@@ -28,7 +28,7 @@ async function otherwise(
   end: 'clear' | 'back-to-sender',
   methods: ('smime' | 'openpgp' | 'pdf')[] = ['smime', 'openpgp'],
 ): Promise<void> {
-  const state = await gateway.admin.query<{ version: number; published: { book: RuleBook } }>('policy.state');
+  const state = await gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
   const outgoing = state.published.book.rules.find(({ name }) => name === 'Outgoing');
   for (const action of outgoing?.passes[0]?.actions ?? [])
     if (action.do === 'encrypt') Object.assign(action, { otherwise: end, methods });

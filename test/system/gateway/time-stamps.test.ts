@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { TimeStampTrial } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
@@ -44,7 +44,7 @@ after(async () => {
 /** All that leaves is signed, and gets a time stamp. */
 async function publish(timeStamp: 'if-possible' | 'required'): Promise<void> {
   const state = async () =>
-    gateway.admin.query<{ version: number; published: { book: RuleBook } }>('policy.state');
+    gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
   const rule = {
     name: 'Signed',
     when: { direction: 'outgoing' },

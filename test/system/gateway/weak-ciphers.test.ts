@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
@@ -48,9 +48,9 @@ after(async () => {
   partner?.remove();
 });
 
-async function publish(weakCiphers?: RuleBook['weakCiphers'], first: RuleBook['rules'] = []): Promise<void> {
+async function publish(weakCiphers?: RuleSet['weakCiphers'], first: RuleSet['rules'] = []): Promise<void> {
   const state = async () =>
-    gateway.admin.query<{ version: number; published: { book: RuleBook } }>('policy.state');
+    gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
   const { published, version } = await state();
   const book = {
     ...published.book,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { ACTION_WORDS } from '#domain/policy/actions.ts';
+import { ACTION_NAMES } from '#domain/policy/actions.ts';
 import { CONDITION_WORDS, decide, examplesOf } from './rule-examples.ts';
 
 const examples = examplesOf(readFileSync('docs/guides/rules.md', 'utf8'));
@@ -19,7 +19,7 @@ describe('docs/guides/rules.md', () => {
     const written = examples.map(({ book }) => JSON.stringify(book)).join('\n');
     const wanted = [
       ...CONDITION_WORDS.map((word) => `"${word}":`),
-      ...ACTION_WORDS.map((word) => `"do":"${word}"`),
+      ...ACTION_NAMES.map((word) => `"do":"${word}"`),
     ];
     assert.deepEqual(
       wanted.filter((word) => !written.includes(word)),

@@ -4,7 +4,7 @@
  */
 
 import { CONDITION_KINDS, type Condition } from '#domain/policy/condition.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { Ask, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -65,7 +65,7 @@ function yamlValue(yaml: string): unknown {
 
 /** As `explain` prints it. */
 export async function decide({ book, words }: Example): Promise<{ rule: string | null; told: string }> {
-  const read = readRuleBook({ version: 1, ...book });
+  const read = parseRuleSet({ version: 1, ...book });
   if ('problems' in read) throw new Error(JSON.stringify(read.problems));
   const tried = { owner: null, book: read.book };
   let decisions: readonly DryRunDecision[] = [];

@@ -8,7 +8,7 @@ import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import {
   type GatewayState,
@@ -190,8 +190,8 @@ const everything: Happening[] = [
     authority: 'internal',
     event: { type: 'CrlIssued', number: 1, thisUpdate: 1, nextUpdate: 2, der: 'MAA', at: 21 },
   },
-  { rules: true, event: { type: 'RuleBookPublished', book: DEFAULT_RULE_BOOK, at: 22 } },
-  { rules: true, event: { type: 'RuleBookDraftSaved', book: { ...DEFAULT_RULE_BOOK, rules: [] }, at: 23 } },
+  { rules: true, event: { type: 'RuleBookPublished', book: DEFAULT_RULE_SET, at: 22 } },
+  { rules: true, event: { type: 'RuleBookDraftSaved', book: { ...DEFAULT_RULE_SET, rules: [] }, at: 23 } },
   {
     timeStamps: true,
     event: {

@@ -1,12 +1,12 @@
 /** The rule book, authorities and anchors: the state after a history. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { AuthoritiesProjection } from '#projections/authorities.ts';
 import { PolicyProjection } from '#projections/policy.ts';
 import { type Happening, recorded } from '../../support/projections/history.ts';
 
-const book = DEFAULT_RULE_BOOK;
+const book = DEFAULT_RULE_SET;
 const draftSaved: Happening = { rules: true, event: { type: 'RuleBookDraftSaved', book, at: 10 } };
 const published: Happening = {
   rules: true,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
 import { certificateArrives, type Happening, recorded } from '../../support/projections/history.ts';
@@ -144,13 +144,13 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   at.map(
     (when): Happening => ({
       rules: true,
-      event: { type: 'RuleBookDraftSaved', book: DEFAULT_RULE_BOOK, at: when },
+      event: { type: 'RuleBookDraftSaved', book: DEFAULT_RULE_SET, at: when },
     }),
   ),
   at.map(
     (when): Happening => ({
       rules: true,
-      event: { type: 'RuleBookPublished', book: DEFAULT_RULE_BOOK, at: when },
+      event: { type: 'RuleBookPublished', book: DEFAULT_RULE_SET, at: when },
     }),
   ),
 );

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
-import type { AskedRule } from '#domain/policy/explain.ts';
+import type { EvaluatedRule } from '#domain/policy/explain.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { command, flag, need, option, UsageError } from '../core/command.ts';
@@ -128,12 +128,12 @@ export const formatRuleEvaluation = ({
   rule,
   holds,
   when,
-}: Pick<AskedRule, 'rule' | 'holds' | 'when'>): Lines => [
+}: Pick<EvaluatedRule, 'rule' | 'holds' | 'when'>): Lines => [
   `  ${mark(holds)} ${rule}: ${holds ? 'matches' : 'does not match'}`,
   indent('      ', formatCondition(when)),
 ];
 
-function formatCondition(node: AskedRule['when']): Lines {
+function formatCondition(node: EvaluatedRule['when']): Lines {
   if ('members' in node)
     return [`${mark(node.holds)} ${node.group}`, indent('  ', node.members.map(formatCondition))];
   const { condition, holds, saw } = node;

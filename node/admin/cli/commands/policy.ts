@@ -1,7 +1,7 @@
 /** `sealgate policy`: the published rules, the draft, and publishing. */
 
-import { type CoverageGap, coverageGaps, gapWords } from '#domain/policy/coverage.ts';
-import { READY_BOOKS, readyBook } from '#domain/policy/rule-set-templates.ts';
+import { type CoverageGap, coverageGaps, describeGap } from '#domain/policy/coverage.ts';
+import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { ruleSourceOf } from '#node/admin/features/policy/rules/rule-source.ts';
@@ -31,7 +31,7 @@ import { plainWords } from '../core/plain-words.ts';
 import { integer, oneOf, splitList, time } from '../core/values.ts';
 import { explainCommand, organisation } from './policy-explain.ts';
 
-const gapComments = (gaps: readonly CoverageGap[]): string[] => gaps.map((gap) => `# ${gapWords(gap)}`);
+const gapComments = (gaps: readonly CoverageGap[]): string[] => gaps.map((gap) => `# ${describeGap(gap)}`);
 
 /** Adds the current version, so that the gateway detects a concurrent change. */
 async function withVersion(
@@ -89,7 +89,7 @@ export const commands: Commands = {
         { saved: !dryRun, gaps, doubts },
         dryRun ? 'valid' : 'saved as draft',
         findings,
-        gaps.map(gapWords),
+        gaps.map(describeGap),
       );
       return true;
     },
@@ -105,7 +105,7 @@ export const commands: Commands = {
         { published: true },
         'published',
         draft?.problems.map(({ path, message }) => `!  ${path}: ${printable(message)}`),
-        draft?.gaps.map(gapWords),
+        draft?.gaps.map(describeGap),
       );
     },
   }),
@@ -171,11 +171,11 @@ export const commands: Commands = {
 
   'policy template': command({
     summary: 'Print a ready-made rule set for `policy draft`',
-    details: `NAME is one of ${READY_BOOKS.join(', ')}.`,
-    args: { name: arg(oneOf(READY_BOOKS, 'NAME')) },
+    details: `NAME is one of ${RULE_SET_TEMPLATES.join(', ')}.`,
+    args: { name: arg(oneOf(RULE_SET_TEMPLATES, 'NAME')) },
     options: { always: option('ADDRESSES', 'Senders on the board and in HR; required for board-and-hr') },
     async run({ print }, { name, always }) {
-      const rules = readyBook(name, name === 'board-and-hr' ? splitList(need(always, 'always')) : []);
+      const rules = ruleSetTemplate(name, name === 'board-and-hr' ? splitList(need(always, 'always')) : []);
       print(rules, ruleSourceOf(rules).trimEnd());
     },
   }),

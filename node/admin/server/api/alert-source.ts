@@ -6,9 +6,9 @@
 import { createFormatter } from '#domain/kernel/text/message.ts';
 import catalogue from '#locales/en/admin/alerts.json' with { type: 'json' };
 
-export type AlarmCode = keyof typeof catalogue.alarm;
+export type AlertCode = keyof typeof catalogue.alarm;
 
-export interface ToldAlarm {
+export interface Alert {
   /** Such as `backup-failed`: a label in the metrics, and the key of the alert's texts. */
   readonly code: string;
   /** `red`: mail has stopped or the event log is at risk. `amber`: that is about to happen, or an operator has to act. */
@@ -25,7 +25,7 @@ export interface ToldAlarm {
   readonly isUrgent?: boolean;
 }
 
-interface Kind extends Pick<ToldAlarm, 'page' | 'of' | 'isUrgent'> {
+interface Kind extends Pick<Alert, 'page' | 'of' | 'isUrgent'> {
   /** The CLI's counterpart of `page`. May contain placeholders. */
   readonly command: string;
 }
@@ -34,7 +34,7 @@ const local = (page: string, command = ''): Kind => ({ page, of: 'gateway', comm
 const shared = (page: string, command = ''): Kind => ({ page, of: 'cluster', command });
 const urgent = (kind: Kind): Kind => ({ ...kind, isUrgent: true });
 
-const KINDS: Readonly<Record<AlarmCode, Kind>> = {
+const KINDS: Readonly<Record<AlertCode, Kind>> = {
   'process-down': local('/'),
   'process-starting': local('/'),
   'hsm-not-ready': local('/'),
@@ -107,11 +107,7 @@ const format = createFormatter({
   command: Object.fromEntries(Object.entries(KINDS).map(([code, { command }]) => [code, command])),
 });
 
-export function createAlert(
-  severity: ToldAlarm['severity'],
-  code: AlarmCode,
-  facts: ToldAlarm['facts'] = {},
-): ToldAlarm {
+export function createAlert(severity: Alert['severity'], code: AlertCode, facts: Alert['facts'] = {}): Alert {
   const { command, ...kind } = KINDS[code];
   const params = { ...facts, process: facts.name ?? '' };
   const text = `${format(`${code}.what`, params)}. ${format(`${code}.do`, params)}`.trimEnd();
@@ -120,14 +116,14 @@ export function createAlert(
 }
 
 /** Returns the alerts that are active now. Called every few seconds. */
-export type AlarmSource = (nowMs: number) => readonly ToldAlarm[] | Promise<readonly ToldAlarm[]>;
+export type AlertSource = (nowMs: number) => readonly Alert[] | Promise<readonly Alert[]>;
 
 /** By feature name. */
-export type AlarmSources = Readonly<Record<string, AlarmSource>>;
+export type AlertSources = Readonly<Record<string, AlertSource>>;
 
 /** A source that fails raises an alert itself: it must neither look healthy nor make the whole status fail. */
-export async function askSources(sources: AlarmSources, nowMs: number): Promise<ToldAlarm[]> {
-  const results = Object.entries(sources).map(async ([name, source]): Promise<readonly ToldAlarm[]> => {
+export async function collectAlerts(sources: AlertSources, nowMs: number): Promise<Alert[]> {
+  const results = Object.entries(sources).map(async ([name, source]): Promise<readonly Alert[]> => {
     try {
       return await source(nowMs);
     } catch (error) {

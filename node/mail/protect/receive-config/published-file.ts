@@ -2,7 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
-import { ruledRecipients } from '#domain/policy/rule-only-recipients.ts';
+import { ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
 import type { RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -102,11 +102,13 @@ function recipientPolicyOf({
     domains: domains.map(({ domain }) => domain),
     checks: Object.fromEntries(domains.map(({ domain, recipientCheck }) => [domain, recipientCheck])),
     people: [...addresses].filter((address) => known.has(address.slice(address.lastIndexOf('@') + 1))).sort(),
-    ruled: policy.published ? ruledRecipients(policy.published.book) : [],
+    ruled: policy.published ? ruleOnlyRecipients(policy.published.book) : [],
     ownRules: organisations.names().flatMap((name) => {
       const own = policy.of(name).published;
       const theirs = domains.filter(({ organisation }) => organisation === name);
-      return own ? [{ domains: theirs.map(({ domain }) => domain), ruled: ruledRecipients(own.book) }] : [];
+      return own
+        ? [{ domains: theirs.map(({ domain }) => domain), ruled: ruleOnlyRecipients(own.book) }]
+        : [];
     }),
   };
 }

@@ -1,32 +1,39 @@
 /** The main thread's answers to what mails ask: facts from the read models, all of one log position. */
 
-import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { absenceOf, languageOf, partnerKeysOf, recipientKeys } from './recipient-facts.ts';
-import { authorOf, externalSenderOf, type Author, type LocalUsers } from '#domain/mail/author.ts';
-import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
-import { cloudRoutingOf, isUserOfCloud, organisationOfCloud } from '#node/mail/protect/cloud/cloud-routes.ts';
-import { fieldsAskedBy } from '#domain/policy/decision-record.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
-import { mailSigning } from '../notices/system-mail.ts';
-import { openPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
-import { policyScopeOf, type PolicyScope } from './policy-scope.ts';
-import { presentOpenPgpKey, signingKeysOf, type ProvisionKeys } from '#node/pki/keyring/signing-keys.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { type Author, authorOf, externalSenderOf, type LocalUsers } from '#domain/mail/author.ts';
+import { referencedFields } from '#domain/policy/decision-record.ts';
+import type { SignMethod } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { cloudRoutingOf, isUserOfCloud, organisationOfCloud } from '#node/mail/protect/cloud/cloud-routes.ts';
+import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
+import { openPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
+import { type ProvisionKeys, presentOpenPgpKey, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
+import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import { senderPerson, type UserDirectory } from '../directory/user-directory.ts';
-import { type AlertQuota, type FactsRequest, type FactsResponse, type RecallRequest, type RecipientKeys, type Requests } from '../pipeline/contracts/requests.ts';
-import { type CertificateValidator } from '#node/pki/validation/port.ts';
-import { type ChallengeHandler } from './acme-challenges.ts';
-import { type FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import { type ImportOpenPgpKey } from '../key-learning/store-openpgp-key.ts';
-import { type Learn } from '../key-learning/learn-capabilities.ts';
-import { type MailboxHandler } from '../webmail/mailbox-requests.ts';
-import { type PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import { type PdfPasswordHandler } from '../pdf/pdf-passwords.ts';
-import { type ReadModels } from '#projections/read-models.ts';
-import { type RuleBook } from '#domain/policy/rule-set.ts';
-import { type SignMethod } from '#domain/policy/facts.ts';
-import { type TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
+import type { Learn } from '../key-learning/learn-capabilities.ts';
+import type { ImportOpenPgpKey } from '../key-learning/store-openpgp-key.ts';
+import { mailSigning } from '../notices/system-mail.ts';
+import type { PdfPasswordHandler } from '../pdf/pdf-passwords.ts';
+import type {
+  AlertQuota,
+  FactsRequest,
+  FactsResponse,
+  RecallRequest,
+  RecipientKeys,
+  Requests,
+} from '../pipeline/contracts/requests.ts';
+import type { MailboxHandler } from '../webmail/mailbox-requests.ts';
+import type { ChallengeHandler } from './acme-challenges.ts';
+import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
+import { absenceOf, languageOf, partnerKeysOf, recipientKeys } from './recipient-facts.ts';
 
 const ALERTS_MAX = 20;
 const COUNTED_MAX = 10_000; // Addresses and rules within the hour; beyond it the oldest begin anew.
@@ -192,15 +199,15 @@ async function availableMethods(ports: HandlerPorts, address: string): Promise<S
   ];
 }
 
-const fieldsOfBooks = new WeakMap<RuleBook, readonly string[]>();
+const fieldsOfBooks = new WeakMap<RuleSet, readonly string[]>();
 
 /**
  * Header fields that a rule book asks about.
  * A large book takes long enough to be read once only.
  */
-function fieldsOf(book: RuleBook | undefined): readonly string[] {
+function fieldsOf(book: RuleSet | undefined): readonly string[] {
   if (!book) return [];
-  const known = fieldsOfBooks.get(book) ?? [...fieldsAskedBy(book)];
+  const known = fieldsOfBooks.get(book) ?? [...referencedFields(book)];
   fieldsOfBooks.set(book, known);
   return known;
 }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };
@@ -24,7 +24,7 @@ describe('each kind of condition', () => {
       // What the operator has to say himself is empty at first.
       if (begin === '' || (Array.isArray(begin) && begin.length === 0)) return;
       const rule = { name: 'x', when: { [kind]: begin }, passes: [{ actions: [{ do: 'hold' }] }] };
-      assert.ok('book' in readRuleBook({ version: 1, rules: [rule] }));
+      assert.ok('book' in parseRuleSet({ version: 1, rules: [rule] }));
     });
   }
 });

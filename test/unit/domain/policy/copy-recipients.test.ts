@@ -1,12 +1,12 @@
 /** Who reads along, by the form of a rule book. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { otherReaders } from '#domain/policy/copy-recipients.ts';
-import { ruleBookSchema } from '#domain/policy/rule-set.ts';
+import { copyRecipients } from '#domain/policy/copy-recipients.ts';
+import { ruleSetSchema } from '#domain/policy/rule-set.ts';
 
 it('names whom copies, forwarded mail and alerts go to, each once', () => {
   const to = (address: string): string[] => [address];
-  const book = ruleBookSchema.parse({
+  const book = ruleSetSchema.parse({
     version: 1,
     rules: [
       {
@@ -26,5 +26,5 @@ it('names whom copies, forwarded mail and alerts go to, each once', () => {
       },
     ],
   });
-  assert.deepEqual(otherReaders(book), ['archive@example.org', 'boss@example.org', 'dpo@example.org']);
+  assert.deepEqual(copyRecipients(book), ['archive@example.org', 'boss@example.org', 'dpo@example.org']);
 });

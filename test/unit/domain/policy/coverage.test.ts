@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Condition } from '#domain/policy/condition.ts';
 import { coverageGaps } from '#domain/policy/coverage.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 
 const gaps = (...conditions: Condition[]): string[] =>
   coverageGaps({
@@ -12,7 +12,7 @@ const gaps = (...conditions: Condition[]): string[] =>
 
 describe('a rule book', () => {
   it('with a last rule for each direction has no gap', () => {
-    assert.deepEqual(coverageGaps(DEFAULT_RULE_BOOK), []);
+    assert.deepEqual(coverageGaps(DEFAULT_RULE_SET), []);
     assert.deepEqual(gaps({ always: true }), []);
     assert.deepEqual(gaps({ direction: 'incoming' }, { not: { direction: 'incoming' } }), []);
     assert.deepEqual(gaps({ any: [{ isSigned: true }, { all: [] }] }), []);

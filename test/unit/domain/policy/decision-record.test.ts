@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { compileRuleBook } from '#domain/policy/compile.ts';
-import { type BookOf, type DecisionView, decide } from '#domain/policy/decide.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
+import { type DecisionView, decide, type RuleSetFor } from '#domain/policy/decide.ts';
 import {
   type DecisionRecord,
-  decideWatched,
-  decisionIn,
-  decisionText,
-  fieldsAskedBy,
+  decideAndRecord,
+  parseDecision,
+  referencedFields,
+  serialiseDecision,
 } from '#domain/policy/decision-record.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { factsIn, factsText, NotRecorded } from '#domain/policy/recorded-facts.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
+import { NotRecorded, parseFacts, serialiseFacts } from '#domain/policy/recorded-facts.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 
 const text = fc.string({ unit: 'binary', maxLength: 12 }).map((t) => t.toWellFormed());
 const field = fc.constantFrom('X-Spam', 'x-label', 'List-Id');
@@ -78,7 +78,7 @@ const actions = fc.constantFrom(
   [{ do: 'hold', reason: 'look' }],
   [{ do: 'nothing' }],
 );
-const book: fc.Arbitrary<RuleBook> = fc
+const book: fc.Arbitrary<RuleSet> = fc
   .array(fc.record({ any: fc.array(condition, { minLength: 1, maxLength: 3 }), actions }), { maxLength: 4 })
   .map((rules) =>
     bookOf(
@@ -90,14 +90,14 @@ const book: fc.Arbitrary<RuleBook> = fc
     ),
   );
 
-function bookOf(rules: unknown[]): RuleBook {
-  const read = readRuleBook({ version: 1, commands: { secure: 'secure' }, rules });
+function bookOf(rules: unknown[]): RuleSet {
+  const read = parseRuleSet({ version: 1, commands: { secure: 'secure' }, rules });
   assert.ok('book' in read, JSON.stringify(read));
   return read.book;
 }
 
-function ruledBy(rules: RuleBook): BookOf {
-  const compiled = compileRuleBook(rules);
+function ruledBy(rules: RuleSet): RuleSetFor {
+  const compiled = compileRuleSet(rules);
   return () => compiled;
 }
 
@@ -109,11 +109,11 @@ const view: fc.Arbitrary<DecisionView> = fc.record({
   wordsGiven: fc.constant(['secure']),
 });
 
-function recorded(rules: RuleBook, seen: DecisionView, more: Iterable<string> = []): DecisionRecord {
-  const done = decideWatched(ruledBy(rules), seen, more);
+function recorded(rules: RuleSet, seen: DecisionView, more: Iterable<string> = []): DecisionRecord {
+  const done = decideAndRecord(ruledBy(rules), seen, more);
   const name = { spoolId: 'gateway-1.0.A', atMs: 1, position: '9', words: 2 };
   const ruleBooks = seen.recipients.map(() => ({ organisation: 'first', position: '7' }));
-  return decisionIn(decisionText({ ...name, ruleBooks, ...done }));
+  return parseDecision(serialiseDecision({ ...name, ruleBooks, ...done }));
 }
 
 describe('a recorded decision', () => {
@@ -124,7 +124,7 @@ describe('a recorded decision', () => {
         const first = decide(compiled, seen);
         const record = recorded(rules, seen);
         assert.deepEqual(decide(compiled, record.view), first);
-        assert.equal(factsText(record.plans), factsText(first));
+        assert.equal(serialiseFacts(record.plans), serialiseFacts(first));
       }),
       { seed: 1 },
     );
@@ -133,7 +133,7 @@ describe('a recorded decision', () => {
   it('can be asked of another book whose header fields were recorded, too', () => {
     fc.assert(
       fc.property(book, book, view, (rules, draft, seen) => {
-        const record = recorded(rules, seen, fieldsAskedBy(draft));
+        const record = recorded(rules, seen, referencedFields(draft));
         const compiled = ruledBy(draft);
         assert.deepEqual(decide(compiled, record.view), decide(compiled, seen));
       }),
@@ -164,10 +164,10 @@ describe('facts as text', () => {
       named: JSON.parse('{"$set":["x"],"__proto__":{"a":1}}') as unknown,
       nothing: null,
     };
-    assert.deepEqual(factsIn(factsText(facts)), facts);
+    assert.deepEqual(parseFacts(serialiseFacts(facts)), facts);
   });
 
   it('are refused where a fact has none', () => {
-    assert.throws(() => factsText({ ask: () => 1 }), TypeError);
+    assert.throws(() => serialiseFacts({ ask: () => 1 }), TypeError);
   });
 });

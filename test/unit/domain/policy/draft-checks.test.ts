@@ -1,8 +1,8 @@
 /** What a draft is refused for, and what its author is asked to look at again. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { doubtsOf, problemsOf } from './facts.ts';
 
 const clear = [{ do: 'nothing' }];
@@ -21,7 +21,7 @@ const out = { direction: 'outgoing' };
 
 describe('the rules of a new gateway', () => {
   it('give no doubt', () => {
-    const read = readRuleBook(DEFAULT_RULE_BOOK);
+    const read = parseRuleSet(DEFAULT_RULE_SET);
     assert.deepEqual('doubts' in read && read.doubts, []);
   });
 });

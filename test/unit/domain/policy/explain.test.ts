@@ -1,11 +1,11 @@
 /** Why the rules decided: told with the same answers as the decision itself. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { chooseRule, compileRuleBook } from '#domain/policy/compile.ts';
+import { chooseRule, compileRuleSet } from '#domain/policy/compile.ts';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
-import { type AskedCondition, explainRules } from '#domain/policy/explain.ts';
+import { type EvaluatedCondition, explainRules } from '#domain/policy/explain.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 
 const mail = {
   zone: 'inside',
@@ -30,13 +30,13 @@ const recipient = {
   possible: { smime: true, openpgp: false, pdf: true },
 } as unknown as RecipientFacts;
 
-function bookOf(...conditions: object[]): RuleBook {
+function bookOf(...conditions: object[]): RuleSet {
   const rules = conditions.map((when, i) => ({
     name: `${i}`,
     when,
     passes: [{ actions: [{ do: 'hold' }] }],
   }));
-  const read = readRuleBook({ version: 1, rules });
+  const read = parseRuleSet({ version: 1, rules });
   assert.ok('book' in read, JSON.stringify(read));
   return read.book;
 }
@@ -73,8 +73,8 @@ describe('the rules, asked why', () => {
         ['1', true],
       ],
     );
-    assert.equal(chooseRule(compileRuleBook(book), mail, recipient, [])?.rule.name, '1');
-    const answers = (one: AskedCondition): unknown =>
+    assert.equal(chooseRule(compileRuleSet(book), mail, recipient, [])?.rule.name, '1');
+    const answers = (one: EvaluatedCondition): unknown =>
       'members' in one ? [one.group, one.holds, ...one.members.map(answers)] : one.holds;
     assert.deepEqual(answers(asked[0]!.when), ['all', false, true, ['not', false, true]]);
   });

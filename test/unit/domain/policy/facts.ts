@@ -1,9 +1,9 @@
 /** A mail of alice@example.org to a partner with all keys, for rules to decide. */
 import assert from 'node:assert/strict';
-import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
+import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 
 export const mail: MailFacts = {
   zone: 'inside',
@@ -40,10 +40,10 @@ export const partner: RecipientFacts = {
 };
 
 /** `beside`: what stands beside the rules. */
-export function book(rules: readonly unknown[], beside: object = {}): CompiledRuleBook {
-  const read = readRuleBook({ version: 1, ...beside, rules });
+export function book(rules: readonly unknown[], beside: object = {}): CompiledRuleSet {
+  const read = parseRuleSet({ version: 1, ...beside, rules });
   assert.ok('book' in read, JSON.stringify(read));
-  return compileRuleBook(read.book);
+  return compileRuleSet(read.book);
 }
 
 const ruleFor = (when: unknown) => ({ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] });
@@ -55,12 +55,12 @@ const linesOf = (told: readonly { path: string; message: string }[]): string =>
   told.map(({ path, message }) => `${path}: ${message}`).join('; ');
 
 export function problemsOf(rules: readonly unknown[], beside: object = {}): string {
-  const read = readRuleBook({ version: 1, ...beside, rules });
+  const read = parseRuleSet({ version: 1, ...beside, rules });
   return 'problems' in read ? linesOf(read.problems) : '';
 }
 
 export function doubtsOf(rules: readonly unknown[], beside: object = {}): string {
-  const read = readRuleBook({ version: 1, ...beside, rules });
+  const read = parseRuleSet({ version: 1, ...beside, rules });
   assert.ok('book' in read, JSON.stringify(read));
   return linesOf(read.doubts);
 }

@@ -5,8 +5,8 @@ import { describe, it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
-import { schemaOfBook } from '#domain/policy/rule-set-record.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
+import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
 import { book, mail, partner } from './facts.ts';
 
 const large: MailFacts = { ...mail, filesBytes: 30_000_000, sizeBytes: 41_000_000 };
@@ -54,10 +54,10 @@ describe('linkFiles', () => {
   });
 
   it('is a word that older gateways do not know', () => {
-    const read = readRuleBook({
+    const read = parseRuleSet({
       version: 1,
       rules: [{ name: 'x', when: { always: true }, passes: passOf({}) }],
     });
-    assert.equal('book' in read && schemaOfBook(read.book), 3);
+    assert.equal('book' in read && schemaOfRuleSet(read.book), 3);
   });
 });

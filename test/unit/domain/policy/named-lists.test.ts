@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
-import { ruledRecipients } from '#domain/policy/rule-only-recipients.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { book, doubt, holds, mail, partner, refusal } from './facts.ts';
 
 const lists = {
@@ -101,9 +101,9 @@ describe('a list', () => {
   it('tells the mail server which recipients live by rules alone', () => {
     const elsewhere = [{ deliverTo: 'desk@example.org', actions: [{ do: 'nothing' }] }];
     const rules = [{ name: 'desk', when: { recipient: 'list:old' }, passes: elsewhere }];
-    const read = readRuleBook({ version: 1, lists: { old: ['a@example.org', 'b@example.org'] }, rules });
+    const read = parseRuleSet({ version: 1, lists: { old: ['a@example.org', 'b@example.org'] }, rules });
     assert.ok('book' in read);
-    assert.deepEqual(ruledRecipients(read.book), ['a@example.org', 'b@example.org']);
+    assert.deepEqual(ruleOnlyRecipients(read.book), ['a@example.org', 'b@example.org']);
   });
 
   it('of thousands costs no more than one address', () => {

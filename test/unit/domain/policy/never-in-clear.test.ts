@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { compileRuleBook } from '#domain/policy/compile.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
 import { decide } from '#domain/policy/decide.ts';
 import { isSignMethod, type MailFacts, type RecipientFacts } from '#domain/policy/facts.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { fuzzSeed } from '../../../support/fault/mutation.ts';
 import { randomBook, randomMail, randomRecipient } from './random-book.ts';
 
@@ -13,7 +13,7 @@ const SEED = fuzzSeed(20_261_220);
 const RUNS = 2500;
 const DEMANDED_MIN = 100; // Fewer: the books are not what this test is about.
 
-type Pass = RuleBook['rules'][number]['passes'][number];
+type Pass = RuleSet['rules'][number]['passes'][number];
 
 const demandsEncryption = ({ actions }: Pass): boolean =>
   actions.some((action) => action.do === 'encrypt' && action.otherwise !== 'clear');
@@ -23,13 +23,13 @@ describe('a mail whose rule demands encryption', () => {
     let demanded = 0;
     let refused = 0;
     const check = (input: object, mail: MailFacts, recipient: RecipientFacts): void => {
-      const read = readRuleBook(input);
+      const read = parseRuleSet(input);
       if ('problems' in read) {
         refused += 1;
         return;
       }
       const view = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: [] };
-      const compiled = compileRuleBook(read.book);
+      const compiled = compileRuleSet(read.book);
       const [plan] = decide(() => compiled, view);
       assert.ok(plan);
       const rule = read.book.rules.find(({ name }) => name === plan.rule);

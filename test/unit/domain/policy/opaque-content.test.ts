@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AttachmentFacts } from '#domain/policy/facts.ts';
-import { planInDoubt } from '#domain/policy/plan-uncertain.ts';
+import { planUnderUncertainty } from '#domain/policy/plan-uncertain.ts';
 import { book, mail, partner } from './facts.ts';
 
 const FRAGMENT = { name: '', type: 'message/partial', isOpaque: true };
@@ -20,7 +20,7 @@ function planned(
     { name: 'first', when, passes: [{ actions: [first] }] },
     { name: 'rest', when: { always: true }, passes: [{ actions: [rest] }] },
   ];
-  return planInDoubt(book(rules), { ...mail, attachments }, partner, past);
+  return planUnderUncertainty(book(rules), { ...mail, attachments }, partner, past);
 }
 
 describe('content that cannot be inspected', () => {

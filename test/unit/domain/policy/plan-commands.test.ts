@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compileRuleBook } from '#domain/policy/compile.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
 import { decide } from '#domain/policy/decide.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 
 const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
 const rule = (name: string, when: object, ...actions: object[]): object => ({
@@ -24,9 +24,9 @@ function planned(
   change: Partial<MailFacts> = {},
   smime = true,
 ): RecipientPlan {
-  const read = readRuleBook({ version: 1, commands: { plain: 'plain' }, ...more, rules });
+  const read = parseRuleSet({ version: 1, commands: { plain: 'plain' }, ...more, rules });
   assert.ok('book' in read, JSON.stringify(read));
-  const book = compileRuleBook(read.book);
+  const book = compileRuleSet(read.book);
   const mail = {
     zone: 'inside',
     sender: 'alice@example.org',

@@ -2,19 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { rulesInDoubt } from '#domain/policy/candidate-rules.ts';
+import { candidateRules } from '#domain/policy/candidate-rules.ts';
 import { decide } from '#domain/policy/decide.ts';
 import {
   type DecisionRecord,
-  decideWatched,
-  decisionIn,
-  decisionText,
+  decideAndRecord,
+  parseDecision,
+  serialiseDecision,
 } from '#domain/policy/decision-record.ts';
 import { explainRules } from '#domain/policy/explain.ts';
 import type { PersonFacts, RecipientFacts, UnknownPerson } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { othersNamed } from '#domain/policy/referenced-addresses.ts';
+import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
 import { book, mail, partner } from './facts.ts';
 
 const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
@@ -116,7 +116,7 @@ describe('a person whom a silent directory knows', () => {
 
   it('is asked for only where the answer counts', () => {
     const sides = (rules: object[]): string[] => [
-      ...rulesInDoubt(book(rules), { ...mail, senderPerson: unknown() }, partner, []).sides,
+      ...candidateRules(book(rules), { ...mail, senderPerson: unknown() }, partner, []).sides,
     ];
     assert.deepEqual(sides(ENCRYPTS), ['sender']);
     assert.deepEqual(sides([rule('all', { always: true }, ENCRYPT), ...ENCRYPTS]), []);
@@ -131,7 +131,7 @@ describe('a person whom a silent directory knows', () => {
       rule('a', BOARD, ...to('a@example.org')),
       rule('b', { always: true }, ...to('b@example.org')),
     ];
-    const named = othersNamed(book(rules), { ...mail, senderPerson: unknown() }, partner, []);
+    const named = referencedAddresses(book(rules), { ...mail, senderPerson: unknown() }, partner, []);
     assert.deepEqual(named, ['a@example.org', 'b@example.org']);
   });
 
@@ -139,8 +139,8 @@ describe('a person whom a silent directory knows', () => {
     const person = unknown();
     const [asked] = explainRules(book(ENCRYPTS).book, { ...mail, senderPerson: person }, partner);
     assert.match(JSON.stringify(asked?.when), /no response from the directory office/);
-    const { view, plans } = decideWatched(() => book(ENCRYPTS), viewOf(person), []);
-    const record = decisionIn(decisionText({ view, plans } as unknown as DecisionRecord));
+    const { view, plans } = decideAndRecord(() => book(ENCRYPTS), viewOf(person), []);
+    const record = parseDecision(serialiseDecision({ view, plans } as unknown as DecisionRecord));
     assert.deepEqual(
       decide(() => book(ENCRYPTS), record.view),
       plans,

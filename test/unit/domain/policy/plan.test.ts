@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compileRuleBook } from '#domain/policy/compile.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 
 const mail: MailFacts = {
   zone: 'inside',
@@ -45,12 +45,12 @@ const nobody: RecipientFacts = {
   impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
 };
 const colleague: RecipientFacts = { ...partner, address: 'carol@example.org', isOurs: true };
-const defaults = compileRuleBook(DEFAULT_RULE_BOOK);
+const defaults = compileRuleSet(DEFAULT_RULE_SET);
 
 function book(rules: unknown[], commands = {}) {
-  const read = readRuleBook({ version: 1, commands, rules });
+  const read = parseRuleSet({ version: 1, commands, rules });
   assert.ok('book' in read, JSON.stringify(read));
-  return compileRuleBook(read.book);
+  return compileRuleSet(read.book);
 }
 
 describe('the default rule book', () => {
@@ -318,7 +318,7 @@ describe('conditions', () => {
 
 describe('a rule book that is wrong', () => {
   const problemsOf = (input: unknown): string => {
-    const read = readRuleBook(input);
+    const read = parseRuleSet(input);
     assert.ok('problems' in read);
     return read.problems.map((p) => `${p.path}: ${p.message}`).join('; ');
   };
@@ -347,7 +347,7 @@ describe('a rule book that is wrong', () => {
 
   it('tells a condition that can never hold, and is taken with it as by older versions', () => {
     const of = (when: unknown): string => {
-      const read = readRuleBook(rule({ all: [when] }, [{ do: 'hold' }]));
+      const read = parseRuleSet(rule({ all: [when] }, [{ do: 'hold' }]));
       return 'book' in read ? read.doubts.map((d) => `${d.path}: ${d.message}`).join() : 'refused';
     };
     assert.match(of({ sender: 'Jo Doe' }), /^rules\.0\.when\.all\.0: 'jo doe' can never match/);

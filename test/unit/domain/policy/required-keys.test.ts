@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compileRuleBook } from '#domain/policy/compile.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { keysAskedFor } from '#domain/policy/required-keys.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { requiredKeys } from '#domain/policy/required-keys.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 
 const mail = {
   zone: 'inside',
@@ -27,9 +27,9 @@ const partner: RecipientFacts = {
 
 function asked(rules: readonly object[] | null, change: Partial<RecipientFacts> = {}, facts = mail) {
   const read =
-    rules === null ? { book: DEFAULT_RULE_BOOK } : readRuleBook({ version: 1, commands: {}, rules });
+    rules === null ? { book: DEFAULT_RULE_SET } : parseRuleSet({ version: 1, commands: {}, rules });
   assert.ok('book' in read, JSON.stringify(read));
-  return keysAskedFor(compileRuleBook(read.book), facts, { ...partner, ...change }, []);
+  return requiredKeys(compileRuleSet(read.book), facts, { ...partner, ...change }, []);
 }
 const rule = (when: object, ...actions: object[]) => ({ name: 'r', when, passes: [{ actions }] });
 const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { rulesInDoubt } from '#domain/policy/candidate-rules.ts';
-import { chooseRule, compileRuleBook, isLetPast } from '#domain/policy/compile.ts';
+import { candidateRules } from '#domain/policy/candidate-rules.ts';
+import { chooseRule, compileRuleSet, isSkipped } from '#domain/policy/compile.ts';
 import { type MailFacts, type RecipientFacts, UNLISTED } from '#domain/policy/facts.ts';
-import { keysAskedFor } from '#domain/policy/required-keys.ts';
-import { type RuleBook, ruleBookSchema } from '#domain/policy/rule-set.ts';
+import { requiredKeys } from '#domain/policy/required-keys.ts';
+import { type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
 import { book, mail, partner } from './facts.ts';
 import { randomBook, randomMail, randomRecipient } from './random-book.ts';
 
@@ -34,15 +34,15 @@ function counting(): { facts: MailFacts; asked: string[] } {
 }
 
 /** Long, and most of its rules fail: each holds only together with the next ones. */
-const longBook = fc.array(randomBook, { minLength: 6, maxLength: 8 }).map((books): RuleBook => {
-  const read = books.map((one) => ruleBookSchema.parse(one));
+const longBook = fc.array(randomBook, { minLength: 6, maxLength: 8 }).map((books): RuleSet => {
+  const read = books.map((one) => ruleSetSchema.parse(one));
   const all = read.flatMap(({ rules }) => rules);
   const rules = all.map((one, n) => ({
     ...one,
     name: `rule ${n}`,
     when: { all: all.slice(n, n + 3).map(({ when }) => when) },
   }));
-  return { ...(read[0] as RuleBook), rules };
+  return { ...(read[0] as RuleSet), rules };
 });
 
 const SILENT = { directory: 'x', because: 'not-asked', addresses: [], waitMs: 0, otherwise: 'hold' } as const;
@@ -56,16 +56,16 @@ const somebody = fc.tuple(randomRecipient, fc.boolean(), fc.boolean()).map(
 
 describe('the rules, asked for many recipients of one mail', () => {
   it('say for each what they say when nobody was asked for before', () => {
-    const check = (written: RuleBook, facts: MailFacts, recipients: RecipientFacts[]): void => {
-      const compiled = compileRuleBook(written);
+    const check = (written: RuleSet, facts: MailFacts, recipients: RecipientFacts[]): void => {
+      const compiled = compileRuleSet(written);
       for (const [n, recipient] of recipients.entries()) {
         const past = written.rules.filter((_, i) => i % 3 === n % 3).map(({ name }) => name);
         const plain = compiled.rules.find(
-          (one) => one.matches(facts, recipient) && !isLetPast(one.rule, past),
+          (one) => one.matches(facts, recipient) && !isSkipped(one.rule, past),
         );
         assert.equal(chooseRule(compiled, facts, recipient, past), plain ?? null);
-        const alone = rulesInDoubt(compiled, { ...facts }, recipient, past);
-        assert.deepEqual(rulesInDoubt(compiled, facts, recipient, past), alone);
+        const alone = candidateRules(compiled, { ...facts }, recipient, past);
+        assert.deepEqual(candidateRules(compiled, facts, recipient, past), alone);
       }
     };
     const recipients = fc.array(somebody, { minLength: 6 });
@@ -77,7 +77,7 @@ describe('the rules, asked for many recipients of one mail', () => {
     const [sure, inDoubt] = [counting(), counting()];
     for (const recipient of partners) {
       assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
-      assert.equal(rulesInDoubt(compiled, inDoubt.facts, recipient, []).rules.length, 1);
+      assert.equal(candidateRules(compiled, inDoubt.facts, recipient, []).rules.length, 1);
     }
     assert.deepEqual([sure.asked.length, inDoubt.asked.length], [ABOUT_HEADER.length, ABOUT_HEADER.length]);
   });
@@ -95,6 +95,6 @@ describe('the rules, asked for many recipients of one mail', () => {
     const compiled = book([...ABOUT_HEADER, asking, LAST]);
     const possible = { smime: false, openpgp: false, pdf: false };
     for (const recipient of partners)
-      assert.deepEqual(keysAskedFor(compiled, mail, { ...recipient, possible }, []), ['smime']);
+      assert.deepEqual(requiredKeys(compiled, mail, { ...recipient, possible }, []), ['smime']);
   });
 });

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Pass } from '#domain/policy/actions.ts';
 import type { Condition } from '#domain/policy/condition.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
-import { ruledRecipientMatcher, ruledRecipients } from '#domain/policy/rule-only-recipients.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { ruleOnlyRecipientMatcher, ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 
 const ELSEWHERE: Pass[] = [{ deliverTo: 'office@ours.example', actions: [{ do: 'decrypt' }] }];
-const book = (when: Condition, passes: Pass[]): RuleBook => ({
+const book = (when: Condition, passes: Pass[]): RuleSet => ({
   version: 1,
   commands: {},
   rules: [{ name: 'x', when, passes }],
@@ -24,21 +24,21 @@ describe('recipients without a mailbox', () => {
       [{ actions: [{ do: 'hold' }] }],
       [{ actions: [{ do: 'backToSender' }] }],
     ] as Pass[][])
-      assert.deepEqual(ruledRecipients(book(when, passes)), ['*-x@ours.example', 'a@ours.example']);
+      assert.deepEqual(ruleOnlyRecipients(book(when, passes)), ['*-x@ours.example', 'a@ours.example']);
   });
 
   it('are none where a copy goes to the recipient, or the rule is about something else', () => {
     const archived: Pass[] = [...ELSEWHERE, { actions: [{ do: 'decrypt' }] }];
-    assert.deepEqual(ruledRecipients(book({ recipient: 'a@ours.example' }, archived)), []);
+    assert.deepEqual(ruleOnlyRecipients(book({ recipient: 'a@ours.example' }, archived)), []);
     assert.deepEqual(
-      ruledRecipients(book({ subjectContains: 'win' }, [{ actions: [{ do: 'delete' }] }])),
+      ruleOnlyRecipients(book({ subjectContains: 'win' }, [{ actions: [{ do: 'delete' }] }])),
       [],
     );
-    assert.deepEqual(ruledRecipients(DEFAULT_RULE_BOOK), []);
+    assert.deepEqual(ruleOnlyRecipients(DEFAULT_RULE_SET), []);
   });
 
   it('are all where everything goes to one address', () => {
-    const matches = ruledRecipientMatcher(ruledRecipients(book({ direction: 'incoming' }, ELSEWHERE)));
+    const matches = ruleOnlyRecipientMatcher(ruleOnlyRecipients(book({ direction: 'incoming' }, ELSEWHERE)));
     assert.equal(matches('whoever@ours.example'), true);
   });
 });

@@ -2,20 +2,25 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { markedWords, withoutCommands } from '#domain/formats/mime/subject.ts';
-import { compileRuleBook } from '#domain/policy/compile.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
-import { planObeying } from '#domain/policy/plan-commands.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
-import { READY_BOOKS, readyBook } from '#domain/policy/rule-set-templates.ts';
+import { planWithCommands } from '#domain/policy/plan-commands.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { commandsGiven } from '#domain/policy/subject-commands.ts';
 import { doubtsOf, mail, partner } from './facts.ts';
 
 const keyless = { ...partner, possible: { smime: false, openpgp: false, pdf: true } };
-const wherePossible = readyBook('where-possible');
+const wherePossible = ruleSetTemplate('where-possible');
 
-function outcome(subject: string, book: RuleBook = wherePossible, recipient = keyless): string {
+function outcome(subject: string, book: RuleSet = wherePossible, recipient = keyless): string {
   const commands = commandsGiven(markedWords(subject), commandsInForce(book.commands));
-  const { end, copies } = planObeying(compileRuleBook(book), { ...mail, subject, commands }, recipient, []);
+  const { end, copies } = planWithCommands(
+    compileRuleSet(book),
+    { ...mail, subject, commands },
+    recipient,
+    [],
+  );
   return end.kind === 'back-to-sender' ? end.failure : (copies[0]?.protection.encrypt ?? 'unencrypted');
 }
 
@@ -41,9 +46,9 @@ describe('the ready-made rule sets', () => {
   it('bounce a mistyped command', () => {
     const typos =
       '{secrue} {scure} {SEKURE} {encyrpt} {encrypted} {encryption} {secure!} {secure] [secure} {sihcer}';
-    for (const name of READY_BOOKS) {
-      const book = readyBook(name, ['ceo@example.org']);
-      assert.deepEqual(readRuleBook(book), { book, doubts: [] });
+    for (const name of RULE_SET_TEMPLATES) {
+      const book = ruleSetTemplate(name, ['ceo@example.org']);
+      assert.deepEqual(parseRuleSet(book), { book, doubts: [] });
       for (const typo of [...typos.split(' '), '{secure mail}'])
         assert.equal(outcome(`${typo} Results`, book), 'mistyped-command', `${name}: ${typo}`);
     }

@@ -1,11 +1,11 @@
 /** What a rule does beside protecting a mail: copies for others, notices, keys. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compileRuleBook } from '#domain/policy/compile.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient, type RecipientPlan } from '#domain/policy/plan.ts';
-import { othersNamed } from '#domain/policy/referenced-addresses.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 
 const mail: MailFacts = {
   zone: 'inside',
@@ -50,9 +50,9 @@ const others = new Map(
 );
 
 const bookOf = (...passes: unknown[]) => {
-  const read = readRuleBook({ version: 1, rules: [{ name: 'x', when: { always: true }, passes }] });
+  const read = parseRuleSet({ version: 1, rules: [{ name: 'x', when: { always: true }, passes }] });
   assert.ok('book' in read, JSON.stringify(read));
-  return compileRuleBook(read.book);
+  return compileRuleSet(read.book);
 };
 const planOf = (passes: unknown[], recipient = bob, m: Partial<MailFacts> = {}): RecipientPlan =>
   planRecipient(bookOf(...passes), { ...mail, ...m }, recipient, [], others);
@@ -62,7 +62,7 @@ const copiesOf = ({ copies }: RecipientPlan) =>
 const sign = { do: 'sign' };
 const encrypt = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' };
 const problemsOf = (actions: unknown[], pass = {}): string => {
-  const read = readRuleBook({
+  const read = parseRuleSet({
     version: 1,
     rules: [{ name: 'x', when: { always: true }, passes: [{ ...pass, actions }] }],
   });
@@ -180,8 +180,8 @@ describe('notices and keys', () => {
   it('name people of whom facts are asked', () => {
     const alert = { do: 'alert', to: ['soc@example.org'] };
     const book = bookOf({ actions: [encrypt, alert, { do: 'forward', to: [deputy.address] }] });
-    assert.deepEqual(othersNamed(book, mail, bob, []), ['soc@example.org', deputy.address]);
-    assert.deepEqual(othersNamed(book, mail, bob, [], ['forward']), [deputy.address]);
+    assert.deepEqual(referencedAddresses(book, mail, bob, []), ['soc@example.org', deputy.address]);
+    assert.deepEqual(referencedAddresses(book, mail, bob, [], ['forward']), [deputy.address]);
   });
 });
 

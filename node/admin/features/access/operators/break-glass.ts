@@ -6,7 +6,7 @@
 import { credentialsDecider, credentialsStream } from '#domain/admin/operators/credentials.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AlarmSource } from '#node/admin/server/api/alert-source.ts';
+import type { AlertSource } from '#node/admin/server/api/alert-source.ts';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import { bind } from './bind-operator.ts';
 import type { OperatorsService } from './operators-service.ts';
@@ -62,7 +62,7 @@ export async function acknowledge(deps: SessionDeps, wanted: readonly string[] |
 }
 
 export const breakGlassAlarms =
-  (deps: SessionDeps): AlarmSource =>
+  (deps: SessionDeps): AlertSource =>
   () =>
     breakGlassUses(deps).map(({ id, address, openedAtMs }) => {
       const time = `${new Date(openedAtMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;

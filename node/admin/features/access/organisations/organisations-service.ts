@@ -1,8 +1,8 @@
 /** Organisations of the management, from the read models; changes by their deciders. */
 
-import { otherReaders } from '#domain/policy/copy-recipients.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
-import { ruleBookDecider, ruleBookStream } from '#domain/policy/rule-set-record.ts';
+import { copyRecipients } from '#domain/policy/copy-recipients.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
@@ -35,7 +35,7 @@ export function organisationsService(deps: ServiceDeps) {
       name,
       domains: [...people.domains()].filter((item) => item.organisation === name).map(({ domain }) => domain),
       ownRules,
-      readElsewhere: common ? otherReaders(common).filter((address) => isOfAnother(address, name)) : [],
+      readElsewhere: common ? copyRecipients(common).filter((address) => isOfAnother(address, name)) : [],
       operators: [...operators.all()]
         .filter((item) => item.organisation === name)
         .map((item) => item.operatorId),
@@ -43,18 +43,12 @@ export function organisationsService(deps: ServiceDeps) {
   };
   /** Those of a new gateway. */
   async function publishFirstRules(name: string, by: Actor): Promise<void> {
-    const stream = ruleBookStream(name);
+    const stream = ruleSetStream(name);
     // The log takes what has the same id for the same wish, given twice.
     const as = (step: string): Actor => ({ ...by, requestId: `${by.requestId} ${step}` });
-    const save = { type: 'SaveRuleBookDraft' as const, book: DEFAULT_RULE_BOOK, at: by.atMs };
-    await perform(deps, ruleBookDecider, stream, save, as('draft'));
-    await perform(
-      deps,
-      ruleBookDecider,
-      stream,
-      { type: 'PublishRuleBookDraft', at: by.atMs },
-      as('publish'),
-    );
+    const save = { type: 'SaveRuleBookDraft' as const, book: DEFAULT_RULE_SET, at: by.atMs };
+    await perform(deps, ruleSetDecider, stream, save, as('draft'));
+    await perform(deps, ruleSetDecider, stream, { type: 'PublishRuleBookDraft', at: by.atMs }, as('publish'));
   }
   return {
     /** The first one first. */

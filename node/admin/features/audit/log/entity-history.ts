@@ -10,7 +10,7 @@ import { anchorStream } from '#domain/pki/certificates/trust-anchor.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-set-record.ts';
+import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
 import { deputyStream } from '#domain/users/deputy.ts';
 import { personStream } from '#domain/users/person.ts';
 import { findCertificate } from '#node/admin/features/pki/certificates/known-certificates.ts';
@@ -53,7 +53,7 @@ function streamsOf(models: ReadModels, { of, id, organisation }: Entity): string
       return [personStream(address), deputyStream(address), ...keys, ...certificates, ...openPgp];
     }
     case 'rule':
-      return [ruleBookStream(organisation ?? null)];
+      return [ruleSetStream(organisation ?? null)];
     case 'operator':
       return [operatorStream(id), credentialsStream(id)];
   }
@@ -88,7 +88,7 @@ function ruleChanges(events: readonly StoredEvent[], name: string): Happened[] {
   let last = { text: '', place: 0 };
   for (const event of events) {
     if (event.kind !== 'RuleBookPublished') continue;
-    const published = decodeEvent<RuleBookEvent>(ruleBookDecider, event);
+    const published = decodeEvent<RuleSetEvent>(ruleSetDecider, event);
     const rules = 'book' in published ? published.book.rules : [];
     const place = rules.findIndex((rule) => rule.name === name) + 1;
     const text = place === 0 ? '' : stringify(rules[place - 1], { aliasDuplicateObjects: false });

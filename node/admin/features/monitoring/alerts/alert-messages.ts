@@ -1,13 +1,13 @@
 /** The notifications that channels receive: fields for programs (docs/operations/monitoring.md) and English text. Pure. */
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { type AlarmNotice, type AlarmRecord, keyOf } from './alert-state.ts';
+import { type AlertNotice, type AlertRecord, keyOf } from './alert-state.ts';
 
 const ID_CHARS_MAX = 200; // A gateway, a code and a name.
 const SENTENCE_CHARS_MAX = 600; // It may quote another server.
 
-export interface AlarmMessage {
-  readonly event: AlarmNotice['event'] | 'test';
+export interface AlertMessage {
+  readonly event: AlertNotice['event'] | 'test';
   /** The same in all notifications about one alert. */
   readonly id: string;
   readonly gateway: string;
@@ -27,11 +27,11 @@ function pageUrl({ alarms, hostname, web }: Settings): string {
   return alarms.pageUrl?.replace(/\/+$/, '') ?? `${isSecure ? 'https' : 'http'}://${host}:${web.port}`;
 }
 
-export function alarmMessage(
-  event: AlarmMessage['event'],
-  record: AlarmRecord,
+export function alertMessage(
+  event: AlertMessage['event'],
+  record: AlertRecord,
   settings: Settings,
-): AlarmMessage {
+): AlertMessage {
   const { alarm, sinceMs, endedAtMs } = record;
   return {
     event,
@@ -46,7 +46,7 @@ export function alarmMessage(
   };
 }
 
-export function testMessage(channel: string, settings: Settings, nowMs: number): AlarmMessage {
+export function testMessage(channel: string, settings: Settings, nowMs: number): AlertMessage {
   const sentence = `This is a test of the channel ${channel}. No action is needed.`;
   const alarm = {
     code: 'test',
@@ -56,30 +56,30 @@ export function testMessage(channel: string, settings: Settings, nowMs: number):
     page: '/system/alarms',
     of: 'gateway',
   } as const;
-  return alarmMessage('test', { alarm, sinceMs: nowMs, endedAtMs: null, told: {} }, settings);
+  return alertMessage('test', { alarm, sinceMs: nowMs, endedAtMs: null, told: {} }, settings);
 }
 
-function wordOf({ event, severity }: AlarmMessage): string {
+function labelOf({ event, severity }: AlertMessage): string {
   if (event === 'test' || event === 'ended') return event === 'test' ? 'Test' : 'Resolved';
   const word = severity === 'red' ? 'Critical' : 'Warning';
   return event === 'reminder' ? `${word} (still active)` : word;
 }
 
 /** The email subject, which names the most severe alert. */
-export function headline(messages: readonly AlarmMessage[]): string {
-  const rank = ({ event, severity }: AlarmMessage): number =>
+export function headline(messages: readonly AlertMessage[]): string {
+  const rank = ({ event, severity }: AlertMessage): number =>
     event === 'ended' ? 2 : Number(severity === 'amber');
   const [first, ...others] = messages.toSorted((a, b) => rank(a) - rank(b));
   if (first === undefined) return '';
   const more = others.length > 0 ? `, and ${others.length} more` : '';
-  return `Sealgate ${first.gateway}: ${wordOf(first)}: ${first.code}${more}`;
+  return `Sealgate ${first.gateway}: ${labelOf(first)}: ${first.code}${more}`;
 }
 
-export function linesOf(messages: readonly AlarmMessage[]): string[] {
+export function linesOf(messages: readonly AlertMessage[]): string[] {
   return messages.flatMap((message) => {
     const { code, gateway, since, ended, sentence, link } = message;
     const time = ended === null ? `since ${since}` : `from ${since} to ${ended}`;
     const text = ended === null ? sentence : `The alert was: ${sentence}`;
-    return [`${wordOf(message)}: ${code} on ${gateway}, ${time}`, text, link, ''];
+    return [`${labelOf(message)}: ${code} on ${gateway}, ${time}`, text, link, ''];
   });
 }

@@ -6,28 +6,28 @@
  */
 import { join } from 'node:path';
 import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { readSaved } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type AlarmMessage, alarmMessage, testMessage } from './alert-messages.ts';
-import { alarmCouriers, type CourierParts, obstacleOf } from './alert-senders.ts';
+import { type AlertMessage, alertMessage, testMessage } from './alert-messages.ts';
+import { channelProblem, createAlertSenders, type SenderDeps } from './alert-senders.ts';
 import {
-  type AlarmNotice,
-  type AlarmRecord,
-  alarmBook,
+  type AlertNotice,
+  type AlertRecord,
+  createAlertState,
   dueNotices,
   keyOf,
-  markOwed,
-  markTold,
+  markNotified,
+  markPending,
   observe,
   recordsSchema,
 } from './alert-state.ts';
 
-const AT_ONCE = 12; // Fits the size limit of `fetch` even with the longest texts. The rest follows on the next poll.
-const AGAIN_MS_MAX = 15 * 60_000; // The retry delay equals the time since the first failure, so it doubles up to this limit.
+const BATCH_SIZE = 12; // Fits the size limit of `fetch` even with the longest texts. The rest follows on the next poll.
+const RETRY_MS_MAX = 15 * 60_000; // The retry delay equals the time since the first failure, so it doubles up to this limit.
 
-export interface WatchParts extends CourierParts {
+export interface MonitorDeps extends SenderDeps {
   readonly log: Log;
   leads(): Promise<boolean>;
 }
@@ -38,75 +38,75 @@ export interface ChannelHealth {
   readonly failure: { readonly sinceMs: number; readonly lastMs: number; readonly problem: string } | null;
 }
 
-export interface AlarmWatch {
-  look(alarms: readonly ToldAlarm[]): Promise<void>;
+export interface AlertMonitor {
+  update(alerts: readonly Alert[]): Promise<void>;
   /** Returns the error, or null if the test was sent. */
   test(channel: AlarmChannel): Promise<string | null>;
   health(channel: AlarmChannel): ChannelHealth;
   /** Oldest first. */
-  history(): readonly AlarmRecord[];
+  history(): readonly AlertRecord[];
 }
 
-export function alarmWatch(parts: WatchParts): AlarmWatch {
-  const { settings, models, log, nowMs } = parts;
-  const file = historyFile(parts);
-  const book = alarmBook(file.read());
-  const couriers = alarmCouriers(parts);
-  const { health, note } = channelHealths(parts);
+export function createAlertMonitor(deps: MonitorDeps): AlertMonitor {
+  const { settings, models, log, nowMs } = deps;
+  const file = historyFile(deps);
+  const state = createAlertState(file.read());
+  const senders = createAlertSenders(deps);
+  const { health, note } = channelHealths(deps);
 
-  async function attempt(channel: AlarmChannel, messages: readonly AlarmMessage[]): Promise<string | null> {
-    const obstacle = obstacleOf(parts, channel);
+  async function attempt(channel: AlarmChannel, messages: readonly AlertMessage[]): Promise<string | null> {
+    const obstacle = channelProblem(deps, channel);
     if (obstacle !== null) return obstacle;
-    const problem = await couriers.carry(channel, messages).then(() => null, problemOf);
+    const problem = await senders.send(channel, messages).then(() => null, problemOf);
     note(channel, problem);
     return problem;
   }
 
-  async function tell(channel: AlarmChannel, due: readonly AlarmNotice[]): Promise<void> {
-    markOwed(due, channel.name);
+  async function notify(channel: AlarmChannel, due: readonly AlertNotice[]): Promise<void> {
+    markPending(due, channel.name);
     const { failure } = health(channel);
     // Queueing an email puts no load on another server, so it is retried on every poll.
     const waitMs =
       failure === null || channel.kind === 'mail'
         ? 0
-        : Math.min(failure.lastMs - failure.sinceMs, AGAIN_MS_MAX);
+        : Math.min(failure.lastMs - failure.sinceMs, RETRY_MS_MAX);
     if (due.length === 0 || (failure !== null && nowMs() < failure.lastMs + waitMs)) return;
-    const notices = due.slice(0, AT_ONCE);
-    const messages = notices.map(({ event, record }) => alarmMessage(event, record, settings));
-    if ((await attempt(channel, messages)) === null) markTold(notices, channel.name, nowMs());
+    const notices = due.slice(0, BATCH_SIZE);
+    const messages = notices.map(({ event, record }) => alertMessage(event, record, settings));
+    if ((await attempt(channel, messages)) === null) markNotified(notices, channel.name, nowMs());
   }
 
   return {
-    async look(alarms) {
-      for (const { alarm, endedAtMs } of observe(book, alarms, nowMs(), settings.alarms)) {
+    async update(alerts) {
+      for (const { alarm, endedAtMs } of observe(state, alerts, nowMs(), settings.alarms)) {
         const facts = { alarm: alarm.code, severity: alarm.severity };
         if (endedAtMs === null) log.warn(facts, 'alert raised');
         else log.info(facts, 'alert resolved');
       }
       const channels = models.alarmChannels.all();
-      const due = channels.map((channel) => dueNotices(book, channel, nowMs(), settings.alarms));
-      const isShared = ({ event, record }: AlarmNotice): boolean =>
+      const due = channels.map((channel) => dueNotices(state, channel, nowMs(), settings.alarms));
+      const isShared = ({ event, record }: AlertNotice): boolean =>
         record.alarm.of === 'cluster' && event !== 'ended';
       // Null if the lock holder is unknown. Every gateway then sends critical alerts: twice is better than never.
-      const leads = due.flat().some(isShared) && (await parts.leads().catch(() => null));
-      const isOurs = (notice: AlarmNotice): boolean =>
+      const leads = due.flat().some(isShared) && (await deps.leads().catch(() => null));
+      const isOurs = (notice: AlertNotice): boolean =>
         !isShared(notice) || (leads ?? notice.record.alarm.severity === 'red');
-      await Promise.all(channels.map((channel, index) => tell(channel, due[index]?.filter(isOurs) ?? [])));
-      for (const { told } of book.records)
+      await Promise.all(channels.map((channel, index) => notify(channel, due[index]?.filter(isOurs) ?? [])));
+      for (const { told } of state.records)
         for (const name of Object.keys(told))
           if (!channels.some((one) => one.name === name)) delete told[name];
-      file.write(book.records);
-      await couriers.prepare(channels);
+      file.write(state.records);
+      await senders.prepare(channels);
     },
     test: (channel) => attempt(channel, [testMessage(channel.name, settings, nowMs())]),
     health,
-    history: () => book.records,
+    history: () => state.records,
   };
 }
 
 /** Keyed by the read model's channel object, so editing a channel resets its state. */
-function channelHealths(parts: WatchParts) {
-  const { log, nowMs } = parts;
+function channelHealths(deps: MonitorDeps) {
+  const { log, nowMs } = deps;
   const tried = new WeakMap<AlarmChannel, ChannelHealth>();
   const blockedSince = new WeakMap<AlarmChannel, number>();
   const lastOf = (channel: AlarmChannel): ChannelHealth =>
@@ -114,7 +114,7 @@ function channelHealths(parts: WatchParts) {
   return {
     /** A configuration problem counts from when it is first seen, not from the first alert that it blocks. */
     health(channel: AlarmChannel): ChannelHealth {
-      const problem = obstacleOf(parts, channel);
+      const problem = channelProblem(deps, channel);
       if (problem === null) {
         blockedSince.delete(channel);
         return lastOf(channel);
@@ -137,12 +137,12 @@ function channelHealths(parts: WatchParts) {
 const problemOf = (error: Error & { code?: string }): string =>
   error.message || (error.code ?? 'no connection');
 
-function historyFile({ layout, log }: Pick<WatchParts, 'layout' | 'log'>) {
+function historyFile({ layout, log }: Pick<MonitorDeps, 'layout' | 'log'>) {
   const path = join(layout.web, 'alarms.json');
   let written = '[]';
   return {
-    read: (): AlarmRecord[] => readSaved(path, recordsSchema) ?? [],
-    write(records: readonly AlarmRecord[]): void {
+    read: (): AlertRecord[] => readSaved(path, recordsSchema) ?? [],
+    write(records: readonly AlertRecord[]): void {
       // An active alert's parameters, such as free space, change on every poll. They are saved with its next state change.
       const states = JSON.stringify(
         records.map(({ alarm, ...state }) => [keyOf(alarm), alarm.severity, state]),

@@ -11,14 +11,14 @@ import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
-import { type MailParts, sendAlarmMail } from './alert-emails.ts';
-import { type AlarmMessage, headline, linesOf } from './alert-messages.ts';
+import { type EmailDeps, sendAlertEmail } from './alert-emails.ts';
+import { type AlertMessage, headline, linesOf } from './alert-messages.ts';
 
 const WEBHOOK_LIMITS = { timeoutMs: 10_000, bytesMax: 1024 * 1024 }; // The response body is ignored.
 const BASE64_SECRET = 'whsec_';
 const SYSLOG_SEVERITIES = { red: 2, amber: 4, calm: 5 } as const; // Critical, warning, notice.
 
-export interface CourierParts extends MailParts, Pick<ServiceDeps, 'keys'> {
+export interface SenderDeps extends EmailDeps, Pick<ServiceDeps, 'keys'> {
   readonly fetch: Pick<FetchPort, 'post'>;
 }
 
@@ -30,10 +30,10 @@ export interface Webhook {
   readonly trust?: string | undefined;
 }
 
-export interface AlarmCouriers {
+export interface AlertSenders {
   /** Decrypts the webhook secrets in advance, so that a failure of the `keys` process can be reported too. Never rejects. */
   prepare(channels: readonly AlarmChannel[]): Promise<void>;
-  carry(channel: AlarmChannel, messages: readonly AlarmMessage[]): Promise<void>;
+  send(channel: AlarmChannel, messages: readonly AlertMessage[]): Promise<void>;
 }
 
 export async function openWebhook({ keys }: Pick<ServiceDeps, 'keys'>, token: string): Promise<Webhook> {
@@ -42,15 +42,15 @@ export async function openWebhook({ keys }: Pick<ServiceDeps, 'keys'>, token: st
 }
 
 /** Why the channel cannot be used, or null. Alert emails are unencrypted, so they go to internal domains only. */
-export function obstacleOf({ models }: CourierParts, { kind, target }: AlarmChannel): string | null {
+export function channelProblem({ models }: SenderDeps, { kind, target }: AlarmChannel): string | null {
   if (kind !== 'mail' || models.people.domainOf(target) !== null) return null;
   return `the mail domain of ${target} was removed; add it again or change the channel's address`;
 }
 
-export function alarmCouriers(parts: CourierParts): AlarmCouriers {
+export function createAlertSenders(deps: SenderDeps): AlertSenders {
   const opened = new Map<string, Webhook>();
   async function webhookOf(token: string): Promise<Webhook> {
-    const webhook = opened.get(token) ?? (await openWebhook(parts, token));
+    const webhook = opened.get(token) ?? (await openWebhook(deps, token));
     opened.set(token, webhook);
     return webhook;
   }
@@ -60,18 +60,18 @@ export function alarmCouriers(parts: CourierParts): AlarmCouriers {
       for (const token of opened.keys()) if (!tokens.includes(token)) opened.delete(token);
       await Promise.allSettled(tokens.map(webhookOf));
     },
-    async carry({ kind, target, sealed }, messages) {
-      if (kind === 'webhook') return post(parts, await webhookOf(sealed ?? ''), messages);
-      if (kind === 'syslog') return toSyslog(parts, target, messages);
-      return sendAlarmMail(parts, { to: target, subject: headline(messages), lines: linesOf(messages) });
+    async send({ kind, target, sealed }, messages) {
+      if (kind === 'webhook') return post(deps, await webhookOf(sealed ?? ''), messages);
+      if (kind === 'syslog') return toSyslog(deps, target, messages);
+      return sendAlertEmail(deps, { to: target, subject: headline(messages), lines: linesOf(messages) });
     },
   };
 }
 
 async function post(
-  { fetch, nowMs }: CourierParts,
+  { fetch, nowMs }: SenderDeps,
   { url, secret, trust }: Webhook,
-  alarms: readonly AlarmMessage[],
+  alarms: readonly AlertMessage[],
 ): Promise<void> {
   const body = Buffer.from(JSON.stringify({ text: linesOf(alarms).join('\n').trimEnd(), alarms }));
   const timestamp = String(Math.floor(nowMs() / 1000));
@@ -101,9 +101,9 @@ function signature(secret: string, before: string, body: Buffer): string {
 }
 
 async function toSyslog(
-  { settings, nowMs }: CourierParts,
+  { settings, nowMs }: SenderDeps,
   target: string,
-  messages: readonly AlarmMessage[],
+  messages: readonly AlertMessage[],
 ): Promise<void> {
   const address = syslogAddress(target);
   if (address === null) throw new Error(`${target} is not a valid syslog address`);

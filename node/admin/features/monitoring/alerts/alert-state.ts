@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
-import type { AlarmCode, ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Alert, AlertCode } from '#node/admin/server/api/alert-source.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
 const HISTORY_KEPT_MS = 90 * 86_400_000; // Long enough to spot recurring problems.
@@ -30,33 +30,33 @@ const recordSchema = z.object({
   /** The last notification by channel name; null if one is pending. Deleted once the channel is notified of the resolution. */
   told: z.record(z.string(), z.object({ atMs: z.number(), severity }).nullable()),
 });
-export type AlarmRecord = z.infer<typeof recordSchema>;
+export type AlertRecord = z.infer<typeof recordSchema>;
 
 /** The saved history, oldest first. */
 export const recordsSchema = z.array(recordSchema);
 
-export interface AlarmBook {
-  records: AlarmRecord[];
+export interface AlertState {
+  records: AlertRecord[];
   /** By key: when an alert that is not yet raised was first seen. */
   readonly seenSince: Map<string, number>;
   /** By key: when a raised alert was first absent. */
   readonly goneSince: Map<string, number>;
 }
 
-export interface AlarmNotice {
+export interface AlertNotice {
   readonly event: 'raised' | 'reminder' | 'ended';
-  readonly record: AlarmRecord;
+  readonly record: AlertRecord;
 }
 
-type Patience = Settings['alarms'];
+type Timing = Settings['alarms'];
 
-export const alarmBook = (records: AlarmRecord[]): AlarmBook => ({
+export const createAlertState = (records: AlertRecord[]): AlertState => ({
   records,
   seenSince: new Map(),
   goneSince: new Map(),
 });
 
-export const keyOf = ({ code, facts }: Pick<ToldAlarm, 'code' | 'facts'>): string =>
+export const keyOf = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
   `${code} ${facts.name ?? facts.place ?? ''}`.trimEnd();
 
 /** These hide other alerts, whose absence must not be taken for a resolution. */
@@ -74,34 +74,34 @@ const WORSENING: readonly string[] = [
   'log-not-writable',
   'superseded',
   'log-damaged',
-] satisfies AlarmCode[];
+] satisfies AlertCode[];
 
-function isHidden({ code }: Pick<ToldAlarm, 'code'>, by: readonly ToldAlarm[]): boolean {
+function isHidden({ code }: Pick<Alert, 'code'>, by: readonly Alert[]): boolean {
   const rank = WORSENING.indexOf(code);
   return rank >= 0 && by.some((other) => WORSENING.indexOf(other.code) > rank);
 }
 
 /** Applies the currently active alerts. Returns the records that were raised or resolved. */
 export function observe(
-  book: AlarmBook,
-  alarms: readonly ToldAlarm[],
+  state: AlertState,
+  alerts: readonly Alert[],
   nowMs: number,
-  patience: Patience,
-): AlarmRecord[] {
-  const { seenSince, goneSince } = book;
-  const now = new Map<string, ToldAlarm>();
-  for (const alarm of alarms) if (!now.has(keyOf(alarm))) now.set(keyOf(alarm), alarm); // The most severe comes first.
-  const isBlind = alarms.some(({ code }) => BLINDING.includes(code));
-  const changed: AlarmRecord[] = [];
+  timing: Timing,
+): AlertRecord[] {
+  const { seenSince, goneSince } = state;
+  const now = new Map<string, Alert>();
+  for (const alarm of alerts) if (!now.has(keyOf(alarm))) now.set(keyOf(alarm), alarm); // The most severe comes first.
+  const isBlind = alerts.some(({ code }) => BLINDING.includes(code));
+  const changed: AlertRecord[] = [];
   for (const key of seenSince.keys()) if (!now.has(key)) seenSince.delete(key);
-  for (const record of book.records.filter(({ endedAtMs }) => endedAtMs === null)) {
+  for (const record of state.records.filter(({ endedAtMs }) => endedAtMs === null)) {
     const key = keyOf(record.alarm);
     const seen = now.get(key);
     now.delete(key);
     record.alarm = seen ?? record.alarm;
     const goneMs = goneSince.get(key) ?? nowMs;
-    if (seen || isBlind || isHidden(record.alarm, alarms)) goneSince.delete(key);
-    else if (nowMs - goneMs < patience.endAfterMs) goneSince.set(key, goneMs);
+    if (seen || isBlind || isHidden(record.alarm, alerts)) goneSince.delete(key);
+    else if (nowMs - goneMs < timing.endAfterMs) goneSince.set(key, goneMs);
     else {
       goneSince.delete(key);
       record.endedAtMs = goneMs;
@@ -111,46 +111,46 @@ export function observe(
   for (const [key, alarm] of now) {
     const sinceMs = seenSince.get(key) ?? nowMs;
     seenSince.set(key, sinceMs);
-    if (!alarm.isUrgent && nowMs - sinceMs < patience.raiseAfterMs) continue;
+    if (!alarm.isUrgent && nowMs - sinceMs < timing.raiseAfterMs) continue;
     seenSince.delete(key);
     const record = { alarm, sinceMs, endedAtMs: null, told: {} };
-    book.records.push(record);
+    state.records.push(record);
     changed.push(record);
   }
   // Alert texts contain addresses, so they expire like message traces.
-  const ended = book.records.filter(
+  const ended = state.records.filter(
     ({ endedAtMs }) => endedAtMs !== null && endedAtMs > nowMs - HISTORY_KEPT_MS,
   );
   const kept = new Set(ended.slice(-ENDED_KEPT));
-  book.records = book.records.filter((record) => record.endedAtMs === null || kept.has(record));
+  state.records = state.records.filter((record) => record.endedAtMs === null || kept.has(record));
   return changed;
 }
 
 /** The channel's outstanding notifications. The gateway that reported an alert, or tried to, also reports its resolution. */
 export function dueNotices(
-  book: AlarmBook,
+  state: AlertState,
   { name, least }: Pick<AlarmChannel, 'name' | 'least'>,
   nowMs: number,
-  { remindAfterMs }: Patience,
-): AlarmNotice[] {
-  return book.records.flatMap((record): AlarmNotice[] => {
+  { remindAfterMs }: Timing,
+): AlertNotice[] {
+  return state.records.flatMap((record): AlertNotice[] => {
     const { alarm, endedAtMs } = record;
-    const told = Object.hasOwn(record.told, name) ? record.told[name] : undefined;
-    if (endedAtMs !== null) return told === undefined ? [] : [{ event: 'ended', record }];
+    const last = Object.hasOwn(record.told, name) ? record.told[name] : undefined;
+    if (endedAtMs !== null) return last === undefined ? [] : [{ event: 'ended', record }];
     if (least === 'red' && alarm.severity !== 'red') return [];
-    if (!told || (told.severity === 'amber' && alarm.severity === 'red'))
+    if (!last || (last.severity === 'amber' && alarm.severity === 'red'))
       return [{ event: 'raised', record }];
-    const isTime = remindAfterMs > 0 && nowMs - told.atMs >= remindAfterMs;
-    return isTime && !book.goneSince.has(keyOf(alarm)) ? [{ event: 'reminder', record }] : [];
+    const isTime = remindAfterMs > 0 && nowMs - last.atMs >= remindAfterMs;
+    return isTime && !state.goneSince.has(keyOf(alarm)) ? [{ event: 'reminder', record }] : [];
   });
 }
 
 /** Call before sending, so that the channel still hears of an alert that is resolved while the channel is failing. */
-export function markOwed(notices: readonly AlarmNotice[], channel: string): void {
+export function markPending(notices: readonly AlertNotice[], channel: string): void {
   for (const { record } of notices) if (!Object.hasOwn(record.told, channel)) record.told[channel] = null;
 }
 
-export function markTold(notices: readonly AlarmNotice[], channel: string, atMs: number): void {
+export function markNotified(notices: readonly AlertNotice[], channel: string, atMs: number): void {
   for (const { event, record } of notices) {
     if (event === 'ended') delete record.told[channel];
     else record.told[channel] = { atMs, severity: record.alarm.severity };

@@ -1,19 +1,19 @@
 /** Feeds the watch of alarms and the plot of the queue from the gateway's status, whether or not anybody has the page open. */
 
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
-import { toldAlarms } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
-import { askSources } from '#node/admin/server/api/alert-source.ts';
+import { collectAlerts } from '#node/admin/server/api/alert-source.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import type { AlarmWatch } from './alert-monitor.ts';
+import type { AlertMonitor } from './alert-monitor.ts';
 
 const POLL_MS_MAX = 20_000; // So late an urgent alarm is sent; a look lists the queue and the held mails.
 const POLL_MS_MIN = 250;
 
 export function alertsJob(
   { settings }: ProcessContext,
-  watch: AlarmWatch,
+  monitor: AlertMonitor,
   port: StatusService,
   flow: Pick<FlowTally, 'noteQueueAge'>,
 ): Job {
@@ -21,12 +21,12 @@ export function alertsJob(
   async function status(nowMs: number) {
     const now = await port.status({ quietly: true });
     flow.noteQueueAge(nowMs, Math.max(0, nowMs - (now.queue.oldestMs ?? nowMs)));
-    return toldAlarms(now, nowMs);
+    return allAlerts(now, nowMs);
   }
   async function run(signal: AbortSignal): Promise<void> {
     // The status is queried as an alert source, so that a failure to get it raises an alert too.
-    const alarms = await askSources({ status }, Date.now());
-    if (!signal.aborted) await watch.look(alarms);
+    const alerts = await collectAlerts({ status }, Date.now());
+    if (!signal.aborted) await monitor.update(alerts);
   }
   // Not at start, while the other processes are still starting. Detached, because a run may wait for a process that has stopped.
   return { name: 'check alerts', intervalMs, run, detached: true };

@@ -10,13 +10,13 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
-import type { AlarmWatch, ChannelHealth } from './alert-monitor.ts';
+import type { AlertMonitor, ChannelHealth } from './alert-monitor.ts';
 import { openWebhook, type Webhook } from './alert-senders.ts';
-import type { AlarmRecord } from './alert-state.ts';
+import type { AlertRecord } from './alert-state.ts';
 
 export type ChannelRow = Omit<AlarmChannel, 'sealed'> & ChannelHealth;
 
-export type PastAlarm = AlarmRecord['alarm'] & Pick<AlarmRecord, 'sinceMs' | 'endedAtMs'>;
+export type PastAlarm = AlertRecord['alarm'] & Pick<AlertRecord, 'sinceMs' | 'endedAtMs'>;
 
 export interface ChannelRequest extends Pick<AlarmChannel, 'name' | 'kind' | 'least'> {
   /** Of a webhook its whole address. Absent: it stays, with its secret and its CAs. */
@@ -28,7 +28,7 @@ export interface ChannelRequest extends Pick<AlarmChannel, 'name' | 'kind' | 'le
 }
 
 export interface AlarmsDeps extends ServiceDeps {
-  readonly alarmWatch: AlarmWatch;
+  readonly alarmWatch: AlertMonitor;
 }
 
 type Destination = Pick<AlarmChannel, 'target' | 'sealed'>;

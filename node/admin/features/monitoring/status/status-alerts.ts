@@ -2,19 +2,19 @@
 
 import { seatsConcern } from '#domain/users/seats.ts';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
-import { createAlert, type ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { needOf } from '#node/host/supervisor/process-table.ts';
 import type { GatewayStatus } from './status-types.ts';
-import { webmailAlarms } from './webmail-alerts.ts';
+import { webmailAlerts } from './webmail-alerts.ts';
 
 const MEGABYTE = 1024 * 1024;
 const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten messages of the maximum size, which leaves time to free up space.
 const QUEUE_OLD_MS = 60 * 60_000; // Longer than greylisting lasts (RFC 6647 §5).
 
 /** Cluster conditions that are also alert codes; `changes-stopped` is reported as `log-not-writable`. */
-type ClusterAlarm = Exclude<ClusterCondition, 'well' | 'alone' | 'changes-stopped'>;
+type ClusterAlert = Exclude<ClusterCondition, 'well' | 'alone' | 'changes-stopped'>;
 
-const CLUSTER_SEVERITY: Readonly<Record<ClusterAlarm, ToldAlarm['severity']>> = {
+const CLUSTER_SEVERITY: Readonly<Record<ClusterAlert, Alert['severity']>> = {
   'gateway-gone': 'amber',
   'witness-gone': 'amber',
   'one-copy': 'amber',
@@ -25,49 +25,49 @@ const CLUSTER_SEVERITY: Readonly<Record<ClusterAlarm, ToldAlarm['severity']>> = 
   superseded: 'red',
 };
 
-const isAlarm = (word: ClusterCondition): word is ClusterAlarm => Object.hasOwn(CLUSTER_SEVERITY, word);
+const isAlert = (word: ClusterCondition): word is ClusterAlert => Object.hasOwn(CLUSTER_SEVERITY, word);
 
 /** Critical ones first. */
-export function alarmsOf(status: GatewayStatus, nowMs: number): ToldAlarm[] {
-  const alarms: ToldAlarm[] = [];
-  const alarm = (...args: Parameters<typeof createAlert>): void => void alarms.push(createAlert(...args));
+export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
+  const alerts: Alert[] = [];
+  const raise = (...args: Parameters<typeof createAlert>): void => void alerts.push(createAlert(...args));
   for (const { name, state, detail } of status.processes) {
     if (state === 'down') {
-      alarm(needOf(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
-    } else if (state === 'starting') alarm('amber', 'process-starting', { name });
+      raise(needOf(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
+    } else if (state === 'starting') raise('amber', 'process-starting', { name });
   }
-  if (status.hsm !== null && status.hsm !== 'ready') alarm('red', 'hsm-not-ready', { state: status.hsm });
+  if (status.hsm !== null && status.hsm !== 'ready') raise('red', 'hsm-not-ready', { state: status.hsm });
   for (const { place, problem } of status.ignoredSettings)
-    alarm('amber', 'setting-ignored', { place, problem });
+    raise('amber', 'setting-ignored', { place, problem });
   const { log, spool, queue, cluster } = status;
-  if (log === null) alarm('red', 'log-unreachable');
-  else if (log.damagedAt !== null) alarm('red', 'log-damaged', { position: log.damagedAt });
-  else if (cluster !== null && isAlarm(cluster.condition)) {
+  if (log === null) raise('red', 'log-unreachable');
+  else if (log.damagedAt !== null) raise('red', 'log-damaged', { position: log.damagedAt });
+  else if (cluster !== null && isAlert(cluster.condition)) {
     const names = cluster.members.filter(({ alive }) => alive === false).map(({ name }) => name);
     const facts = { names: names.join(', '), reason: log.reason };
-    alarm(CLUSTER_SEVERITY[cluster.condition], cluster.condition, facts);
-  } else if (!log.writable) alarm('red', 'log-not-writable', { reason: log.reason });
-  if (log !== null && log.notice !== '') alarm('amber', 'log-notice', { notice: log.notice });
+    raise(CLUSTER_SEVERITY[cluster.condition], cluster.condition, facts);
+  } else if (!log.writable) raise('red', 'log-not-writable', { reason: log.reason });
+  if (log !== null && log.notice !== '') raise('amber', 'log-notice', { notice: log.notice });
   for (const { name, twinHosts } of cluster?.members ?? []) {
-    if (twinHosts.length > 0) alarm('red', 'gateway-twice', { name, hosts: twinHosts.join(', ') });
+    if (twinHosts.length > 0) raise('red', 'gateway-twice', { name, hosts: twinHosts.join(', ') });
   }
-  if (cluster && cluster.engineFault !== '') alarm('amber', 'engine-down', { reason: cluster.engineFault });
+  if (cluster && cluster.engineFault !== '') raise('amber', 'engine-down', { reason: cluster.engineFault });
   if (cluster?.room?.isLarge) {
     const { bytes, quotaBytes, heldBy } = cluster.room;
     const [megabytes = 0, quota = 0] = [bytes, quotaBytes].map((size) => Math.round(size / MEGABYTE));
-    alarm('amber', 'engine-large', { megabytes, quota, heldBy });
+    raise('amber', 'engine-large', { megabytes, quota, heldBy });
   }
   if (spool.freeBytes < Math.max(FREE_BYTES_WARN, 2 * spool.freeBytesMin)) {
-    alarm(isFull(status) ? 'red' : 'amber', 'spool-nearly-full', {
+    raise(isFull(status) ? 'red' : 'amber', 'spool-nearly-full', {
       megabytes: Math.floor(spool.freeBytes / MEGABYTE),
     });
   }
-  if (spool.damaged > 0) alarm('red', 'mails-damaged', { count: spool.damaged });
-  if (spool.undecided > 0) alarm('amber', 'mails-held', { count: spool.undecided });
-  if (status.undecidedKeys.count > 0) alarm('amber', 'keys-undecided', status.undecidedKeys);
+  if (spool.damaged > 0) raise('red', 'mails-damaged', { count: spool.damaged });
+  if (spool.undecided > 0) raise('amber', 'mails-held', { count: spool.undecided });
+  if (status.undecidedKeys.count > 0) raise('amber', 'keys-undecided', status.undecidedKeys);
   if (status.cloudDoubt) {
     const { server, problem } = status.cloudDoubt;
-    alarm('amber', 'cloud-not-proven', { server, problem });
+    raise('amber', 'cloud-not-proven', { server, problem });
   }
   if (status.ending) {
     const { count, name, endsAtMs } = status.ending;
@@ -75,50 +75,50 @@ export function alarmsOf(status: GatewayStatus, nowMs: number): ToldAlarm[] {
     const day = new Date(endsAtMs).toISOString().slice(0, 10);
     const alert = createAlert(severity, 'certificate-ending', { count, what: name, day });
     // A TLS server's certificate is named after its setting, and is replaced on another page.
-    alarms.push(name.endsWith('.tlsCertificate') ? { ...alert, page: '/system/certificates' } : alert);
+    alerts.push(name.endsWith('.tlsCertificate') ? { ...alert, page: '/system/certificates' } : alert);
   }
-  if (status.approvalsWaiting > 0) alarm('amber', 'approvals-waiting', { count: status.approvalsWaiting });
+  if (status.approvalsWaiting > 0) raise('amber', 'approvals-waiting', { count: status.approvalsWaiting });
   const seats = seatsConcern(status.seats);
   if (seats !== null) {
     const { taken, limit } = status.seats;
-    alarm('amber', seats === 'exceeded' ? 'seats-exceeded' : 'seats-nearly-taken', {
+    raise('amber', seats === 'exceeded' ? 'seats-exceeded' : 'seats-nearly-taken', {
       taken,
       limit: limit ?? 0,
     });
   }
   for (const { code, ...facts } of status.directories)
-    alarm(code === 'directory-stale' ? 'red' : 'amber', code, { ...facts });
+    raise(code === 'directory-stale' ? 'red' : 'amber', code, { ...facts });
   for (const { code, name, untilMs } of status.authorities) {
-    alarm('amber', code, { name, day: new Date(untilMs).toISOString().slice(0, 10) });
+    raise('amber', code, { name, day: new Date(untilMs).toISOString().slice(0, 10) });
   }
   if (queue.oldestMs !== null && nowMs - queue.oldestMs > QUEUE_OLD_MS) {
-    alarm('amber', 'queue-stuck', {
+    raise('amber', 'queue-stuck', {
       count: queue.waiting,
       hours: Math.floor((nowMs - queue.oldestMs) / 3_600_000),
     });
   }
   for (const { reason, mails } of status.line.waits) {
-    alarm('amber', 'mails-waiting', { count: mails, reason });
+    raise('amber', 'mails-waiting', { count: mails, reason });
   }
-  if (status.line.facts > 0) alarm('amber', 'facts-waiting', { count: status.line.facts });
+  if (status.line.facts > 0) raise('amber', 'facts-waiting', { count: status.line.facts });
   const { copies } = status;
   // A removed gateway cannot know which of its messages the others have taken over.
   if (copies && copies.unmirrored > 0 && status.cluster?.condition !== 'superseded')
-    alarm('amber', 'mails-uncopied', { count: copies.unmirrored });
-  if (copies?.returning) alarm('amber', 'spool-returning');
-  if (copies?.leaving) alarm('amber', 'gateway-leaving');
+    raise('amber', 'mails-uncopied', { count: copies.unmirrored });
+  if (copies?.returning) raise('amber', 'spool-returning');
+  if (copies?.leaving) raise('amber', 'gateway-leaving');
   if (copies && copies.possibleDoubles > 0) {
-    alarm('amber', 'possible-doubles', { count: copies.possibleDoubles });
+    raise('amber', 'possible-doubles', { count: copies.possibleDoubles });
   }
-  if (status.webmail) alarms.push(...webmailAlarms(status.webmail, nowMs));
-  return alarms.sort(criticalFirst);
+  if (status.webmail) alerts.push(...webmailAlerts(status.webmail, nowMs));
+  return alerts.sort(criticalFirst);
 }
 
 /** Includes the alerts that features have reported. Critical ones first. */
-export const toldAlarms = (status: GatewayStatus, nowMs: number): ToldAlarm[] =>
-  [...alarmsOf(status, nowMs), ...status.topicAlarms].sort(criticalFirst);
+export const allAlerts = (status: GatewayStatus, nowMs: number): Alert[] =>
+  [...statusAlerts(status, nowMs), ...status.topicAlarms].sort(criticalFirst);
 
-const criticalFirst = (a: ToldAlarm, b: ToldAlarm): number =>
+const criticalFirst = (a: Alert, b: Alert): number =>
   Number(a.severity === 'amber') - Number(b.severity === 'amber');
 
 /** Senders get 452. */

@@ -1,7 +1,7 @@
 /** Procedures about the gateway's health: what runs, what waits, what is wrong and what to do. */
 
 import { read, router } from '#node/admin/server/api/trpc.ts';
-import { toldAlarms } from './status-alerts.ts';
+import { allAlerts } from './status-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
 
 /** Every operator sees the alarms, but not whose keys and certificates they are about. */
@@ -20,7 +20,7 @@ export const statusRouter = router({
     async ({ ctx }) => {
       const whole = await ctx.services.status.status();
       const status = ctx.caller?.procedures.has('certificates.list') ? whole : withoutOwners(whole);
-      return { status, alarms: toldAlarms(status, Date.now()), sessions: ctx.signIn.sessions.count() };
+      return { status, alarms: allAlerts(status, Date.now()), sessions: ctx.signIn.sessions.count() };
     },
   ),
 });

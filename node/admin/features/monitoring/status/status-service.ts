@@ -6,7 +6,7 @@ import type { PdfWait } from '#domain/mail/stages.ts';
 import { limitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { clusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
 import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
-import { type AlarmSources, askSources } from '#node/admin/server/api/alert-source.ts';
+import { type AlertSources, collectAlerts } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
@@ -32,7 +32,7 @@ const AT_PORTS: readonly ProcessName[] = ['receive', 'portal', 'publish', 'webma
 
 export function statusService(
   deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view' | 'details'> },
-  sources: AlarmSources,
+  sources: AlertSources,
 ): StatusService {
   const { settings, layout, ledger } = deps;
   const hsm = hsmConsole(layout);
@@ -106,7 +106,7 @@ export function statusService(
           zone,
         })),
         cluster: hasLedger ? await summary().catch(() => null) : null, // The process list tells it.
-        topicAlarms: await askSources(sources, Date.now()),
+        topicAlarms: await collectAlerts(sources, Date.now()),
       };
     },
   };

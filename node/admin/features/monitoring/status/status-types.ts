@@ -4,7 +4,7 @@ import type { Seats } from '#domain/users/seats.ts';
 import type { LimitRow } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { DirectoryConcern } from '#node/admin/features/users/directory-sync/directory-problems.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import type { PipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
@@ -90,7 +90,7 @@ export interface GatewayStatus {
   /** null on a gateway on its own, and while the ledger does not answer. */
   readonly cluster: ClusterGlance | null;
   /** What the alarm sources of other topics say. */
-  readonly topicAlarms: readonly ToldAlarm[];
+  readonly topicAlarms: readonly Alert[];
 }
 
 export interface StatusService {

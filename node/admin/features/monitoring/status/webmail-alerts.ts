@@ -1,6 +1,6 @@
 /** Derives alerts from the health of the webmail servers. Pure. */
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { createAlert, type ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { WebmailHealth } from './webmail-health.ts';
 
 const MEGABYTE = 1024 * 1024;
@@ -8,11 +8,11 @@ const GRACE_MS = 3 * MINUTE_MS; // Longer than a reboot.
 const EXPIRY_WARNING_MS = 14 * 24 * 60 * MINUTE_MS; // An automatic renewal has happened by then.
 const FREE_BYTES_WARN = 1024 * MEGABYTE;
 
-export function webmailAlarms({ servers, mails, refusedPosts }: WebmailHealth, nowMs: number): ToldAlarm[] {
+export function webmailAlerts({ servers, mails, refusedPosts }: WebmailHealth, nowMs: number): Alert[] {
   const minutesSince = (atMs: number): number => Math.floor((nowMs - atMs) / MINUTE_MS);
   // One working server is enough to deliver and read messages.
   const severity = servers.some(({ problem }) => problem === null) ? 'amber' : 'red';
-  const alerts = servers.flatMap(({ name, problem, counts, behindSinceMs }): ToldAlarm[] => {
+  const alerts = servers.flatMap(({ name, problem, counts, behindSinceMs }): Alert[] => {
     if (problem?.kind === 'another' || problem?.kind === 'unknown')
       return [createAlert(severity, 'webmail-strange', { name })];
     if (problem?.kind === 'damaged') return [createAlert(severity, 'webmail-damaged', { name })];
@@ -20,7 +20,7 @@ export function webmailAlarms({ servers, mails, refusedPosts }: WebmailHealth, n
       if (nowMs - problem.sinceMs < GRACE_MS) return [];
       return [createAlert(severity, 'webmail-away', { name, minutes: minutesSince(problem.sinceMs), mails })];
     }
-    const found: ToldAlarm[] = [];
+    const found: Alert[] = [];
     if (problem || (counts && counts.freeBytes < Math.max(FREE_BYTES_WARN, 2 * counts.freeBytesMin))) {
       const megabytes = Math.floor((counts?.freeBytes ?? 0) / MEGABYTE);
       found.push(createAlert(severity, 'webmail-full', { name, megabytes }));

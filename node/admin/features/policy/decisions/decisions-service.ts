@@ -1,8 +1,8 @@
 /** Replays of decisions, and the draft tried on old mail: from the records of all gateways, and the rule books in the log. */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { decisionIn } from '#domain/policy/decision-record.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import { parseDecision } from '#domain/policy/decision-record.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { MOMENTS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
@@ -131,7 +131,7 @@ export function decisionsService(deps: DecisionsDeps) {
       const { found, silent } = await recordsOf(mail, deps.ask);
       const look = { event: 'replayed', atMs: by.atMs, spoolId, by: by.actor } satisfies AccessRecord;
       deps.journal.write(look);
-      const books = new Map<string, RuleBook>();
+      const books = new Map<string, RuleSet>();
       const decisions = [];
       const gateways = new Map<string, string>();
       for (const { record, positions, gateway, recipients } of latest(found)) {
@@ -191,7 +191,7 @@ async function recordsOf(
   const found = answers.flatMap(({ name, sources }) =>
     (sources ?? []).flatMap(({ records = [] }) =>
       records.map((record): FoundRecord => {
-        const { atMs: decidedMs, ruleBooks, view } = decisionIn(record);
+        const { atMs: decidedMs, ruleBooks, view } = parseDecision(record);
         const recipients = view.recipients.map(({ address }) => address);
         const gateway = isAlone ? '' : name;
         const positions = [...new Set(ruleBooks.map(({ position }) => position))];

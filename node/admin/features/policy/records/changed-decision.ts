@@ -2,7 +2,7 @@
 
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { factsText } from '#domain/policy/recorded-facts.ts';
+import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
 /** In the order in which a person should look at them. `details`: the copies differ in what the result does not name. */
@@ -44,8 +44,8 @@ export function changeBetween(
   const from = summaryOf(before);
   const to = summaryOf(after);
   const isSame =
-    factsText([before.copies, before.end, before.keysApart]) ===
-    factsText([after.copies, after.end, after.keysApart]);
+    serialiseFacts([before.copies, before.end, before.keysApart]) ===
+    serialiseFacts([after.copies, after.end, after.keysApart]);
   if (isSame && from.rule === to.rule) return null;
   return {
     effect: isSame ? 'rule' : effectOf(before, after, mail, recipient, others, from.result === to.result),

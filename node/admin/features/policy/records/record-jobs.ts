@@ -2,7 +2,7 @@
  * What the thread does that reads records of decisions (record-reader.ts): it finds those of one mail, replays them, and tries a
  * draft of the rules on the newest ones. The only place where a record is open.
  */
-import { decisionIn } from '#domain/policy/decision-record.ts';
+import { parseDecision } from '#domain/policy/decision-record.ts';
 import { decisionKeysClient } from '#node/pki/keys/client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { linesOfRecords, type RecordFile, recordFilesIn } from '#node/storage/decisions/record-file.ts';
@@ -42,7 +42,7 @@ export type RecordJob = {
 export async function runRecordJob(job: RecordJob, layout: ReadLayout): Promise<unknown> {
   if (job.do === 'replay') {
     return job.params.decisions.flatMap(({ record, traced }) =>
-      replayDecision(decisionIn(record), job.params.books, traced),
+      replayDecision(parseDecision(record), job.params.books, traced),
     );
   }
   const keys = decisionKeysClient(layout);
@@ -71,7 +71,7 @@ async function find(
     const isNear = aroundMs.some((ms) => file.beginsMs <= ms + AROUND_MS && endsMs >= ms - AROUND_MS);
     if (!isNear) continue;
     for (const line of await linesOf(file))
-      if (line.includes(spoolId) && decisionIn(line).spoolId === spoolId) found.push(line);
+      if (line.includes(spoolId) && parseDecision(line).spoolId === spoolId) found.push(line);
   }
   return found;
 }

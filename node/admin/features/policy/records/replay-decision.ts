@@ -3,17 +3,17 @@
  * to be what was decided then, and what the trace of the mail says. Pure.
  */
 
-import { compileRuleBook } from '#domain/policy/compile.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
 import { type DecisionView, decide, viewOfOne } from '#domain/policy/decide.ts';
 import type { DecisionRecord } from '#domain/policy/decision-record.ts';
-import { type AskedRule, explainRules } from '#domain/policy/explain.ts';
+import { type EvaluatedRule, explainRules } from '#domain/policy/explain.ts';
 import { directionOf, type RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { mailAsAsked } from '#domain/policy/plan-commands.ts';
+import { effectiveFacts } from '#domain/policy/plan-commands.ts';
 import { PERSON_UNKNOWN } from '#domain/policy/plan-uncertain.ts';
 import { describeReasons, formatReason, type Reason } from '#domain/policy/reasons.ts';
-import { factsText } from '#domain/policy/recorded-facts.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
 /** What the trace says of a recipient. */
@@ -45,11 +45,11 @@ export interface ReplayedDecision extends PlanResult {
   /** Empty: the same decision. Anything else is a fault of the gateway. */
   readonly differences: readonly ReplayDifference[];
   /** Each rule that was asked, with its conditions and what they saw; empty where no rule is asked. */
-  readonly asked: readonly AskedRule[];
+  readonly asked: readonly EvaluatedRule[];
 }
 
 /** Rule books by the log position of their publication. */
-export type BooksByPosition = ReadonlyMap<string, RuleBook>;
+export type BooksByPosition = ReadonlyMap<string, RuleSet>;
 
 /** `traced`: the recipients to look at; left out are those whose decision is not in the record. */
 export function replayDecision(
@@ -58,7 +58,7 @@ export function replayDecision(
   traced: readonly TracedDecision[],
 ): ReplayedDecision[] {
   const { view, plans, atMs, position, ruleBooks } = record;
-  const compiled = new Map([...books].map(([at, book]) => [at, compileRuleBook(book)]));
+  const compiled = new Map([...books].map(([at, book]) => [at, compileRuleSet(book)]));
   return traced.flatMap((trace) => {
     const index = view.recipients.findIndex(({ address }) => address === trace.recipient);
     const recipient = view.recipients[index];
@@ -74,12 +74,12 @@ export function replayDecision(
       ...describeReasons(reasons),
       ...describePlan(now!),
       differences: differencesOf(then, now!, trace),
-      asked: askedRules(book.book, { ...view, mail: mailAsAsked(view.mail, now!) }, recipient),
+      asked: askedRules(book.book, { ...view, mail: effectiveFacts(view.mail, now!) }, recipient),
     };
   });
 }
 
-function askedRules(book: RuleBook, view: DecisionView, recipient: RecipientFacts): AskedRule[] {
+function askedRules(book: RuleSet, view: DecisionView, recipient: RecipientFacts): EvaluatedRule[] {
   const { mail, past, isPortalCopy } = view;
   // Neither is asked of any rule.
   if (isPortalCopy || directionOf(mail.zone, recipient.isOurs) === 'relay') return [];
@@ -108,7 +108,7 @@ function differencesOf(then: RecipientPlan, now: RecipientPlan, trace: TracedDec
     ['rule', then.rule ?? '', now.rule ?? ''],
     ['result', describePlan(recorded).result, describePlan(replayed).result],
     ['reasons', textOf(then.reasons), textOf(expected)],
-    ['details', factsText(recorded), factsText(replayed)],
+    ['details', serialiseFacts(recorded), serialiseFacts(replayed)],
   ];
   if (trace.ruleBook) {
     // Later stages append their own reasons to those of the decision.

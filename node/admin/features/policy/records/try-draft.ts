@@ -3,25 +3,25 @@
  * about the same facts, so that nothing but the draft makes the difference. Pure.
  */
 
-import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
+import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
 import { type DecisionView, decide, viewOfOne } from '#domain/policy/decide.ts';
-import { type DecisionRecord, decisionIn } from '#domain/policy/decision-record.ts';
-import { peopleAskedFor } from '#domain/policy/directory-lookups.ts';
+import { type DecisionRecord, parseDecision } from '#domain/policy/decision-record.ts';
+import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { NotRecorded } from '#domain/policy/recorded-facts.ts';
-import { othersNamed } from '#domain/policy/referenced-addresses.ts';
-import { keysAskedFor } from '#domain/policy/required-keys.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
-import { schemaOfBook } from '#domain/policy/rule-set-record.ts';
+import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
+import { requiredKeys } from '#domain/policy/required-keys.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
 import { commandsGiven } from '#domain/policy/subject-commands.ts';
 import { type Change, changeBetween } from './changed-decision.ts';
 
 const RECIPIENTS_MAX = 200_000; // Newsletters; what is counted has to fit into memory and into one answer.
 
 export interface DraftTrial {
-  readonly published: RuleBook;
-  readonly draft: RuleBook;
+  readonly published: RuleSet;
+  readonly draft: RuleSet;
   /** Organisations with rules of their own: the draft is not for them. */
   readonly others: readonly string[];
   readonly mailsMax: number;
@@ -66,19 +66,19 @@ export interface DraftEvaluator {
 }
 
 interface Book {
-  readonly compiled: CompiledRuleBook;
+  readonly compiled: CompiledRuleSet;
   readonly commands: Readonly<Record<string, readonly string[]>>;
 }
 
-const bookOf = (book: RuleBook): Book => ({
-  compiled: compileRuleBook(book),
+const bookOf = (book: RuleSet): Book => ({
+  compiled: compileRuleSet(book),
   commands: commandsInForce(book.commands),
 });
 
 export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: DraftTrial): DraftEvaluator {
   const inForce = bookOf(published);
   const drafted = bookOf(draft);
-  const schema = schemaOfBook(draft);
+  const schema = schemaOfRuleSet(draft);
   const mails = new Map<string, [atMs: number, recipients: number]>();
   const changes = new Map<string, { readonly index: number; readonly change: Change }>();
   /** By mail and recipient: of a mail that was held and released, the first decision counts. */
@@ -106,7 +106,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
         if (record.words < schema) throw new NotRecorded('*');
         const before = decided(inForce, viewFor(inForce, own));
         const view = viewFor(drafted, own);
-        const named = othersNamed(drafted.compiled, view.mail, recipient, view.past, ['forward']);
+        const named = referencedAddresses(drafted.compiled, view.mail, recipient, view.past, ['forward']);
         const stranger = named.find((address) => !own.others?.some((item) => item.address === address));
         if (stranger !== undefined) throw new NotRecorded(stranger);
         const after = decided(drafted, view);
@@ -114,7 +114,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
         if (!change) continue;
         const looksForKey =
           recipient.keySearch === undefined &&
-          keysAskedFor(drafted.compiled, view.mail, recipient, view.past).length > 0;
+          requiredKeys(drafted.compiled, view.mail, recipient, view.past).length > 0;
         changed.set(key, { ...place, change: indexOf(change), looksForKey });
       } catch (error) {
         if (!(error instanceof NotRecorded)) throw error;
@@ -125,7 +125,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
 
   return {
     take(line) {
-      const record = decisionIn(line);
+      const record = parseDecision(line);
       if (record.atMs < sinceMs) return false;
       const known = mails.get(record.spoolId);
       if (!known && (mails.size >= mailsMax || recipients >= RECIPIENTS_MAX)) return false;
@@ -149,7 +149,7 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
 function decided({ compiled }: Book, view: DecisionView): RecipientPlan {
   const [plan] = decide(() => compiled, view);
   const [recipient] = view.recipients;
-  if (plan!.inDoubt && peopleAskedFor(compiled, view.mail, recipient!, view.past).length > 0)
+  if (plan!.inDoubt && requiredDirectoryLookups(compiled, view.mail, recipient!, view.past).length > 0)
     throw new NotRecorded('*people');
   return plan!;
 }

@@ -9,7 +9,7 @@ import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/stages.t
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
@@ -22,7 +22,7 @@ import { describeCopy } from './result-text.ts';
 export interface TriedDeps {
   readonly mail: ClassifiedMail;
   readonly facts: FactsResponse;
-  readonly book: RuleBook;
+  readonly book: RuleSet;
   readonly ask: Ask;
 }
 

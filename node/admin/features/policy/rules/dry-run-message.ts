@@ -8,11 +8,11 @@ import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.t
 import type { SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { addressesIn } from '#domain/mail/author-claim.ts';
 import type { ClassifiedMail, ReceivedMail } from '#domain/mail/stages.ts';
-import type { CompiledRuleBook } from '#domain/policy/compile.ts';
-import { type AskedRule, explainRules } from '#domain/policy/explain.ts';
+import type { CompiledRuleSet } from '#domain/policy/compile.ts';
+import { type EvaluatedRule, explainRules } from '#domain/policy/explain.ts';
 import { directionOf } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
-import { mailAsAsked } from '#domain/policy/plan-commands.ts';
+import { effectiveFacts } from '#domain/policy/plan-commands.ts';
 import { wantsKeys } from '#domain/policy/plan-keys.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
@@ -105,7 +105,7 @@ export async function dryRunMessage({ mail, tried, hostname, atMs }: Trial, ask:
   );
   const results = mail.zone === 'outside' ? writtenResults(parsed.mail.entity.header, hostname) : null;
   const classified = results ? { ...found, mail: withResults(found.mail, results) } : found;
-  const bookOf = (recipient: string): CompiledRuleBook => classified.policyOf(recipient).book;
+  const bookOf = (recipient: string): CompiledRuleSet => classified.policyOf(recipient).book;
   const { facts, recipientFacts } = classified.mail;
   const looksAt = new Map<string, readonly string[]>();
   for (const [address, methods] of keysToFind(classified.mail, bookOf))
@@ -126,7 +126,9 @@ export async function dryRunMessage({ mail, tried, hostname, atMs }: Trial, ask:
       actionCodes,
       // What is not ours to pass on is asked of no rule.
       reasons:
-        direction === 'relay' ? [] : explainRules(book, mailAsAsked(facts, plan), recipient).map(askedRule),
+        direction === 'relay'
+          ? []
+          : explainRules(book, effectiveFacts(facts, plan), recipient).map(askedRule),
       copies: await dryRunCopies(plan, { ...deps, book }),
       ...describePlan(plan),
     };
@@ -141,7 +143,7 @@ const withResults = (mail: ClassifiedMail, authentication: CheckResults): Classi
   facts: { ...mail.facts, authentication },
 });
 
-const askedRule = ({ rule, holds, when }: AskedRule): DryRunDecision['reasons'][number] => ({
+const askedRule = ({ rule, holds, when }: EvaluatedRule): DryRunDecision['reasons'][number] => ({
   rule,
   matched: holds,
   why: `its condition ${holds ? 'holds' : 'does not hold'}`,

@@ -1,26 +1,26 @@
 /** The rule books of a dry run: those in force, and the one that is tried in the place of its owner's. */
-import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { Ask, AskFacts, DecidingBook } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
 export interface CandidateRuleSet {
   /** The organisation whose book it is; null: the common one. */
   readonly owner: string | null;
-  readonly book: RuleBook;
+  readonly book: RuleSet;
 }
 
 export function dryRunRuleSets(
   { owner, book }: CandidateRuleSet,
   ask: Ask,
-): AskFacts<{ readonly book: CompiledRuleBook }> {
-  const tried = { book: compileRuleBook(book) };
+): AskFacts<{ readonly book: CompiledRuleSet }> {
+  const tried = { book: compileRuleSet(book) };
   return async (query) => {
     const facts = await ask('facts', { ...query, ruleBooks: [] });
-    const policyFor = ({ organisation, position }: DecidingBook): { readonly book: CompiledRuleBook } => {
+    const policyFor = ({ organisation, position }: DecidingBook): { readonly book: CompiledRuleSet } => {
       const inForce = facts.newRuleBooks.find((sent) => sent.position === position);
       if (!inForce) throw new Error('facts without their rule book');
       const isTried = owner === null ? inForce.owner === null : organisation === owner;
-      return isTried ? tried : { book: compileRuleBook(inForce.book) };
+      return isTried ? tried : { book: compileRuleSet(inForce.book) };
     };
     const all = new Map(facts.recipients.map((r) => [r.address, policyFor(r.ruleBook)]));
     const policy = policyFor(facts.ruleBook);

@@ -3,11 +3,11 @@
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
-import type { ConditionRow } from '#domain/policy/condition-kind.ts';
+import type { ConditionDefinition } from '#domain/policy/condition-kind.ts';
 import { type CoverageGap, coverageGaps } from '#domain/policy/coverage.ts';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
-import { firstProblem, type RuleBook, readRuleBook, ruleBookSchema } from '#domain/policy/rule-set.ts';
-import type { RuleBookProblem } from '#domain/policy/schema-problems.ts';
+import { firstProblem, parseRuleSet, type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
+import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
 import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };
@@ -71,16 +71,16 @@ const dryRunFile = z.strictObject({
 interface ReadableBook {
   readonly source: string;
   /** Rules that can never hold as they are written. */
-  readonly problems: readonly RuleBookProblem[];
+  readonly problems: readonly RuleSetProblem[];
   readonly gaps: readonly CoverageGap[];
 }
 /** A large book takes long enough to be read once only, for the same directory of people. */
-const readBooks = new WeakMap<RuleBook, { readonly names: DirectoryNames; readonly made: ReadableBook }>();
+const readBooks = new WeakMap<RuleSet, { readonly names: DirectoryNames; readonly made: ReadableBook }>();
 
-function readable(book: RuleBook, names: DirectoryNames): ReadableBook {
+function readable(book: RuleSet, names: DirectoryNames): ReadableBook {
   const known = readBooks.get(book);
   if (known?.names === names) return known.made;
-  const read = readRuleBook(book, names);
+  const read = parseRuleSet(book, names);
   const problems = 'problems' in read ? read.problems : read.doubts;
   const made = { source: ruleSourceOf(book), problems, gaps: coverageGaps(book) };
   readBooks.set(book, { names, made });
@@ -89,7 +89,7 @@ function readable(book: RuleBook, names: DirectoryNames): ReadableBook {
 
 type ConditionKind = keyof typeof CONDITION_KINDS;
 
-interface KindOnPage extends Pick<ConditionRow<unknown>, 'field' | 'begin'> {
+interface KindOnPage extends Pick<ConditionDefinition<unknown>, 'field' | 'begin'> {
   readonly texts: Readonly<
     Record<'en' | 'de' | 'nl', { readonly name: string; readonly [other: string]: unknown }>
   >;
@@ -135,7 +135,7 @@ export const policyRouter = router({
     }),
 
   saveDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
-    .input(z.strictObject({ organisation, book: ruleBookSchema, version, reason: optionalReason }))
+    .input(z.strictObject({ organisation, book: ruleSetSchema, version, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
       const message = firstProblem(input.book);
       if (message !== null) throw new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });

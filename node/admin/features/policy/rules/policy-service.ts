@@ -3,13 +3,13 @@
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { directionOf } from '#domain/policy/facts.ts';
 import { formatReason, reason } from '#domain/policy/reasons.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import {
-  RULE_BOOK_STREAM,
-  type RuleBookCommand,
-  type RuleBookEvent,
-  ruleBookDecider,
-  ruleBookStream,
+  RULE_SET_STREAM,
+  type RuleSetCommand,
+  type RuleSetEvent,
+  ruleSetDecider,
+  ruleSetStream,
 } from '#domain/policy/rule-set-record.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
@@ -45,18 +45,18 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
         'Somebody else has changed the rules meanwhile. Look at them again.',
       );
     }
-    return ruleBookStream(owner);
+    return ruleSetStream(owner);
   };
   const putIntoForce = async (
     { organisation, version }: { organisation?: string | undefined; version: number },
-    command: RuleBookCommand,
+    command: RuleSetCommand,
     by: Actor,
   ): Promise<void> => {
     const stream = unchanged(organisation, version);
     const saved = policy.of(known(organisation));
     // A draft that is saved while the approval is looked up is not the approved one.
     const exact = { ...command, seen: saved.draft?.savedAtMs };
-    const run = () => perform(deps, ruleBookDecider, stream, exact, by);
+    const run = () => perform(deps, ruleSetDecider, stream, exact, by);
     const about = consentAbout(command, saved);
     if (about === null) await run();
     else {
@@ -80,14 +80,14 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
         canUndo: before !== null,
       };
     },
-    async saveDraft({ organisation, book, version }: Whose & { book: RuleBook; version: number }, by: Actor) {
+    async saveDraft({ organisation, book, version }: Whose & { book: RuleSet; version: number }, by: Actor) {
       const stream = unchanged(organisation, version);
       const command = { type: 'SaveRuleBookDraft' as const, book, at: by.atMs };
-      await perform(deps, ruleBookDecider, stream, command, by);
+      await perform(deps, ruleSetDecider, stream, command, by);
     },
     async discardDraft({ organisation, version }: Whose & { version: number }, by: Actor) {
       const stream = unchanged(organisation, version);
-      await perform(deps, ruleBookDecider, stream, { type: 'DiscardRuleBookDraft', at: by.atMs }, by);
+      await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleBookDraft', at: by.atMs }, by);
     },
     async publish({ organisation, version }: Whose & { version: number }, by: Actor) {
       await putIntoForce({ organisation, version }, { type: 'PublishRuleBookDraft', at: by.atMs }, by);
@@ -97,7 +97,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
       await putIntoForce(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by);
     },
     /** What was in force before the published rules; null: nothing. */
-    async before({ organisation }: Whose): Promise<RuleBook | null> {
+    async before({ organisation }: Whose): Promise<RuleSet | null> {
       const { before } = policy.of(known(organisation));
       return before === null ? null : ruleSetAt(deps.ledger, before.toString());
     },
@@ -111,7 +111,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
 
 /** What the second person is told. Null: nothing comes into force by it, or it will be refused anyway. */
 function consentAbout(
-  command: RuleBookCommand,
+  command: RuleSetCommand,
   { draft, before, version }: SavedRuleBook,
 ): Record<string, string> | null {
   if (command.type === 'UndoRuleBook')
@@ -176,17 +176,17 @@ export async function publishDue({ ledger, models, nowMs }: Deps): Promise<void>
   for (const { owner, schedule, version } of [...models.policy.scheduled()]) {
     const atMs = nowMs();
     if (atMs < schedule.fromMs) continue;
-    const stream = ruleBookStream(owner);
+    const stream = ruleSetStream(owner);
     const meta = { requestId: `due|${stream}|${version}`, actor: schedule.by, reason: schedule.reason, atMs };
-    await execute(ledger, ruleBookDecider, stream, { type: 'PublishRuleBookWhenDue', at: atMs }, meta);
+    await execute(ledger, ruleSetDecider, stream, { type: 'PublishRuleBookWhenDue', at: atMs }, meta);
   }
 }
 
 /** The rules that were published at one position of the log. */
-export async function ruleSetAt(ledger: Pick<LedgerPort, 'read'>, position: string): Promise<RuleBook> {
+export async function ruleSetAt(ledger: Pick<LedgerPort, 'read'>, position: string): Promise<RuleSet> {
   const [event] = await ledger.read(BigInt(position), 1);
-  const isRules = event?.stream === RULE_BOOK_STREAM || event?.stream.startsWith(`${RULE_BOOK_STREAM}/`);
-  const change = event && isRules ? decodeEvent<RuleBookEvent>(ruleBookDecider, event) : null;
+  const isRules = event?.stream === RULE_SET_STREAM || event?.stream.startsWith(`${RULE_SET_STREAM}/`);
+  const change = event && isRules ? decodeEvent<RuleSetEvent>(ruleSetDecider, event) : null;
   if (change?.type === 'RuleBookPublished') return change.book;
   throw new AdminRefusal('unavailable', `No rules were published at position ${position} of the log.`);
 }

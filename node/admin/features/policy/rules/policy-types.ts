@@ -1,23 +1,23 @@
 /** The rule book for the management: draft, publication, dry run. */
 
-import type { AskedCondition } from '#domain/policy/explain.ts';
+import type { EvaluatedCondition } from '#domain/policy/explain.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { PlanResult } from './result-text.ts';
 
 export interface RuleBookState {
   /** The organisation has no rules of its own: what is published is the common book. */
   readonly isCommon?: boolean;
   readonly published: {
-    readonly book: RuleBook;
+    readonly book: RuleSet;
     readonly position: string;
     readonly atMs: number;
     readonly by: string;
     readonly reason: string;
   } | null;
   readonly draft: {
-    readonly book: RuleBook;
+    readonly book: RuleSet;
     readonly savedAtMs: number;
     readonly by: string;
     /** When it comes into force by itself, and who chose that. */
@@ -98,7 +98,7 @@ export interface DryRunDecision extends PlanResult {
     readonly matched: boolean;
     readonly why: string;
     /** Each of its conditions, with the value that it saw. */
-    readonly when: AskedCondition;
+    readonly when: EvaluatedCondition;
   }[];
   /** What would leave, one for each pass of the rule. */
   readonly copies: readonly TriedCopy[];

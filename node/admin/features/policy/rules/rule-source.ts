@@ -3,8 +3,8 @@
  */
 import { stringify } from 'yaml';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
-import type { RuleBookProblem } from '#domain/policy/schema-problems.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 
 const PROBLEMS_MAX = 100; // Nobody mends more at once.
@@ -22,12 +22,12 @@ export type RuleSource = {
   /** Conditions that can never hold; the book may be saved with them. */
   readonly doubts: readonly SourceProblem[];
 } & (
-  | { readonly book: RuleBook; readonly problems: readonly [] }
+  | { readonly book: RuleSet; readonly problems: readonly [] }
   | { readonly book: null; readonly problems: readonly SourceProblem[] }
 );
 
 /** Of a finished book, or of one that is being written. */
-export function ruleSourceOf(book: RuleBook | Readonly<Record<string, unknown>>): string {
+export function ruleSourceOf(book: RuleSet | Readonly<Record<string, unknown>>): string {
   return stringify(book, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false });
 }
 
@@ -38,11 +38,11 @@ export function readRuleSource(source: string, names: DirectoryNames): RuleSourc
     const problems = yaml.problems.slice(0, PROBLEMS_MAX).map((problem) => ({ ...problem, path: '' }));
     return { book: null, problems, doubts: [] };
   }
-  const withLines = (problems: readonly RuleBookProblem[]): SourceProblem[] =>
+  const withLines = (problems: readonly RuleSetProblem[]): SourceProblem[] =>
     problems
       .slice(0, PROBLEMS_MAX)
       .map((problem) => ({ line: yaml.lineOf(problem.path.split('.').filter(Boolean)), ...problem }));
-  const read = readRuleBook(yaml.value, names);
+  const read = parseRuleSet(yaml.value, names);
   if ('book' in read) {
     const numbers = yaml.warnings
       .slice(0, PROBLEMS_MAX)

@@ -6,7 +6,7 @@
  * somebody has looked at it.
  */
 import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, uptime } from 'node:os';
-import { toldAlarms } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -67,7 +67,7 @@ export async function supportBundle(
       ...{ memoryBytes: totalmem(), freeMemoryBytes: freemem(), upSeconds: uptime() },
     },
     status: withoutTexts(status, STATUS_TEXTS),
-    alarms: toldAlarms(status, nowMs).map(({ code, severity }) => ({ code, severity })),
+    alarms: allAlerts(status, nowMs).map(({ code, severity }) => ({ code, severity })),
     settings: withoutTexts(deps.settings, SETTINGS_TEXTS),
     // The bundle is needed most when something is broken.
     events: status.log && (await newestEvents(deps, BigInt(status.log.head)).catch(() => null)),

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AlarmSource } from '#node/admin/server/api/alert-source.ts';
+import type { AlertSource } from '#node/admin/server/api/alert-source.ts';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { type NetworkKeeper, networkKeeper, type Trials } from '#node/host/network/network-port.ts';
@@ -124,7 +124,7 @@ export function rollbackRecorder(deps: RecordDeps, keeper: NetworkKeeper | null)
 }
 
 export const networkAlarms =
-  (keeper: NetworkKeeper | null): AlarmSource =>
+  (keeper: NetworkKeeper | null): AlertSource =>
   async () => {
     if ((await trialsOf(keeper)).trial === null) return [];
     return [createAlert('amber', 'network-trial')];

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { RecordDeps } from '#node/admin/features/system/host/action-record.ts';
-import { type AlarmSource, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { AcmeError } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order.ts';
@@ -70,7 +70,7 @@ export async function renewDue(deps: RenewalDeps, stopped: AbortSignal): Promise
 }
 
 export const renewalAlarms =
-  (deps: RecordDeps): AlarmSource =>
+  (deps: RecordDeps): AlertSource =>
   () =>
     SERVERS.flatMap((name) => {
       const problem = activeOrder(deps, name)?.problem;

@@ -1,8 +1,8 @@
 /** What the answers of the first run would change, in the log and in `sealgate.yaml`. Nothing is changed here. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
-import { readyBook } from '#domain/policy/rule-set-templates.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { guardedDraft, refusing } from '#node/admin/features/system/settings/guarded-draft.ts';
 import { differenceOf, valuesOf } from '#node/admin/features/system/settings/settings-entries.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -116,10 +116,10 @@ export async function presentAuthority(deps: ServiceDeps) {
 }
 
 /** Throws AdminRefusal where the senders are none, or no patterns. */
-export function bookOf({ book, always }: NonNullable<Answers['rules']>): RuleBook {
+export function bookOf({ book, always }: NonNullable<Answers['rules']>): RuleSet {
   if (book === 'board-and-hr' && always.length === 0)
     throw new AdminRefusal('malformed', 'Name the senders whose mail is always encrypted.');
-  const read = readRuleBook(readyBook(book, always));
+  const read = parseRuleSet(ruleSetTemplate(book, always));
   const [problem] = 'problems' in read ? read.problems : read.doubts;
   if (problem || !('book' in read)) throw new AdminRefusal('malformed', problem?.message ?? '');
   return read.book;
@@ -141,7 +141,7 @@ function gapsIn(next: Settings, answers: Answers, domains: readonly string[]): F
 export interface Planned {
   readonly plan: SetupPlan;
   readonly draft: SettingsDraft;
-  readonly book: RuleBook | null;
+  readonly book: RuleSet | null;
 }
 
 export async function planned(deps: ServiceDeps, answers: Answers, leaveTryOut: boolean): Promise<Planned> {

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { SettingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
 import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
@@ -55,7 +55,7 @@ function checked(answers: Answers): Answers {
 /** Each command of one request records its own events. */
 const again = (by: Actor): Actor => ({ ...by, requestId: randomUUID(), atMs: Date.now() });
 
-async function publish({ policy }: SetupDeps, book: RuleBook, by: Actor): Promise<void> {
+async function publish({ policy }: SetupDeps, book: RuleSet, by: Actor): Promise<void> {
   const { draft, version } = await policy.state();
   if (draft === null) await policy.saveDraft({ book, version }, again(by));
   else if (!isDeepStrictEqual(draft.book, book))

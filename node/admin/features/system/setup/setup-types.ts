@@ -2,7 +2,7 @@
 
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
-import type { ReadyBook } from '#domain/policy/rule-set-templates.ts';
+import type { RuleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import type { Finding } from './findings.ts';
 
 export interface SetupState {
@@ -30,7 +30,7 @@ export interface SetupPlan {
   /** Name of the authority that replaces the present one. */
   readonly authority: string | null;
   /** Replaces the rules in force. */
-  readonly book: ReadyBook | null;
+  readonly book: RuleSetTemplate | null;
   /** What is missing, or will not work. */
   readonly findings: readonly Finding[];
 }

@@ -1,12 +1,12 @@
 /** The alert for an upgrade that has stopped on an error. */
 
 import { turnOf } from '#domain/cluster/upgrade.ts';
-import type { AlarmSource } from '#node/admin/server/api/alert-source.ts';
+import type { AlertSource } from '#node/admin/server/api/alert-source.ts';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-export const upgradeAlarms =
-  (models: Pick<ReadModels, 'upgrade'>): AlarmSource =>
+export const upgradeAlerts =
+  (models: Pick<ReadModels, 'upgrade'>): AlertSource =>
   () => {
     const { last } = models.upgrade;
     const name = turnOf(last)?.name;

@@ -1,7 +1,7 @@
 /** How the gateways are, for an upgrade: this one by its status, the others by their own word, through `peer`. */
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { isReady, toldAlarms } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
@@ -78,7 +78,7 @@ export function surveyor(deps: SurveyDeps, port: StatusService, installer: Insta
       if (await isDrainedByOperator(deps, (await cluster.view()).self)) return '';
       const status = await port.status();
       if (isReady(status)) return '';
-      return ['it accepts no mail', ...toldAlarms(status, Date.now()).map(({ code }) => code)].join(', ');
+      return ['it accepts no mail', ...allAlerts(status, Date.now()).map(({ code }) => code)].join(', ');
     },
     async survey() {
       const { view, settling, members } = await seen();

@@ -1,7 +1,7 @@
 /** What a directory, as it was read, would change: the lists that rules ask, and who has a seat. Changes nothing. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { groupsAsked } from '#domain/policy/referenced-groups.ts';
+import { referencedGroups } from '#domain/policy/referenced-groups.ts';
 import { commonName } from '#domain/users/cell-values.ts';
 import {
   type Directory,
@@ -198,7 +198,7 @@ function emptier(
   before: (key: string) => ReadonlySet<string>,
   after: (key: string) => ReadonlySet<string>,
 ): HaltReason[] {
-  const referenced = [...policy.allInForce()].map(({ book }) => groupsAsked(book));
+  const referenced = [...policy.allInForce()].map(({ book }) => referencedGroups(book));
   const seated = new Set(settings.seats?.groups.map(entryKey));
   const sizes = new Map<string, { before: number; lost: number }>();
   for (const key of people.keys()) {

@@ -1,7 +1,7 @@
 /** What a file would change in the directory of people, before anything is changed. */
 
 import type { DirectoryNames } from '#domain/policy/facts.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { withoutKind } from '#domain/users/aliases.ts';
 import { directoryKey } from '#domain/users/directories.ts';
 import { entryKey, type ListChange, type ListEntry, listChange } from '#domain/users/list-entry.ts';
@@ -188,7 +188,7 @@ export function directoryWith(
 /** Of all rules in force, each with the name of its rule. */
 function doubtsAbout(policy: Models['policy'], names: DirectoryNames): string[] {
   return [...policy.allInForce()].flatMap(({ book }) => {
-    const read = readRuleBook(book, names);
+    const read = parseRuleSet(book, names);
     if ('problems' in read) return [];
     return read.doubts.map(({ path, message }) => {
       const rule = book.rules[Number(/^rules\.(\d+)/.exec(path)?.[1])];

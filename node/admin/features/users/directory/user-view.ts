@@ -1,7 +1,7 @@
 /** What rules see of a person: every attribute and group, where it is from and how old, and which rules ask for it. */
 
 import type { PersonFacts } from '#domain/policy/facts.ts';
-import { askedAboutPerson, type PersonAsked } from '#domain/policy/user-conditions.ts';
+import { type UserCondition, userConditions } from '#domain/policy/user-conditions.ts';
 import type { GroupWay } from '#domain/users/nested-groups.ts';
 import type { DirectoryFacts } from '#node/mail/protect/directory/directory-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -24,7 +24,7 @@ export interface PersonView extends PersonFacts {
   readonly ways: readonly GroupWay[];
   readonly sources: readonly PersonSource[];
   /** Of the rules in force that ask about groups and attributes. */
-  readonly rules: readonly PersonAsked[];
+  readonly rules: readonly UserCondition[];
 }
 
 /** `addresses`: all that lead to the person. `facts`: as rules are told them. */
@@ -48,6 +48,6 @@ export function userView(
     ...facts,
     ways: facts.groups.map((name) => ways.get(name) ?? { name, through: null }),
     sources,
-    rules: [...policy.allInForce()].flatMap(({ book }) => askedAboutPerson(book, facts)),
+    rules: [...policy.allInForce()].flatMap(({ book }) => userConditions(book, facts)),
   };
 }

@@ -7,13 +7,13 @@ import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { claimOf } from '#domain/mail/author-claim.ts';
 import { classifyMail } from '#domain/mail/classify.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
-import type { CompiledRuleBook } from '#domain/policy/compile.ts';
-import type { BookOf } from '#domain/policy/decide.ts';
-import { peopleAskedFor } from '#domain/policy/directory-lookups.ts';
+import type { CompiledRuleSet } from '#domain/policy/compile.ts';
+import type { RuleSetFor } from '#domain/policy/decide.ts';
+import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
 import type { AttachmentFacts, SignMethod } from '#domain/policy/facts.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
-import { othersNamed } from '#domain/policy/referenced-addresses.ts';
-import { keysAskedFor } from '#domain/policy/required-keys.ts';
+import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
+import { requiredKeys } from '#domain/policy/required-keys.ts';
 import { wellFormed } from '../content/content.ts';
 import { filesAndPackages, hasWinmail, unpacked } from '../content/winmail.ts';
 import type { AskFacts, PolicyContext } from '../contracts/requests.ts';
@@ -25,7 +25,7 @@ interface Classified<Book> extends PolicyContext<Book> {
   readonly mail: ClassifiedMail;
 }
 
-export async function classify<Book extends { readonly book: CompiledRuleBook }>(
+export async function classify<Book extends { readonly book: CompiledRuleSet }>(
   parsed: ParsedMail,
   askFacts: AskFacts<Book>,
   askPeople: AskPeople,
@@ -51,7 +51,7 @@ export async function classify<Book extends { readonly book: CompiledRuleBook }>
     const commands = commandsInForce(known.policy.book.book.commands);
     const classified = classifyMail(inspected, known.facts, commands);
     const { recipientFacts } = classified;
-    const bookOf: BookOf = (address) => known.policyOf(address).book;
+    const bookOf: RuleSetFor = (address) => known.policyOf(address).book;
     const people = peopleIn(classified, bookOf).filter((address) => !lookedUp.has(address));
     if (people.length > 0) {
       for (const address of people) lookedUp.add(address);
@@ -81,11 +81,13 @@ const encodedMultiparts = (root: MimeEntity): AttachmentFacts[] =>
     .map(({ contentType }) => ({ name: '', type: contentType.value, isOpaque: true }));
 
 /** Whom a directory has to be asked about, since a rule depends on it. */
-function peopleIn({ header, facts, recipientFacts }: ClassifiedMail, bookOf: BookOf): string[] {
+function peopleIn({ header, facts, recipientFacts }: ClassifiedMail, bookOf: RuleSetFor): string[] {
   const recipients = header.portalCopy ? [] : header.envelope.recipients;
   const people = recipients.flatMap(({ address }) => {
     const recipient = recipientFacts.get(address);
-    return recipient ? peopleAskedFor(bookOf(address), facts, recipient, header.pastRules ?? []) : [];
+    return recipient
+      ? requiredDirectoryLookups(bookOf(address), facts, recipient, header.pastRules ?? [])
+      : [];
   });
   return [...new Set(people)];
 }
@@ -93,26 +95,28 @@ function peopleIn({ header, facts, recipientFacts }: ClassifiedMail, bookOf: Boo
 /** Whom the rules of this mail name beside its recipients. */
 function namedBy(
   { header, facts, recipientFacts }: ClassifiedMail,
-  bookOf: BookOf,
+  bookOf: RuleSetFor,
   words?: readonly ('forward' | 'alert')[],
 ): string[] {
   const recipients = header.portalCopy ? [] : header.envelope.recipients;
   const named = recipients.flatMap(({ address }) => {
     const recipient = recipientFacts.get(address);
-    return recipient ? othersNamed(bookOf(address), facts, recipient, header.pastRules ?? [], words) : [];
+    return recipient
+      ? referencedAddresses(bookOf(address), facts, recipient, header.pastRules ?? [], words)
+      : [];
   });
   return [...new Set(named)];
 }
 
 /** Recipients whose keys would count for the decision and are not known: by which methods each. */
-export function keysToFind(mail: ClassifiedMail, bookOf: BookOf): Map<string, readonly SignMethod[]> {
+export function keysToFind(mail: ClassifiedMail, bookOf: RuleSetFor): Map<string, readonly SignMethod[]> {
   const { header, facts, recipientFacts } = mail;
   const wanted = new Map<string, readonly SignMethod[]>();
   const own = header.envelope.recipients.map(({ address }) => address);
   for (const address of header.portalCopy ? [] : new Set([...own, ...namedBy(mail, bookOf, ['forward'])])) {
     const recipient = recipientFacts.get(address);
     if (!recipient) throw new Error('no facts for a recipient');
-    const methods = keysAskedFor(bookOf(address), facts, recipient, header.pastRules ?? []);
+    const methods = requiredKeys(bookOf(address), facts, recipient, header.pastRules ?? []);
     if (methods.length > 0) wanted.set(address, methods);
   }
   return wanted;

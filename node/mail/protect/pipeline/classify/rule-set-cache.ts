@@ -3,8 +3,8 @@
  * with thousands of rules it is larger than most mails. The same holds for the owners of mail domains.
  */
 
-import { compileRuleBook } from '#domain/policy/compile.ts';
-import { fieldsAskedBy } from '#domain/policy/decision-record.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
+import { referencedFields } from '#domain/policy/decision-record.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
 import type { Ask, AskFacts, FactsResponse, PolicySnapshot, SentRuleBook } from '../contracts/requests.ts';
 
@@ -44,5 +44,5 @@ function withNewer(known: PolicyContext, sent: PolicyContext): PolicyContext {
 
 function snapshotOf({ owner, position, book }: SentRuleBook): PolicySnapshot & Pick<SentRuleBook, 'owner'> {
   const commands = new Set(Object.values(commandsInForce(book.commands)).flat());
-  return { owner, book: compileRuleBook(book), position, commands, fields: fieldsAskedBy(book) };
+  return { owner, book: compileRuleSet(book), position, commands, fields: referencedFields(book) };
 }

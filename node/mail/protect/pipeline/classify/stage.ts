@@ -2,7 +2,7 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
-import type { CompiledRuleBook } from '#domain/policy/compile.ts';
+import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import { storeTlsReport } from '../../tls-received/store-report.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -24,7 +24,7 @@ export async function classifyWithKeys(
 ): Promise<Classification> {
   const askPeople = (addresses: readonly string[]): Promise<null> => ask('people', { addresses });
   const first = await classify(parsed, askFacts, askPeople);
-  const bookOf = (recipient: string): CompiledRuleBook => first.policyOf(recipient).book;
+  const bookOf = (recipient: string): CompiledRuleSet => first.policyOf(recipient).book;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
   if (hasUnknownUser(first.mail))
     waitForDirectory(planMail(first.mail, bookOf), parsed.header.session.receivedAtMs, Date.now());

@@ -18,10 +18,10 @@ import type { PdfSubjectCommands } from '#domain/partners/pdf/subject-commands.t
 import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
-import type { CompiledRuleBook } from '#domain/policy/compile.ts';
+import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { FailedLookup, PersonFacts, SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { Reader } from '#domain/users/deputy.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
@@ -60,7 +60,7 @@ export interface SentRuleBook {
   /** The organisation that it belongs to; null: the common one. A newer one of the same owner replaces it. */
   readonly owner: string | null;
   readonly position: string;
-  readonly book: RuleBook;
+  readonly book: RuleSet;
 }
 
 export interface RecipientKeys {
@@ -349,7 +349,7 @@ export interface PolicyContext<Book> {
 export type AskFacts<Book> = (request: Omit<FactsRequest, 'ruleBooks'>) => Promise<PolicyContext<Book>>;
 
 export interface PolicySnapshot {
-  readonly book: CompiledRuleBook;
+  readonly book: CompiledRuleSet;
   readonly position: string;
   /** What senders write in braces, lower case. */
   readonly commands: ReadonlySet<string>;

@@ -5,32 +5,32 @@
  * says why.
  */
 
-import { NO_PROTECTION, notShown, type Verdict, verdictOf, writtenIn } from '#domain/mail/verdict.ts';
-import { addressKey } from '#domain/formats/address/address.ts';
-import { asciiBytes } from '#domain/formats/mime/text.ts';
-import { asksForRetry } from '#domain/mail/retry-decryption.ts';
 import { createHash } from 'node:crypto';
-import { disarmUnproven, disarmed } from './disarm.ts';
-import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
-import { firstValue } from '#domain/formats/mime/header.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
 import { isWinmail } from '#domain/formats/mime/attachment.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
 import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
-import { newBudget, openLayers } from './unwrap-layers.ts';
-import { openWithSentKeys } from './attached-openpgp-keys.ts';
-import { reportAttachedCertificates } from './attached-certificates.ts';
-import { restoreHeader } from '#domain/mail/header-restoration.ts';
-import { senderOf } from './signer-validation.ts';
 import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { transportForm } from '#domain/formats/mime/transport-form.ts';
-import { type ClassifiedMail, type OpenedMail, type Version } from '#domain/mail/stages.ts';
-import { type Conversions } from '#domain/mail/conversions.ts';
-import { type FactsResponse, type PolicyContext, type PolicySnapshot, type RecipientKeys } from '../contracts/requests.ts';
-import { type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { type OpenContext, type Opened } from './layer.ts';
-import { type PipelinePorts } from '../contracts/ports.ts';
-import { type UnpackWinmail, type WeakCipher } from '#domain/policy/rule-set.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Conversions } from '#domain/mail/conversions.ts';
+import { restoreHeader } from '#domain/mail/header-restoration.ts';
+import { asksForRetry } from '#domain/mail/retry-decryption.ts';
+import type { ClassifiedMail, OpenedMail, Version } from '#domain/mail/stages.ts';
+import { NO_PROTECTION, notShown, type Verdict, verdictOf, writtenIn } from '#domain/mail/verdict.ts';
+import type { UnpackWinmail, WeakCipher } from '#domain/policy/rule-set.ts';
+import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 import { unpackedOnce, withoutWrapping } from '../content/winmail.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import type { FactsResponse, PolicyContext, PolicySnapshot, RecipientKeys } from '../contracts/requests.ts';
+import { reportAttachedCertificates } from './attached-certificates.ts';
+import { openWithSentKeys } from './attached-openpgp-keys.ts';
+import { disarmed, disarmUnproven } from './disarm.ts';
+import type { OpenContext, Opened } from './layer.ts';
 import { withSignedOriginals } from './payload.ts';
+import { senderOf } from './signer-validation.ts';
+import { newBudget, openLayers } from './unwrap-layers.ts';
 
 /** What the rule book says about all mails. */
 export interface OpenPolicy {

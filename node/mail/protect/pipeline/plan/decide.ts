@@ -3,18 +3,18 @@
  * (node/storage/decisions/). The record leaves the worker beside the report of the mail, never in it.
  */
 
-import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-set-record.ts';
-import { decide, type BookOf, type DecisionView } from '#domain/policy/decide.ts';
-import { decideWatched, decisionText, type DecisionRecord } from '#domain/policy/decision-record.ts';
-import { isPersonal } from '#domain/policy/plan-delegates.ts';
-import { protectionOf } from '#domain/mail/protection-kind.ts';
-import { ruleBookOf, type PolicyContext, type PolicySnapshot } from '../contracts/requests.ts';
 import { sensitivityOf } from '#domain/mail/properties.ts';
-import { type ClassifiedMail, type OpenedMail, type Version } from '#domain/mail/stages.ts';
-import { type MailContent } from '../content/content.ts';
-import { type RecipientFacts } from '#domain/policy/facts.ts';
-import { type RecipientPlan } from '#domain/policy/plan.ts';
+import { protectionOf } from '#domain/mail/protection-kind.ts';
+import type { ClassifiedMail, OpenedMail, Version } from '#domain/mail/stages.ts';
 import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
+import { type DecisionView, decide, type RuleSetFor } from '#domain/policy/decide.ts';
+import { type DecisionRecord, decideAndRecord, serialiseDecision } from '#domain/policy/decision-record.ts';
+import type { RecipientFacts } from '#domain/policy/facts.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { isPersonal } from '#domain/policy/plan-delegates.ts';
+import { RULE_SET_SCHEMA } from '#domain/policy/rule-set-record.ts';
+import type { MailContent } from '../content/content.ts';
+import { type PolicyContext, type PolicySnapshot, ruleBookOf } from '../contracts/requests.ts';
 
 const RECORD_CHARS_MAX = 2 * 1024 * 1024; // A mail to a thousand recipients has half of it.
 
@@ -34,12 +34,12 @@ export function decideMail(
   const view = viewOf(mail);
   const deciding = new Set(view.recipients.map(({ address }) => policyOf(address)));
   const fields = [...deciding].flatMap((policy) => [...policy.fields]);
-  const decided = decideWatched(bookOf, view, [...fields, ...facts.draftFields]);
+  const decided = decideAndRecord(bookOf, view, [...fields, ...facts.draftFields]);
   const record = textOf({
     spoolId: mail.header.spoolId,
     atMs: Date.now(),
     position: facts.position,
-    words: RULE_BOOK_SCHEMA,
+    words: RULE_SET_SCHEMA,
     ruleBooks: view.recipients.map(({ address }) => ruleBookOf(facts, address)),
     ...decided,
   });
@@ -49,7 +49,7 @@ export function decideMail(
 /** No mail waits or fails for its record. */
 function textOf(record: DecisionRecord): string | null {
   try {
-    const text = decisionText(record);
+    const text = serialiseDecision(record);
     return text.length > RECORD_CHARS_MAX ? null : text;
   } catch {
     return null;
@@ -60,7 +60,8 @@ function textOf(record: DecisionRecord): string | null {
 export type MaybeOpened = ClassifiedMail & Partial<Pick<OpenedMail, 'versions'>>;
 
 /** One plan for each recipient of the envelope. */
-export const planMail = (mail: MaybeOpened, bookOf: BookOf): RecipientPlan[] => decide(bookOf, viewOf(mail));
+export const planMail = (mail: MaybeOpened, bookOf: RuleSetFor): RecipientPlan[] =>
+  decide(bookOf, viewOf(mail));
 
 function viewOf(mail: MaybeOpened): DecisionView {
   const { header, facts, wordsGiven, recipientFacts, versions } = mail;

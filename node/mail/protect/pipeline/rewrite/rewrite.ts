@@ -24,7 +24,7 @@ import { hasOurStatus, statusEdits } from '#domain/mail/status.ts';
 import { withoutOwnTags } from '#domain/mail/subject-tags.ts';
 import type { Verdict } from '#domain/mail/verdict.ts';
 import { pdfCommandWords } from '#domain/partners/pdf/subject-commands.ts';
-import { keysAskedFor } from '#domain/policy/key-commands.ts';
+import { requestedKeyKinds } from '#domain/policy/key-commands.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import { planWithoutKeys } from '#domain/policy/plan-keys.ts';
 import type { UnpackWinmail } from '#domain/policy/rule-set.ts';
@@ -202,7 +202,7 @@ export async function rewriteVersion(
   let rewritten = withEdits(version, cleaned);
   // It still has the status of the first attempt.
   if (isRetry) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
-  const sendsKeys = !outside && keysAskedFor(mail.facts.commands).length > 0;
+  const sendsKeys = !outside && requestedKeyKinds(mail.facts.commands).length > 0;
   // A colleague who passes it on to a partner gives the command again. From outside it would be one of a stranger's.
   const isKept = copy.untouched && !outside && toOurs && !sendsKeys;
   if (!outside && !toOurs) rewritten = withSubject(rewritten, withoutOwnTags);

@@ -5,19 +5,22 @@ import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it, type TestContext } from 'node:test';
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';
-import { answerAlarmMail } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
-import { alarmWatch, type WatchParts } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import { handleAlertEmailRequest } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
+import {
+  createAlertMonitor,
+  type MonitorDeps,
+} from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
-import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
+import { channelAlerts } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import { writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
-const gone: ToldAlarm = {
+const gone: Alert = {
   ...{ code: 'gateway-gone', severity: 'amber', facts: {}, sentence: 'look', page: '/cluster' },
   ...{ of: 'cluster', isUrgent: true },
 };
@@ -28,13 +31,13 @@ before(async () => {
 after(() => real?.stop());
 
 /** It has the turn for the alarms of the cluster, and there is a channel by mail. */
-async function gatewayWith(t: TestContext, ...others: { parts: WatchParts }[]) {
+async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) {
   const layout = layoutOf(join(real.parts.layout.root, randomUUID().slice(0, 8)));
   mkdirSync(layout.root);
   openQueueKey(layout);
   const { close: endSend } = await serveHeartbeat(layout.sendPulseSocket, assert.ifError);
   t.after(endSend);
-  const parts: WatchParts = {
+  const parts: MonitorDeps = {
     ...{ ...real.parts, layout, leads: async () => true },
     fetch: { post: () => assert.fail('there is no webhook') },
     gateways: {
@@ -43,19 +46,19 @@ async function gatewayWith(t: TestContext, ...others: { parts: WatchParts }[]) {
     },
     others: {
       waiting: async (node, question) =>
-        JSON.stringify(await answerAlarmMail(others[Number(node)]!.parts, JSON.parse(question))),
+        JSON.stringify(await handleAlertEmailRequest(others[Number(node)]!.parts, JSON.parse(question))),
     },
   };
-  const watching = { ...real.parts, alarmWatch: alarmWatch(parts) };
+  const watching = { ...real.parts, alarmWatch: createAlertMonitor(parts) };
   const channel = { name: 'team', kind: 'mail', least: 'amber', target: 'it@example.org' } as const;
   await alertsService(watching).setChannel(channel, real.by('cli'));
   return {
     parts,
     endSend,
-    look: () => watching.alarmWatch.look([gone]),
+    look: () => watching.alarmWatch.update([gone]),
     setLevel: (level: RunLevel) => writeRunLevel(layout, { level, sinceMs: 0, actor: 'cli', reason: 'test' }),
     queued: () => (existsSync(layout.queueReady) ? readdirSync(layout.queueReady).length : 0),
-    problems: async () => (await channelAlarms(watching)(0)).map(({ facts }) => facts.problem).join(),
+    problems: async () => (await channelAlerts(watching)(0)).map(({ facts }) => facts.problem).join(),
   };
 }
 
@@ -90,7 +93,7 @@ it('are taken from another gateway only for the address of a channel', async (t)
   const { parts, queued } = await gatewayWith(t);
   const mail = { to: 'anna@example.org', subject: 'hello', lines: [] };
   assert.deepEqual(
-    [await answerAlarmMail(parts, { ask: 'alarm-mail', mail }), queued()],
+    [await handleAlertEmailRequest(parts, { ask: 'alarm-mail', mail }), queued()],
     [{ isQueued: false }, 0],
   );
 });
@@ -109,9 +112,9 @@ it('are a failing channel as soon as their mail domain is removed, and until it 
 
 it('are not saved anew for each figure that changes while they stand', async (t) => {
   const { parts } = await gatewayWith(t);
-  const watch = alarmWatch(parts);
-  const saved = async (alarm: ToldAlarm): Promise<string> => {
-    await watch.look([alarm]);
+  const watch = createAlertMonitor(parts);
+  const saved = async (alarm: Alert): Promise<string> => {
+    await watch.update([alarm]);
     return readFileSync(join(parts.layout.web, 'alarms.json'), 'utf8');
   };
   const first = await saved({ ...gone, facts: { minutes: 1 } });

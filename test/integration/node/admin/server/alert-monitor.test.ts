@@ -8,22 +8,22 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, beforeEach, it } from 'node:test';
 import { ALARM_CHANNELS_STREAM } from '#domain/admin/operators/alert-channels.ts';
-import type { AlarmMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
+import type { AlertMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
 import {
-  type AlarmWatch,
-  alarmWatch,
-  type WatchParts,
+  type AlertMonitor,
+  createAlertMonitor,
+  type MonitorDeps,
 } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
-import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import { channelAlerts } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const MINUTE_MS = 60_000;
 const SECRET = 'canary-secret-of-the-webhook';
-const stuck: ToldAlarm = {
+const stuck: Alert = {
   code: 'queue-stuck',
   severity: 'amber',
   facts: {},
@@ -31,7 +31,7 @@ const stuck: ToldAlarm = {
   page: '/q',
   of: 'gateway',
 };
-const shared: ToldAlarm = { ...stuck, code: 'gateway-gone', of: 'cluster' };
+const shared: Alert = { ...stuck, code: 'gateway-gone', of: 'cluster' };
 
 let real: RealParts;
 let url = '';
@@ -42,16 +42,16 @@ const hook = createServer(async (request, response) => {
   const { 'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signature } = request.headers;
   const isSigned =
     signature === `v1,${createHmac('sha256', SECRET).update(`${id}.${time}.${body}`).digest('base64')}`;
-  const { alarms } = JSON.parse(body) as { alarms: AlarmMessage[] };
+  const { alarms } = JSON.parse(body) as { alarms: AlertMessage[] };
   if (status === 200)
     got.push(isSigned ? alarms.map(({ event, code }) => `${event} ${code}`).join(', ') : 'unsigned');
   response.writeHead(status).end();
 });
 
 /** Of a gateway with a folder of its own; the same name again is a restart. */
-function watchOf(name: string = randomUUID(), more: Partial<WatchParts> = {}): AlarmWatch {
+function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): AlertMonitor {
   const { parts } = real;
-  return alarmWatch({
+  return createAlertMonitor({
     ...parts,
     layout: { ...parts.layout, web: join(parts.layout.root, name) },
     fetch: { post: (request) => guardedPost(request, allowedRanges(['127.0.0.1/32'])) },
@@ -61,14 +61,14 @@ function watchOf(name: string = randomUUID(), more: Partial<WatchParts> = {}): A
     ...more,
   });
 }
-const portOf = (watch: AlarmWatch) => alertsService({ ...real.parts, alarmWatch: watch });
+const portOf = (watch: AlertMonitor) => alertsService({ ...real.parts, alarmWatch: watch });
 const channel = { name: 'hook', kind: 'webhook', least: 'amber' } as const;
 
 /** What the webhook gets from a look after so many minutes. */
-async function look(watch: AlarmWatch, minutes: number, ...alarms: ToldAlarm[]): Promise<string[]> {
+async function look(watch: AlertMonitor, minutes: number, ...alarms: Alert[]): Promise<string[]> {
   real.advance(minutes * MINUTE_MS);
   got = [];
-  await watch.look(alarms);
+  await watch.update(alarms);
   return got;
 }
 
@@ -153,7 +153,7 @@ it('tells an alarm of the cluster from one gateway, and from the next when that 
 
 it('shows a channel that fails, and tells it later what it has missed', async () => {
   const watch = watchOf();
-  const failing = async () => channelAlarms({ ...real.parts, alarmWatch: watch })(0);
+  const failing = async () => channelAlerts({ ...real.parts, alarmWatch: watch })(0);
   status = 503;
   await look(watch, 0, { ...stuck, isUrgent: true }, { ...shared, isUrgent: true });
   assert.deepEqual(

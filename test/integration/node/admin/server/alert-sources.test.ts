@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
-import { askSources, createAlert, type ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import { type Alert, collectAlerts, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
-const failed: ToldAlarm = { code: 'a', severity: 'red', facts: {}, sentence: 'a', page: '/', of: 'cluster' };
+const failed: Alert = { code: 'a', severity: 'red', facts: {}, sentence: 'a', page: '/', of: 'cluster' };
 
 it('tells of a source of alarms that fails, and still tells what the others say', async () => {
   const broken = () => Promise.reject(new Error('no disk'));
-  const [unknown, ...rest] = await askSources({ broken, sound: () => [failed] }, 0);
+  const [unknown, ...rest] = await collectAlerts({ broken, sound: () => [failed] }, 0);
   assert.deepEqual(
     [unknown?.code, unknown?.facts],
     ['alarms-unknown', { name: 'broken', reason: 'no disk' }],

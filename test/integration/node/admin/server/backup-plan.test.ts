@@ -14,7 +14,7 @@ import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { backupAlarms } from '#node/admin/features/system/backup/backup-alerts.ts';
+import { backupAlerts } from '#node/admin/features/system/backup/backup-alerts.ts';
 import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { type BackupService, backupService } from '#node/admin/features/system/backup/backup-service.ts';
 import type { BackupPlanChange } from '#node/admin/features/system/backup/backup-types.ts';
@@ -121,7 +121,7 @@ describe('the plan for backups', () => {
 
   it('raises an alarm when it has a schedule and no backup comes', async () => {
     const codesIn = async (hours: number): Promise<string[]> =>
-      (await backupAlarms(stage.parts)(stage.parts.nowMs() + hours * 3_600_000)).map(({ code }) => code);
+      (await backupAlerts(stage.parts)(stage.parts.nowMs() + hours * 3_600_000)).map(({ code }) => code);
     assert.deepEqual(await codesIn(100), []);
     await set({ everyHours: 24 });
     assert.deepEqual([await codesIn(0), await codesIn(3)], [[], ['backup-old']]);

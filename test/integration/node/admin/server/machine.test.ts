@@ -9,7 +9,7 @@ import pino from 'pino';
 import { machineStream } from '#domain/admin/system/machine-events.ts';
 import { recordPendingActions } from '#node/admin/features/system/host/action-record.ts';
 import { runHostAction } from '#node/admin/features/system/host/local-host.ts';
-import { systemAlarms } from '#node/admin/features/system/host/system-alerts.ts';
+import { systemAlerts } from '#node/admin/features/system/host/system-alerts.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { networkService } from '#node/admin/features/system/network/network-service.ts';
 import { identityIn } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
@@ -72,7 +72,7 @@ describe('a machine', () => {
     );
     assert.equal(readRunLevel(parts.layout)?.level, 'stopped');
     const alarms = async (): Promise<string[]> =>
-      (await systemAlarms(parts)(Date.now() + DAY_MS)).map(({ code }) => code);
+      (await systemAlerts(parts)(Date.now() + DAY_MS)).map(({ code }) => code);
     assert.deepEqual(await alarms(), ['gateway-stopped', 'acts-unrecorded']);
     await Promise.all([recordPendingActions(parts), recordPendingActions(parts)]);
     const events = await parts.ledger.readStream(machineStream(parts.settings.node));

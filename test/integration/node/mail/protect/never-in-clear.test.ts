@@ -11,8 +11,8 @@ import fc from 'fast-check';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { compileRuleBook } from '#domain/policy/compile.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/classify.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsRequest, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -134,7 +134,7 @@ function bookOf({ methods, otherwise, sign, form, timeStamp, attachKeys }: Rando
   const signs = { do: 'sign', ...(form && { form }), ...(timeStamp && { timeStamp }) };
   const encrypt = { do: 'encrypt', methods, otherwise };
   const actions = [...(sign ? [signs] : []), encrypt, ...(attachKeys ? [{ do: 'attachKeys' }] : [])];
-  const read = readRuleBook({
+  const read = parseRuleSet({
     version: 1,
     rules: [{ name: 'x', when: { always: true }, passes: [{ actions }] }],
   });
@@ -167,7 +167,7 @@ async function queuedOf(
   } as unknown as SpoolHeader;
   const parsed = parseMail({ header, octets: octetsOf(Buffer.from(message)) });
   assert.ok(parsed.kind === 'continue');
-  const policy = { book: compileRuleBook(book) };
+  const policy = { book: compileRuleSet(book) };
   const askFacts = async (question: object) => ({
     facts: factsAbout(question as FactsRequest),
     policy,
@@ -248,13 +248,13 @@ describe('a message that looks exempt from encryption', () => {
     made = disguises(SECRET);
   });
 
-  function rules(when: object, first: object, rest: object, beside = {}): RuleBook {
+  function rules(when: object, first: object, rest: object, beside = {}): RuleSet {
     const rule = (name: string, condition: object, action: object) => ({
       name,
       when: condition,
       passes: [{ actions: [action] }],
     });
-    const read = readRuleBook({
+    const read = parseRuleSet({
       version: 1,
       ...beside,
       rules: [rule('first', when, first), rule('rest', { always: true }, rest)],
@@ -264,7 +264,7 @@ describe('a message that looks exempt from encryption', () => {
   }
 
   /** What each external recipient gets. Only Bob has a certificate. */
-  async function delivered(entity: string, book: RuleBook): Promise<string[]> {
+  async function delivered(entity: string, book: RuleSet): Promise<string[]> {
     const copies = await queuedOf(
       working,
       folder.layout,
@@ -280,7 +280,7 @@ describe('a message that looks exempt from encryption', () => {
     });
   }
 
-  const isNeverUnencrypted = (messages: fc.Arbitrary<string>, books: readonly RuleBook[]): Promise<void> =>
+  const isNeverUnencrypted = (messages: fc.Arbitrary<string>, books: readonly RuleSet[]): Promise<void> =>
     fc.assert(
       fc.asyncProperty(messages, fc.constantFrom(...books), async (entity, book) => {
         assert.deepEqual(await delivered(entity, book), ['bob encrypted']);

@@ -11,11 +11,11 @@ import type { SpoolHeader, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { compileRuleBook } from '#domain/policy/compile.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
-import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-set-record.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 import { type Delegation, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { offlineKeySearch } from '#node/admin/features/policy/rules/dry-run-lookups.ts';
@@ -94,16 +94,16 @@ export async function sendingStage(): Promise<SendingStage> {
     for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
   };
   const publish: SendingStage['publish'] = async (book) => {
-    const read = readRuleBook({ version: 1, ...book });
+    const read = parseRuleSet({ version: 1, ...book });
     assert.ok('book' in read, JSON.stringify(read));
     const at = Date.now();
     const save = { type: 'SaveRuleBookDraft', book: read.book, at } as const;
-    await execute(ledger, ruleBookDecider, RULE_BOOK_STREAM, save, meta());
-    await execute(ledger, ruleBookDecider, RULE_BOOK_STREAM, { type: 'PublishRuleBookDraft', at }, meta());
+    await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta());
+    await execute(ledger, ruleSetDecider, RULE_SET_STREAM, { type: 'PublishRuleBookDraft', at }, meta());
     await refresh();
   };
   await authority.ensure(meta());
-  await publish(DEFAULT_RULE_BOOK);
+  await publish(DEFAULT_RULE_SET);
   const nowMs = (): number => Date.now();
   const fetch = { searchDirectory: () => assert.fail('no directory here') };
   const answer = createRequestHandler({
@@ -160,7 +160,7 @@ export async function sendingStage(): Promise<SendingStage> {
       assert.ok(parsed.kind === 'continue');
       const { published } = models.policy;
       assert.ok(published);
-      const policy = { book: compileRuleBook(published.book) };
+      const policy = { book: compileRuleSet(published.book) };
       const { mail, facts } = await classify(
         parsed.mail,
         async (question) => ({

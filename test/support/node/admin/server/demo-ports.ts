@@ -3,9 +3,9 @@
 import { randomUUID } from 'node:crypto';
 import type { Replacement } from '#domain/cluster/replacement.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { methodName, reason } from '#domain/policy/reasons.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { OperatorRow } from '#node/admin/features/access/operators/operators-service.ts';
 import type { SessionDeps } from '#node/admin/features/access/operators/sessions.ts';
 import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';
@@ -84,8 +84,8 @@ export interface DemoState {
   askTraces: QueryGateways | null;
   drain: DrainState;
   readonly commands: { name: string; by: Actor }[];
-  published: RuleBook;
-  draft: RuleBook | null;
+  published: RuleSet;
+  draft: RuleSet | null;
   version: number;
 }
 
@@ -334,7 +334,7 @@ export function demoState(nowMs: () => number = Date.now): DemoState {
     drain: { draining: false, left: 5, inLine: 0, queued: 3, held: 2, handedOver: 0, waitsFor: '' },
     mailbox: [mail('m1', 'smime-encrypted', true), mail('m2', 'clear', false)],
     commands: [],
-    published: DEFAULT_RULE_BOOK,
+    published: DEFAULT_RULE_SET,
     draft: null,
     version: 1,
   };
@@ -378,7 +378,7 @@ export function demoPorts(state: DemoState): AdminServices {
     if (value === undefined) throw new AdminRefusal('unknown', 'no such thing');
     return value;
   };
-  let before: RuleBook | null = null;
+  let before: RuleSet | null = null;
   let schedule: { fromMs: number; by: string; reason: string } | null = null;
   const roles = new Map<string, readonly string[]>([['help-desk', ['change-partners', 'see-mails']]]);
   const paged = <T>(rows: T[], page: number, pageRows: number) => ({

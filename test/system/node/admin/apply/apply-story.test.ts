@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { parse, stringify } from 'yaml';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { type Gateway, runGateway } from '../../../../support/gateway/run-gateway.ts';
@@ -61,7 +61,7 @@ async function refused(content: string | Buffer | object, ...options: string[]):
 }
 
 const hold = { name: 'Hold', when: { subjectContains: 'stop' }, passes: [{ actions: [{ do: 'hold' }] }] };
-const ruleBook = { ...DEFAULT_RULE_BOOK, rules: [hold, ...DEFAULT_RULE_BOOK.rules] };
+const ruleBook = { ...DEFAULT_RULE_SET, rules: [hold, ...DEFAULT_RULE_SET.rules] };
 
 describe('sealgate apply', () => {
   it('shows the difference, makes it, and has nothing to do the second time', async () => {
@@ -110,7 +110,7 @@ describe('sealgate apply', () => {
       ownerNotices: !(await present()).ownerNotices,
       seatLimit: 50,
       ruleBook,
-      organisationRuleBooks: { town: ruleBook, first: DEFAULT_RULE_BOOK },
+      organisationRuleBooks: { town: ruleBook, first: DEFAULT_RULE_SET },
     };
     const { changes } = await json<{ changes: { path: string[] }[] }>(apply(wanted, '--json'));
     assert.deepEqual([...new Set(changes.map(({ path }) => path[0]))], Object.keys(wanted));
@@ -181,7 +181,7 @@ describe('sealgate apply', () => {
 
   it('leaves the draft of somebody else alone', async () => {
     await good(run('policy', 'draft', saved({ ...ruleBook, rules: [hold] }, 'draft.yaml')));
-    assert.match(await refused({ ruleBook: DEFAULT_RULE_BOOK }, '--prune'), /cli has saved another draft/);
+    assert.match(await refused({ ruleBook: DEFAULT_RULE_SET }, '--prune'), /cli has saved another draft/);
     await good(run('policy', 'discard'));
   });
 });
@@ -267,14 +267,14 @@ describe('sealgate apply --prune', () => {
       connectionLimits: {},
     };
     assert.match(await withoutEvent(() => good(apply(less))), /kept without --prune: town\.example/);
-    assert.match(await refused({ ruleBook: DEFAULT_RULE_BOOK }), /would remove 'Hold'/);
+    assert.match(await refused({ ruleBook: DEFAULT_RULE_SET }), /would remove 'Hold'/);
     assert.match(await refused({ operators: {} }, '--prune'), /no administrator/);
     assert.match(
       await refused({ organisations: [], roles: {} }, '--prune'),
       /town cannot be removed while town\.example, tom/,
     );
 
-    const all = { ...less, ruleBook: DEFAULT_RULE_BOOK, noticeTemplates: {} };
+    const all = { ...less, ruleBook: DEFAULT_RULE_SET, noticeTemplates: {} };
     await good(apply(all, '--prune'));
     const now = await present();
     assert.deepEqual(Object.keys(now.domains), ['example.org']);
@@ -282,7 +282,7 @@ describe('sealgate apply --prune', () => {
       [now.operators.tom.enabled, now.timeStampServers, now.connectionLimits, now.seatLimit],
       [false, {}, {}, 50],
     );
-    assert.deepEqual(now.ruleBook, DEFAULT_RULE_BOOK);
+    assert.deepEqual(now.ruleBook, DEFAULT_RULE_SET);
     assert.match(await withoutEvent(() => good(apply(all, '--prune'))), NO_CHANGE);
   });
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LogObstacle } from '#consensus/event-log.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
-import { alarmsOf, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import { clusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import {
   degraded,
@@ -95,20 +95,20 @@ describe('health in a cluster', () => {
   };
 
   it('has no alarm while all is well', () => {
-    assert.deepEqual(alarmsOf(statusOf(pairWithWitness), Date.now()), []);
+    assert.deepEqual(statusAlerts(statusOf(pairWithWitness), Date.now()), []);
   });
 
   it('does not claim that a removed gateway has the only copy of its messages', () => {
     const copies = { unmirrored: 3, possibleDoubles: 0 } as typeof healthy.copies;
     const codesOf = (cluster: typeof pairWithWitness): string[] =>
-      alarmsOf({ ...statusOf(cluster), copies }, Date.now()).map(({ code }) => code);
+      statusAlerts({ ...statusOf(cluster), copies }, Date.now()).map(({ code }) => code);
     assert.deepEqual(codesOf(pairWithWitness), ['mails-uncopied']);
     assert.deepEqual(codesOf({ ...pairWithWitness, condition: 'superseded' }), ['superseded']);
   });
 
   for (const [word, cluster] of Object.entries(degraded)) {
     it(`has one alarm: ${word}`, () => {
-      const alarms = alarmsOf(statusOf(cluster), Date.now());
+      const alarms = statusAlerts(statusOf(cluster), Date.now());
       const code = word === 'changes-stopped' ? 'log-not-writable' : word;
       assert.deepEqual(
         alarms.map((alarm) => alarm.code),
@@ -124,7 +124,7 @@ describe('health in a cluster', () => {
 
   it('tells when the engine keeps too much, and for whom', () => {
     const room = { ...pairWithWitness.room!, bytes: 700 * 1024 * 1024, isLarge: true, heldBy: 'gw-2 at 12' };
-    const [alarm] = alarmsOf(statusOf({ ...pairWithWitness, room }), Date.now());
+    const [alarm] = statusAlerts(statusOf({ ...pairWithWitness, room }), Date.now());
     assert.equal(alarm?.code, 'engine-large');
     assert.deepEqual(alarm?.facts, { megabytes: 700, quota: 2048, heldBy: 'gw-2 at 12' });
   });
@@ -133,7 +133,7 @@ describe('health in a cluster', () => {
     const notice = 'the standby is away; 3 events stand on this gateway only';
     for (const cluster of [degraded['one-copy'], single]) {
       const status = statusOf(cluster);
-      const alarms = alarmsOf({ ...status, log: { ...status.log, notice } }, Date.now());
+      const alarms = statusAlerts({ ...status, log: { ...status.log, notice } }, Date.now());
       const { code, severity, facts } = alarms.at(-1)!;
       assert.deepEqual(
         { code, severity, facts },
@@ -144,7 +144,7 @@ describe('health in a cluster', () => {
 
   it('tells what waits in the line, by reason, and that a gateway which leaves is not ready', () => {
     const line = { facts: 2, waits: [{ reason: 'no quorum', mails: 3 }] };
-    const alarms = alarmsOf({ ...statusOf(pairWithWitness), line }, Date.now());
+    const alarms = statusAlerts({ ...statusOf(pairWithWitness), line }, Date.now());
     assert.deepEqual(
       alarms.map(({ code, facts }) => [code, facts.count]),
       [
@@ -154,11 +154,11 @@ describe('health in a cluster', () => {
     );
     const counts = { mirrored: 0, unmirrored: 0, held: 0, adopted: 0, possibleDoubles: 0, returning: false };
     const leaving = { ...statusOf(pairWithWitness), copies: { ...counts, leaving: true, refusing: false } };
-    assert.deepEqual(alarmsOf(leaving, Date.now())[0]?.code, 'gateway-leaving');
+    assert.deepEqual(statusAlerts(leaving, Date.now())[0]?.code, 'gateway-leaving');
     assert.equal(isReady(leaving), false);
   });
 
   it('names who is gone', () => {
-    assert.equal(alarmsOf(statusOf(degraded['gateway-gone']), Date.now())[0]?.facts.names, 'gw-2');
+    assert.equal(statusAlerts(statusOf(degraded['gateway-gone']), Date.now())[0]?.facts.names, 'gw-2');
   });
 });

@@ -1,7 +1,7 @@
 /** A disk that fills: told before mail is refused, and a load balancer learns when it is. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { alarmsOf, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import { healthy } from '../../../../support/node/admin/server/demo-ports.ts';
 
 const GB = 1024 ** 3;
@@ -15,7 +15,7 @@ for (const [freeBytes, freeBytesMin, severity, ready] of [
 ] as const) {
   it(`with ${freeBytes / GB} GB free of at least ${freeBytesMin / GB}: ${severity ?? 'no alarm'}`, () => {
     const status = { ...healthy, spool: { ...healthy.spool, freeBytes, freeBytesMin } };
-    const alarm = alarmsOf(status, Date.now()).find(({ code }) => code === 'spool-nearly-full');
+    const alarm = statusAlerts(status, Date.now()).find(({ code }) => code === 'spool-nearly-full');
     assert.deepEqual([alarm?.severity, isReady(status)], [severity, ready]);
   });
 }

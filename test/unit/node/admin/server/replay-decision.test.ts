@@ -1,16 +1,16 @@
 /** Replay compares decisions, not their wording. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { compileRuleBook } from '#domain/policy/compile.ts';
-import { decideWatched, decisionIn, decisionText } from '#domain/policy/decision-record.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
+import { decideAndRecord, parseDecision, serialiseDecision } from '#domain/policy/decision-record.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { describeReasons, reason } from '#domain/policy/reasons.ts';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { replayDecision, type TracedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
 import { mail, partner } from '../../../domain/policy/facts.ts';
 
 const actions = [{ do: 'encrypt', methods: ['smime'], otherwise: 'hold' }];
-const parsed = readRuleBook({
+const parsed = parseRuleSet({
   version: 1,
   rules: [{ name: 'All', when: { all: [] }, passes: [{ actions }] }],
 });
@@ -23,14 +23,14 @@ const recipient = {
   impossibleBecause: { smime: 'no certificate known', openpgp: 'no key known', pdf: '' },
 };
 const facts = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: [] };
-const { view, plans } = decideWatched(() => compileRuleBook(book), facts, []);
+const { view, plans } = decideAndRecord(() => compileRuleSet(book), facts, []);
 const plan = plans[0]!;
 
 function differences(recorded: RecipientPlan, trace: Pick<TracedDecision, 'reasons' | 'reasonCodes'>) {
   const record = { spoolId: 'a', atMs: 1, position: '1', words: 1, ruleBooks: [ruleBook] };
-  const line = decisionText({ ...record, view, plans: [recorded] });
+  const line = serialiseDecision({ ...record, view, plans: [recorded] });
   const traced = [{ recipient: recipient.address, rule: 'All', ruleBook, ...trace }];
-  const [replayed] = replayDecision(decisionIn(line), new Map([['1', book]]), traced);
+  const [replayed] = replayDecision(parseDecision(line), new Map([['1', book]]), traced);
   return replayed?.differences.map(({ what }) => what);
 }
 

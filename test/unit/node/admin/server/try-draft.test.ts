@@ -1,12 +1,12 @@
 /** What a draft would change for one recorded mail. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { compileRuleBook } from '#domain/policy/compile.ts';
+import { compileRuleSet } from '#domain/policy/compile.ts';
 import type { DecisionView } from '#domain/policy/decide.ts';
-import { decideWatched, decisionIn, decisionText } from '#domain/policy/decision-record.ts';
+import { decideAndRecord, parseDecision, serialiseDecision } from '#domain/policy/decision-record.ts';
 import type { PersonFacts } from '#domain/policy/facts.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
-import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-set-record.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import { RULE_SET_SCHEMA } from '#domain/policy/rule-set-record.ts';
 import { replayDecision } from '#node/admin/features/policy/records/replay-decision.ts';
 import { draftEvaluator, type TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
 
@@ -15,8 +15,8 @@ const alice = 'alice@example.org';
 const possible = { smime: true, openpgp: false, pdf: false };
 const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
 
-function bookOf(...actions: object[]): RuleBook {
-  const read = readRuleBook({
+function bookOf(...actions: object[]): RuleSet {
+  const read = parseRuleSet({
     version: 1,
     rules: [{ name: 'All', when: { always: true }, passes: [{ actions }] }],
   });
@@ -24,7 +24,7 @@ function bookOf(...actions: object[]): RuleBook {
   return read.book;
 }
 
-function tried(zone: 'inside' | 'outside', draft: RuleBook, senderPerson?: PersonFacts): TriedMails {
+function tried(zone: 'inside' | 'outside', draft: RuleSet, senderPerson?: PersonFacts): TriedMails {
   const published = bookOf(encrypt);
   const inside = zone === 'inside';
   const recipient = { address: inside ? bob : alice, isOurs: !inside, enrolled: false, possible };
@@ -42,10 +42,10 @@ function tried(zone: 'inside' | 'outside', draft: RuleBook, senderPerson?: Perso
     recipients: [{ ...recipient, impossibleBecause: {} }],
     ...{ others: [], past: [], isPortalCopy: false, wordsGiven: [] },
   } as unknown as DecisionView;
-  const compiled = compileRuleBook(published);
-  const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_BOOK_SCHEMA };
+  const compiled = compileRuleSet(published);
+  const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_SET_SCHEMA };
   const ruleBooks = [{ organisation: 'first', position: '1' }];
-  const line = decisionText({ ...name, ruleBooks, ...decideWatched(() => compiled, view, []) });
+  const line = serialiseDecision({ ...name, ruleBooks, ...decideAndRecord(() => compiled, view, []) });
   const trier = draftEvaluator({ published, draft, others: [], mailsMax: 10, sinceMs: 0 });
   trier.take(line);
   return trier.result();
@@ -75,12 +75,12 @@ it('knows, as the replay does, whom a rule forwards to when the mail is for that
     recipients: [facts(bob), facts('carol@partner.example')],
     ...{ past: [], isPortalCopy: false, wordsGiven: [] },
   } as unknown as DecisionView;
-  const compiled = compileRuleBook(book);
+  const compiled = compileRuleSet(book);
   const place = { organisation: 'first', position: '1' };
-  const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_BOOK_SCHEMA, ruleBooks: [place, place] };
-  const line = decisionText({ ...name, ...decideWatched(() => compiled, view, []) });
+  const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_SET_SCHEMA, ruleBooks: [place, place] };
+  const line = serialiseDecision({ ...name, ...decideAndRecord(() => compiled, view, []) });
   const traced = [{ recipient: bob, rule: 'All', reasons: [] }];
-  const [replayed] = replayDecision(decisionIn(line), new Map([['1', book]]), traced);
+  const [replayed] = replayDecision(parseDecision(line), new Map([['1', book]]), traced);
   assert.deepEqual(replayed?.differences, []);
   const trier = draftEvaluator({
     published: bookOf(encrypt),
@@ -96,7 +96,7 @@ it('knows, as the replay does, whom a rule forwards to when the mail is for that
 it('does not take a mail for held because no directory had to be asked about its sender', () => {
   const byGroup = bookOf(encrypt);
   const when = { group: { of: 'sender', is: 'Board' } } as const;
-  const draft = readRuleBook({
+  const draft = parseRuleSet({
     version: 1,
     rules: [{ name: 'Board', when, passes: [{ actions: [{ do: 'nothing' }] }] }, ...byGroup.rules],
   });

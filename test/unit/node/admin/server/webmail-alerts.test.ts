@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { alarmsOf, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import { webmailHealth } from '#node/admin/features/monitoring/status/webmail-health.ts';
 import type { WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 import { healthy } from '../../../../support/node/admin/server/demo-ports.ts';
@@ -23,7 +23,7 @@ const troubled = (kind: NonNullable<WebmailServerState['problem']>['kind'], minu
 const alarmsWith = (servers: WebmailServerState[], refusedPosts = 0): string[] => {
   const status = { ...healthy, webmail: { servers, mails: 4, refusedPosts } };
   assert.equal(isReady(status), true);
-  return alarmsOf(status, NOW).map(({ severity, code }) => `${severity} ${code}`);
+  return statusAlerts(status, NOW).map(({ severity, code }) => `${severity} ${code}`);
 };
 
 for (const [what, servers, expected] of [

@@ -1,15 +1,15 @@
 /** Whose rules decide, where a hospital and a town hall share the gateway. */
 import assert from 'node:assert/strict';
-import { ReadModels } from '#projections/read-models.ts';
 import { describe, it } from 'node:test';
 import { plainClaim } from '#domain/mail/author.ts';
-import { policyScopeOf, type PolicyScope } from '#node/mail/protect/requests/policy-scope.ts';
-import { recorded, type Happening } from '../../../../support/projections/history.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { ruleSetCache } from '#node/mail/protect/pipeline/classify/rule-set-cache.ts';
-import { type Ask, type FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { type RuleBook } from '#domain/policy/rule-set.ts';
+import type { Ask, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { type PolicyScope, policyScopeOf } from '#node/mail/protect/requests/policy-scope.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { type Happening, recorded } from '../../../../support/projections/history.ts';
 
-const bookNamed = (name: string): RuleBook => ({
+const bookNamed = (name: string): RuleSet => ({
   version: 1,
   commands: {},
   rules: [{ name, when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] }],

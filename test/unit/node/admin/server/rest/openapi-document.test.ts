@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { z } from 'zod';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { describeApi } from '#node/admin/server/describe-api.ts';
 import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
@@ -34,7 +34,7 @@ it('describes an input that contains itself, as conditions of rules do', () => {
   const input = z.fromJSONSchema({ ...schemas.policySaveDraftInput, $defs: schemas });
   const withCondition = (when: object) => ({
     version: 1,
-    book: { ...DEFAULT_RULE_BOOK, rules: [{ ...DEFAULT_RULE_BOOK.rules[0], when }] },
+    book: { ...DEFAULT_RULE_SET, rules: [{ ...DEFAULT_RULE_SET.rules[0], when }] },
   });
   assert.equal(
     input.safeParse(withCondition({ not: { any: [{ direction: 'outgoing' }] } })).error,

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
-import type { RuleBook } from '#domain/policy/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { guardedRelease } from '#node/admin/features/mail/queue/cluster-queue.ts';
@@ -36,9 +36,9 @@ before(async () => {
 });
 after(() => stage?.stop());
 
-const bookOf = (name: string): RuleBook => ({
-  ...DEFAULT_RULE_BOOK,
-  rules: [{ ...DEFAULT_RULE_BOOK.rules[0]!, name }],
+const bookOf = (name: string): RuleSet => ({
+  ...DEFAULT_RULE_SET,
+  rules: [{ ...DEFAULT_RULE_SET.rules[0]!, name }],
 });
 const now = async () => ({ version: (await policy.state()).version });
 const draft = async (name: string) =>

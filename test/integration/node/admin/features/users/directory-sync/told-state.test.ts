@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { readRuleBook } from '#domain/policy/rule-set.ts';
-import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-set-record.ts';
+import { parseRuleSet } from '#domain/policy/rule-set.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
@@ -65,14 +65,14 @@ it('a rule that nobody would meet is to be changed first, not confirmed away', a
     { name: 'Board signs', when, passes },
     { name: 'rest', when: { always: true }, passes },
   ];
-  const read = readRuleBook({ version: 1, rules });
+  const read = parseRuleSet({ version: 1, rules });
   assert.ok('book' in read);
   const at = stage.parts.nowMs();
   for (const command of [
     { type: 'SaveRuleBookDraft', book: read.book, at },
     { type: 'PublishRuleBookDraft', at },
   ] as const)
-    await perform(stage.parts, ruleBookDecider, RULE_BOOK_STREAM, command, stage.by('uwe'));
+    await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
   rename('Board', 'Directors');
   await assert.rejects(sync(), /Board signs.*Change the rule first[^.]*\.$/);
   assert.deepEqual(concerns(), ['directory-ends-rule']);

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-set-record.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
@@ -87,7 +87,7 @@ describe('the directory of people', () => {
       { type: 'SaveRuleBookDraft', book, at },
       { type: 'PublishRuleBookDraft', at },
     ] as const)
-      await perform(stage.parts, ruleBookDecider, RULE_BOOK_STREAM, command, stage.by('uwe'));
+      await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
     await assert.rejects(take(staff('Sales')), /Staff matters/);
     const { changed, idleRules } = await directory.preview(request(staff('Sales')));
     assert.deepEqual(changed.first, [
