@@ -185,7 +185,7 @@ async function affectedMessages(
       if (!found) continue;
       const refused: Rejection | null =
         found.connection ??
-        (found.rule.tls === 'required' && !mail.tls ? DOOR_REFUSALS.tlsFirst : null) ??
+        (found.rule.tls === 'required' && !mail.tls ? POLICY_REJECTIONS.tlsFirst : null) ??
         found.ofSender(mail.sender) ??
         mail.recipients.map((address) => found.ofRecipient(address)).find((item) => item !== null) ??
         null;
