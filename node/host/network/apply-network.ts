@@ -1,4 +1,4 @@
-/** Makes a change of the network hold, and takes it back: what is needed for that is known before anything is touched. */
+/** Applies and reverts network changes. The rollback plan is computed before anything is touched. */
 import { chmodSync, lstatSync, mkdirSync, readlinkSync, rmSync } from 'node:fs';
 import { BlockList, isIP, SocketAddress } from 'node:net';
 import { hostname } from 'node:os';
@@ -12,19 +12,19 @@ import { linkFile, networkFiles, RESOLV_CONF } from './network-files.ts';
 import { ipLinks, type LinkState, networkFileOf, readNetwork, runProgram } from './read-network.ts';
 
 const POLL_MS = 200;
-const LOOKS_MAX = 150; // systemd-networkd sets an address within a second; half a minute on a machine that is very busy.
+const LOOKS_MAX = 150; // systemd-networkd assigns an address within a second, or up to 30 seconds on a very busy machine.
 
-/** The machine as it is to be. */
+/** The desired state of the machine. */
 export interface NetworkPlan {
-  /** Path below the root → text; null: there is no such file. */
+  /** File contents by path, relative to the root; null removes the file. */
   readonly files: Readonly<Record<string, string | null>>;
   readonly hostname: string | null;
   readonly services: readonly string[];
-  /** Interfaces that are set up anew: systemd-networkd leaves addresses and routes that it finds at its start. */
+  /** Interfaces to flush first, because systemd-networkd keeps the addresses and routes it finds at start-up. */
   readonly links: readonly string[];
 }
 
-/** Told to the caller as it is. */
+/** Its message is passed to the caller unchanged. */
 export class NetworkRefusal extends Error {
   readonly code = 'refused';
 }
@@ -35,7 +35,7 @@ function refuseLink({ name, dhcp, addresses, routes }: LinkSettings, known: Link
   if (!known) throw new NetworkRefusal(`This machine has no interface ${name}.`);
   if (known.fixedBy === 'unmanaged')
     throw new NetworkRefusal(
-      `${name} was not set up by systemd-networkd, so a change could not be undone. Move it there first.`,
+      `${name} is not managed by systemd-networkd, so a change could not be undone. Migrate it first.`,
     );
   if (known.fixedBy === 'special')
     throw new NetworkRefusal(
@@ -46,16 +46,16 @@ function refuseLink({ name, dhcp, addresses, routes }: LinkSettings, known: Link
   for (const [host = '', bits] of addresses.map((one) => one.split('/')))
     near.addSubnet(host, Number(bits), familyOf(host));
   const far = routes.find(({ via }) => !near.check(via, familyOf(via)));
-  if (far && !dhcp) throw new NetworkRefusal(`The router ${far.via} is in none of the networks of ${name}.`);
+  if (far && !dhcp) throw new NetworkRefusal(`The router ${far.via} is not on any network of ${name}.`);
 }
 
-/** Null: /etc/resolv.conf is a file of its own. */
+/** The target of /etc/resolv.conf, or null if it is not a symbolic link. */
 function resolverLink(root: string): string | null {
   const path = join(root, RESOLV_CONF);
   return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ? readlinkSync(path) : null;
 }
 
-/** Touches nothing. Rejects with NetworkRefusal where the change would not hold, or could not be undone. */
+/** Has no side effects. Rejects with NetworkRefusal if the change would not persist or could not be undone. */
 export async function planChange(
   root: string,
   change: NetworkChange,
@@ -102,11 +102,11 @@ export async function planChange(
   };
 }
 
-/** Files first: whatever fails after them, the next start of the machine has them. Can be repeated. */
+/** Idempotent. Writes the files first, so that a reboot picks them up even if a later step fails. */
 export async function applyPlan(root: string, plan: NetworkPlan): Promise<void> {
   for (const [name, text] of Object.entries(plan.files)) {
     const path = join(root, name);
-    // The services read them as users of their own.
+    // The services that read these files run as their own users.
     if (mkdirSync(dirname(path), { recursive: true })) chmodSync(dirname(path), 0o755);
     if (text === null) rmSync(path, { force: true });
     else {
@@ -123,7 +123,7 @@ export async function applyPlan(root: string, plan: NetworkPlan): Promise<void> 
   }
 }
 
-/** IPv4 routes go with the addresses. */
+/** Flushing the addresses also removes the IPv4 routes. */
 async function clearLinks(root: string, names: readonly string[]): Promise<void> {
   await runProgram(root, 'systemctl', 'stop', 'systemd-networkd');
   for (const { ifname } of (await ipLinks(root)).filter((link) => names.includes(link.ifname))) {
@@ -137,7 +137,7 @@ function canonical(range: string): string {
   return `${new SocketAddress({ address, family: familyOf(address) }).address}/${bits}`;
 }
 
-/** Resolves when the interfaces have their new fixed addresses and no others: only then does a confirmation prove anything. */
+/** Resolves once the interfaces have exactly their new static addresses. A confirmation proves nothing before that. */
 export async function tookEffect(root: string, { interfaces = [] }: NetworkChange): Promise<void> {
   const sorted = (addresses: readonly string[]): string =>
     [...new Set(addresses.map(canonical))].sort().join();
@@ -150,7 +150,7 @@ export async function tookEffect(root: string, { interfaces = [] }: NetworkChang
     });
     if (!behind) return;
     if (looks === LOOKS_MAX)
-      throw new Error(`${behind.name} has not got its addresses: see journalctl -u systemd-networkd`);
+      throw new Error(`${behind.name} did not get its addresses; see journalctl -u systemd-networkd`);
     await wait(POLL_MS);
   }
 }

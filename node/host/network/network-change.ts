@@ -1,12 +1,12 @@
 /**
- * What may be changed of a machine's network. The privileged part writes nothing that has not passed this schema: names and
- * addresses only, so that no text can become another line or setting in a file of the system.
+ * The schema of a network change. The privileged service writes only values that pass it. It allows nothing but names
+ * and addresses, so no input can inject a line or setting into a system file.
  */
 import { isIP } from 'node:net';
 import { z } from 'zod';
 
 const LIST_MAX = 32;
-const DNS_SERVERS_MAX = 3; // resolv.conf(5) reads no more.
+const DNS_SERVERS_MAX = 3; // The limit of resolv.conf(5).
 const SEARCH_DOMAINS_MAX = 6;
 const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
 
@@ -15,7 +15,7 @@ const name = z
   .string()
   .max(253)
   .regex(new RegExp(`^${LABEL}(?:\\.${LABEL})*$`, 'i'), 'a host name: letters, digits, hyphens and dots');
-/** Without a zone (`%eth0`), which `isIP` would take with nearly any text. */
+/** Rejects zone identifiers (`%eth0`), for which `isIP` accepts almost any text. */
 const isAddress = (text: string): boolean => /^[0-9a-f.:]+$/i.test(text) && isIP(text) !== 0;
 const address = z.string().refine(isAddress, 'an IP address');
 
@@ -23,7 +23,7 @@ function isRange(text: string): boolean {
   const [, host = '', bits] = /^([^/]+)\/(0|[1-9]\d{0,2})$/.exec(text) ?? [];
   return isAddress(host) && Number(bits) <= (isIP(host) === 4 ? 32 : 128);
 }
-/** The loopback, multicast, and no address at all. */
+/** Loopback, multicast and unspecified addresses. */
 const NOT_OWN = /^(?:0\.|127\.|2(?:2[4-9]|[3-5]\d)\.|ff[0-9a-f]{2}:|[0:]+1?\/)|\/0$/i;
 
 const route = z
@@ -40,9 +40,9 @@ const route = z
 
 const link = z
   .strictObject({
-    /** No wildcard of systemd.network(5), no option of a program, no path. */
+    /** Excludes systemd.network(5) wildcards, command-line options and paths. */
     name: z.string().regex(/^[a-z0-9][a-z0-9_.-]{0,14}$/i, 'the name of an interface'),
-    /** IPv4 by DHCP, beside the fixed addresses. */
+    /** Also requests an IPv4 address by DHCP. */
     dhcp: z.boolean(),
     addresses: z
       .array(
@@ -58,7 +58,7 @@ const link = z
   })
   .refine(({ dhcp, addresses }) => dhcp || addresses.length > 0, 'an interface needs DHCP or an address');
 
-/** What is left out stays as it is. */
+/** Omitted settings are left unchanged. */
 export const networkChange = z
   .strictObject({
     hostname: name.max(64).optional(), // HOST_NAME_MAX
@@ -69,7 +69,7 @@ export const networkChange = z
         search: z.array(name).max(SEARCH_DOMAINS_MAX),
       })
       .optional(),
-    /** Empty: those of the system or of DHCP. */
+    /** If empty, the system default or DHCP applies. */
     timeServers: z
       .array(z.union([address, name]))
       .max(LIST_MAX)
@@ -80,4 +80,4 @@ export const networkChange = z
 export type NetworkChange = z.infer<typeof networkChange>;
 export type LinkSettings = z.infer<typeof link>;
 
-export const TRIAL_SECONDS_MAX = 1800; // Nobody is to be cut off for longer.
+export const TRIAL_SECONDS_MAX = 1800; // The longest that a mistake can lock an operator out.

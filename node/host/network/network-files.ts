@@ -1,4 +1,4 @@
-/** The files of the system that make a change of the network hold, also after the machine has restarted. Pure. */
+/** Generates the system files that make a network change persist across reboots. Pure. */
 import type { LinkSettings, NetworkChange } from './network-change.ts';
 
 const HEAD =
@@ -6,12 +6,12 @@ const HEAD =
 
 export const RESOLV_CONF = 'etc/resolv.conf';
 export const RESOLVED_FILE = 'etc/systemd/resolved.conf.d/90-sealgate.conf';
-/** systemd.network(5): the first file that matches an interface is taken. */
+/** systemd.network(5) applies the first file that matches an interface. */
 export const linkFile = (name: string): string => `etc/systemd/network/00-sealgate-${name}.network`;
 
 const text = (...lines: string[]): string => `${[HEAD, ...lines].join('\n')}\n`;
 
-/** Of the file that an interface had: nobody who changes an address expects to lose these. */
+/** Settings kept from the interface's previous file, which an address change should not discard. */
 const CARRIED_OVER = /^(?:DNS|Domains|NTP|IPv6AcceptRA|LinkLocalAddressing) *=[^\\\n]*$/gm;
 
 const linkText = ({ name, dhcp, addresses, routes }: LinkSettings, before = ''): string =>
@@ -28,7 +28,7 @@ const linkText = ({ name, dhcp, addresses, routes }: LinkSettings, before = ''):
     ]),
   );
 
-/** Debian gives the machine's own name this address. */
+/** Debian maps the machine's own name to 127.0.1.1. */
 function hostsWith(hosts: string, hostname: string): string {
   const line = `127.0.1.1\t${[...new Set([hostname, hostname.split('.')[0]])].join(' ')}`;
   const own = /^127\.0\.1\.1\s.*$/m;
@@ -37,13 +37,13 @@ function hostsWith(hosts: string, hostname: string): string {
 
 interface FilesNow {
   readonly hosts: string;
-  /** systemd-resolved answers the machine's questions. */
+  /** Whether systemd-resolved is the machine's resolver. */
   readonly usesResolved: boolean;
-  /** Interface → the text of its file. */
+  /** The current contents of each interface's file. */
   readonly links: ReadonlyMap<string, string>;
 }
 
-/** Path below the root → text. */
+/** Returns file contents by path, relative to the root. */
 export function networkFiles(
   { hostname, interfaces = [], dns, timeServers }: NetworkChange,
   { hosts, usesResolved, links }: FilesNow,
@@ -55,7 +55,7 @@ export function networkFiles(
     files['etc/hostname'] = `${hostname}\n`;
     files['etc/hosts'] = hostsWith(hosts, hostname);
   }
-  // `~.`: these servers are asked for every name, before those that DHCP gives (resolved.conf(5)).
+  // `~.` routes every query to these servers, ahead of those from DHCP (resolved.conf(5)).
   if (dns && usesResolved)
     files[RESOLVED_FILE] = text(
       ...[

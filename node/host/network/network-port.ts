@@ -1,8 +1,9 @@
 /**
- * What the gateway may ask of the privileged part, `sealgate network serve`, and its client.
+ * The interface of the privileged service `sealgate network serve`, and its client.
  *
- * Access: a token beside the socket, which the gateway's group may read and its confined processes may not.
- * Errors: IpcError `refused`, with a message for the operator; `disconnected` when it does not run.
+ * Access requires the token file next to the socket, which the gateway's group can read but its sandboxed processes
+ * cannot. Calls reject with IpcError `refused` (the message is for the operator), or `disconnected` if the service is
+ * not running.
  */
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
@@ -12,15 +13,15 @@ import type { NetworkState } from './read-network.ts';
 export interface Trial {
   readonly id: string;
   readonly change: NetworkChange;
-  /** It can be kept only while it `waits`. */
+  /** A trial can be confirmed only in the stage `waits`. */
   readonly stage: 'applying' | 'waits' | 'undoing';
-  /** Until it is undone. */
+  /** Time left until the automatic rollback. */
   readonly leftMs: number;
 }
 
 export interface EndedTrial {
   readonly id: string;
-  /** All but the first: it was undone. */
+  /** Every value except `kept` means that the change was rolled back. */
   readonly end: 'kept' | 'asked' | 'not-confirmed' | 'interrupted' | 'failed';
   readonly problem: string;
   readonly atMs: number;
@@ -34,10 +35,10 @@ export interface Trials {
 export interface NetworkKeeper {
   state(): Promise<NetworkState>;
   trials(): Promise<Trials>;
-  /** Resolves before anything changes, so that the answer still finds its way. One at a time. */
+  /** Resolves before anything changes, so that the response can still be delivered. Only one trial runs at a time. */
   begin(request: { id: string; change: NetworkChange; seconds: number }): Promise<void>;
   keep(request: { id: string }): Promise<void>;
-  /** Resolves before anything changes, too. */
+  /** Like `begin`, resolves before anything changes. */
   undo(request: { id: string }): Promise<void>;
 }
 

@@ -1,8 +1,8 @@
 /**
- * A change of the network is a trial: it is undone unless somebody keeps it in time.
+ * Applies each network change on trial, and rolls it back unless it is confirmed in time.
  *
- * The way back is on stable storage before anything is touched. Whoever starts and finds one there takes it: so neither a
- * restart of the machine nor a wrong clock can make a trial stay. The time is counted by the monotonic clock.
+ * The rollback plan is synced to disk before anything is touched, and a plan found at start-up is carried out. The
+ * deadline uses the monotonic clock. Neither a reboot nor a wrong clock can therefore make a trial permanent.
  */
 import { join } from 'node:path';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -12,8 +12,8 @@ import { applyPlan, type NetworkPlan, NetworkRefusal, planChange, tookEffect } f
 import type { NetworkChange } from './network-change.ts';
 import type { EndedTrial, NetworkKeeper, Trial } from './network-port.ts';
 
-const ANSWER_LEAVES_MS = 1000; // For the gateway to record the act and to answer the browser.
-const UNDO_AGAIN_MS = 15_000; // systemd refuses a service that is started five times in ten seconds.
+const ANSWER_LEAVES_MS = 1000; // Lets the gateway record the action and respond to the browser.
+const UNDO_AGAIN_MS = 15_000; // systemd refuses to start a service more than five times in ten seconds.
 
 interface Kept {
   readonly open: { readonly id: string; readonly change: NetworkChange; readonly back: NetworkPlan } | null;
@@ -46,10 +46,10 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
   begin({ id, change, seconds }: Parameters<NetworkKeeper['begin']>[0]): Promise<void> {
     return this.#inTurn(async () => {
       if (this.#kept.open)
-        throw new NetworkRefusal('Another change is being tried. Keep it or undo it first.');
+        throw new NetworkRefusal('Another change is awaiting confirmation. Keep it or revert it first.');
       const { forth, back } = await planChange(this.#root, change);
       this.#save({ ...this.#kept, open: { id, change, back } });
-      this.#log.warn({ trial: id, change }, 'a change of the network is tried');
+      this.#log.warn({ trial: id, change }, 'applying a network change on trial');
       this.#stage = 'applying';
       this.#untilMs = performance.now() + seconds * 1000;
       this.#later(ANSWER_LEAVES_MS, async () => {
@@ -83,14 +83,16 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
     });
   }
 
-  /** At the start and at the end of this process: nobody watches over a trial without it. */
+  /** Rolls back an open trial. Called at start-up and shutdown, because nothing else supervises it. */
   interrupt(): Promise<void> {
     return this.#inTurn(() => this.#undo('interrupted'));
   }
 
   #refuseOther(id: string): void {
     if (this.#kept.open?.id !== id || this.#stage === 'undoing')
-      throw new NetworkRefusal('This change is not being tried any more. Look at the network as it is now.');
+      throw new NetworkRefusal(
+        'This change is no longer awaiting confirmation. Check the current network settings.',
+      );
   }
 
   async #undo(end: EndedTrial['end'], problem = ''): Promise<void> {
@@ -103,7 +105,7 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
     } catch (error) {
       this.#log.error(
         { trial: open.id, error: (error as Error).message },
-        'not undone yet, it is tried again',
+        'network rollback failed; will retry',
       );
       this.#later(UNDO_AGAIN_MS, () => this.#undo(end, problem));
     }
@@ -114,7 +116,10 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
     this.#save({ open: null, last: { id, end, problem, atMs: Date.now() } });
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#log.warn({ trial: id, end, problem }, end === 'kept' ? 'the change stays' : 'the change is undone');
+    this.#log.warn(
+      { trial: id, end, problem },
+      end === 'kept' ? 'network change confirmed' : 'network change rolled back',
+    );
   }
 
   #save(kept: Kept): void {
@@ -122,7 +127,7 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
     this.#kept = kept;
   }
 
-  /** Instead of whatever was to come next, also when that has its turn already. */
+  /** Replaces any scheduled step, even one whose timer has already fired. */
   #later(waitMs: number, work: () => Promise<void>): void {
     clearTimeout(this.#timer);
     const timer = setTimeout(
@@ -134,7 +139,7 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
 
   #inTurn(work: () => Promise<void>): Promise<void> {
     const done = this.#turn.then(work);
-    this.#turn = done.catch(() => {}); // Its caller is told.
+    this.#turn = done.catch(() => {}); // The caller receives the error.
     return done;
   }
 }

@@ -1,4 +1,4 @@
-/** A machine's network as it is now, which anybody on it may read. `root`: where its files lie; `/` but in tests. */
+/** Reads the machine's current network settings, which needs no privileges. `root` is `/` except in tests. */
 import { execFile } from 'node:child_process';
 import { existsSync, globSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
@@ -7,14 +7,17 @@ import { promisify } from 'node:util';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { LinkSettings } from './network-change.ts';
 
-const PROGRAM_MS = 30_000; // A service of the system restarts within seconds.
+const PROGRAM_MS = 30_000; // A system service restarts within seconds.
 
 export interface LinkState extends LinkSettings {
   readonly mac: string;
   readonly isUp: boolean;
-  /** Addresses and routes that DHCP or routers have given. */
+  /** Addresses and routes from DHCP or router advertisements. */
   readonly given: readonly string[];
-  /** `unmanaged`: another program than systemd-networkd has set it up. `special`: it has more than addresses and routes. */
+  /**
+   * Why it cannot be changed. `unmanaged`: systemd-networkd does not manage it. `special`: it has settings besides
+   * addresses and routes.
+   */
   readonly fixedBy: 'unmanaged' | 'special' | null;
 }
 
@@ -22,7 +25,7 @@ export interface NetworkState {
   readonly hostname: string;
   readonly interfaces: readonly LinkState[];
   readonly dns: { readonly servers: readonly string[]; readonly search: readonly string[] };
-  /** Empty: those of the system or of DHCP. */
+  /** If empty, the system default or DHCP applies. */
   readonly timeServers: readonly string[];
 }
 
@@ -48,7 +51,7 @@ interface IpRoute {
   readonly protocol?: string;
 }
 
-/** Never by the search path or a shell. Rejects when it fails. */
+/** Runs the program by its absolute path, without a shell. Rejects if it fails. */
 export async function runProgram(
   root: string,
   name: 'ip' | 'systemctl' | 'hostname',
@@ -57,11 +60,11 @@ export async function runProgram(
   return (await promisify(execFile)(join(root, 'bin', name), words, { timeout: PROGRAM_MS })).stdout;
 }
 
-/** What a new file for the interface would take away. */
+/** Settings that would be lost if the interface's file were replaced. */
 const SPECIAL =
   /^\s*(?:VLAN|MACVLAN|IPVLAN|VXLAN|Tunnel|Bond|Bridge|VRF|MTUBytes|Table|Metric|GatewayOnLink)\s*=|^\[RoutingPolicyRule\]/m;
 
-/** The file by which systemd-networkd has set it up; null: it has not. */
+/** The file from which systemd-networkd configured the interface, or null if it does not manage it. */
 export function networkFileOf(root: string, index: number): string | null {
   const state = readTextIfExists(join(root, 'run/systemd/netif/links', String(index))) ?? '';
   return /^ADMIN_STATE=unmanaged$/m.test(state) ? null : (/^NETWORK_FILE=(.+)$/m.exec(state)?.[1] ?? null);
@@ -100,7 +103,7 @@ function linkOf(root: string, link: IpLink, allRoutes: readonly IpRoute[]): Link
   };
 }
 
-/** Empty also where it is root's alone. */
+/** Returns an empty string if the file is missing or readable only by root. */
 function readable(path: string): string {
   try {
     return readTextIfExists(path) ?? '';
@@ -135,7 +138,7 @@ const wordsBehind = (text: string, key: RegExp): string[][] =>
   );
 
 export async function readNetwork(root: string): Promise<NetworkState> {
-  // systemd-resolved(8): this one names the real servers, /etc/resolv.conf its own stub.
+  // The first file lists the real servers, whereas /etc/resolv.conf lists the stub (systemd-resolved(8)).
   const resolver =
     readable(join(root, 'run/systemd/resolve/resolv.conf')) || readable(join(root, 'etc/resolv.conf'));
   const timeFiles = [
@@ -153,7 +156,7 @@ export async function readNetwork(root: string): Promise<NetworkState> {
       servers: wordsBehind(resolver, /^nameserver[ \t](.*)$/gm).flat(),
       search: wordsBehind(resolver, /^search[ \t](.*)$/gm).at(-1) ?? [],
     },
-    // An empty line forgets those before it.
+    // An empty assignment resets the list.
     timeServers: timeLines.slice(timeLines.findLastIndex((words) => words.length === 0) + 1).flat(),
   };
 }

@@ -1,8 +1,8 @@
 /**
- * `sealgate network serve --root / --socket PATH`: the one part of Sealgate that runs as root. It changes host name, addresses,
- * routes, DNS and time servers for the gateway, and nothing else (docs/operations/system.md).
+ * `sealgate network serve --root / --socket PATH`: a root service that changes the host name, addresses, routes, DNS
+ * servers and time servers on behalf of the gateway, and nothing else (docs/operations/system.md).
  *
- * It reads nothing that the gateway's user can write, not even `sealgate.yaml`, and checks every request itself.
+ * It validates every request and reads nothing that the gateway's user can write, not even `sealgate.yaml`.
  */
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -58,6 +58,6 @@ export async function serveNetwork(args: string[]): Promise<void> {
       await trials.interrupt();
       process.exit(0);
     });
-  // Only now: a second one of these has ended at the socket, and has not undone the trial of the first.
+  // Only after binding the socket, so that a second instance exits without rolling back the first one's trial.
   await trials.interrupt();
 }

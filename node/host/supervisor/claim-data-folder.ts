@@ -1,6 +1,6 @@
 /**
- * One owner of a data folder: before a process, or `start`, touches anything it makes sure that no other one is at work
- * there. Whoever comes second is refused, with the name of the first, which notices nothing.
+ * Ensures that only one gateway uses a data folder. The supervisor and each process take a lock before touching it. A
+ * second one fails with an error that names the first, which is not disturbed.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
@@ -10,27 +10,27 @@ import { type Holder, isLocked, lastHolder, takeLock } from './process-lock.ts';
 const START = 'start';
 const POLL_MS = 50;
 
-/** The data folder has another owner; the message names it. */
+/** Another process owns the data folder; the message names it. */
 export class OwnedError extends Error {}
 
-/** For `sealgate start`; `names` are the processes that it is going to start. */
+/** For `sealgate start`. `names` are the processes that it will start. */
 export async function claimDataFolder({ layout }: ProcessContext, names: readonly string[]): Promise<void> {
   const { root } = layout;
   refuseCopy(root, START);
   if (!takeLock(root, START, false)) throw runsAlready(root, 'Sealgate', START);
   for (const name of names) {
-    // What an earlier `start` left behind when it was killed ends by itself, and its successor waits for that.
+    // Orphans of a killed supervisor exit by themselves, and their successors wait for them.
     if (isLocked(root, name) && !lastHolder(root, name)?.supervised)
       throw runsAlready(root, `The process ${name}`, name);
   }
-  // Versions before these locks have none.
+  // Detects a running version that predates these locks.
   if (!isLocked(root, 'ledger') && (await isListening({ path: layout.ledgerSocket })))
     throw new OwnedError(
       `Another Sealgate runs on the data folder ${root}, of an earlier version. Stop it first.`,
     );
 }
 
-/** For one process: under `start` it waits for the end of the one before, which may finish its last mail. */
+/** For a single process. Under a supervisor it waits for its predecessor, which may still be finishing a message. */
 export async function claimProcess(
   { layout, log }: ProcessContext,
   name: string,
@@ -40,12 +40,12 @@ export async function claimProcess(
   if (!supervised) refuseCopy(root, name);
   for (let isLogged = false; !takeLock(root, name, supervised); isLogged = true) {
     if (!supervised) throw runsAlready(root, `The process ${name}`, name);
-    if (!isLogged) log.warn({ pid: lastHolder(root, name)?.pid }, 'waits for the end of the process before');
+    if (!isLogged) log.warn({ pid: lastHolder(root, name)?.pid }, 'waiting for the previous process to exit');
     await wait(POLL_MS);
   }
 }
 
-/** A folder and its copy have the same mails and the same identity: both would deliver, and sign as one gateway. */
+/** A folder and its copy hold the same messages and identity, so both would deliver them and sign as the same gateway. */
 function refuseCopy(root: string, name: string): void {
   const last = lastHolder(root, name);
   if (last === null || last.root === root || !isLocked(last.root, name)) return;

@@ -1,4 +1,4 @@
-/** One run of a process, as the supervisor sees it: a child of its own, or a service of systemd (node/platform/runtime/unit.ts). */
+/** Launches one process, either as a child of the supervisor or as a systemd service (node/platform/runtime/unit.ts). */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -13,25 +13,25 @@ import {
   type UnitRequest,
 } from './supervisor-link.ts';
 
-/** Of `sealgate.service`; each process may read it. */
+/** The runtime directory of `sealgate.service`, readable by every process. */
 const WORDS_FOLDER = '/run/sealgate';
 const NEWS_BYTES_MAX = 256 * 1024;
-/** A connection that comes before systemd has seen the end of the last run is closed unanswered. */
+/** systemd closes a connection that arrives before it has noticed the end of the previous run. */
 const EARLY_AGAIN_MS = 50;
 const EARLY_TRIES = 3;
 
 export interface LaunchRequest {
   readonly name: string;
-  /** For Node. */
+  /** Arguments for Node.js. */
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Its log lines have to pass the supervisor. */
+  /** Whether its log lines must pass through the supervisor. */
   readonly forwards: boolean;
-  /** Null: it reads the file itself. */
+  /** If null, the process reads the file itself. */
   readonly settings: Settings | null;
   onNews(notification: StartResult): void;
   onFault(error: Error): void;
-  /** Once, and never before the launch has returned. */
+  /** Called once, and never before the launch function has returned. */
   onEnd(how: Readonly<Record<string, unknown>>): void;
 }
 
@@ -58,13 +58,13 @@ export function launchChild({
       [SETTINGS_FOLLOW_VARIABLE]: settings ? '1' : undefined,
     },
   });
-  if (settings && child.connected) child.send(settings, () => {}); // Only a child that has ended does not get them.
+  if (settings && child.connected) child.send(settings, () => {}); // Sending fails only if the child has exited.
   if (child.stderr) passLines(child.stderr);
   child.once('message', (notification) => onNews(notification as StartResult));
   const { pid } = child;
   child.on('error', (error) => {
     onFault(error);
-    if (pid === undefined) onEnd({ code: null, signal: null }); // Out of processes or descriptors: no `exit` follows.
+    if (pid === undefined) onEnd({ code: null, signal: null }); // Spawning failed (no processes or descriptors left), so no `exit` event follows.
   });
   child.on('exit', (code, signal) => onEnd({ code, signal }));
   return { stop: () => child.kill('SIGTERM'), kill: () => child.kill('SIGKILL') };
@@ -118,11 +118,11 @@ export function launchUnit({
   function kill(): void {
     isStopped = true;
     try {
-      // The process has named its own id, and may have been taken over.
+      // The process reported its own id and may be compromised, so check that the id belongs to the unit.
       if (pid !== null && readFileSync(`/proc/${pid}/cgroup`, 'utf8').includes(`/${unit}\n`))
         return void process.kill(pid, 'SIGKILL');
     } catch {
-      // It has ended just now.
+      // It has just exited.
     }
     socket?.destroy();
   }

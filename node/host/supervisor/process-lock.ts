@@ -1,10 +1,10 @@
 /**
- * Who has a data folder: one lock for `start` and one for each process, in `owners/`.
+ * Locks on a data folder: one for the supervisor and one for each process, in `owners/`.
  *
- * A lock is the kernel's (fcntl, by way of SQLite, since Node itself cannot lock a file). It ends with its process,
- * however that ended, and no reused process id can pass for its holder. `<name>.json` beside it is for people, and to
- * find out a copied folder: it says who holds the lock, since when, and where the folder lay then. Of a folder and its copy
- * each names whichever of the two was at work last.
+ * They are fcntl locks, taken through SQLite because Node.js cannot lock files. The kernel releases them when the
+ * process exits, so a reused process id cannot pass for the holder. `<name>.json` records the holder, the time and the
+ * folder's path, for error messages and to detect a copied folder. The records in a folder and in its copy both name
+ * whichever ran last.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -15,30 +15,31 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
 const WITHOUT_RECORD = ['ENOSPC', 'EPERM', 'EACCES', 'EEXIST', 'ERR_ACCESS_DENIED'];
 const SQLITE_BUSY = 5;
-const LOOKED_AT_MS = 200; // Whoever only looks whether it is held keeps others out for a millisecond.
+const LOOKED_AT_MS = 200; // `isLocked` in another process holds the lock for about a millisecond.
 
 export interface Holder {
   readonly pid: number;
   readonly sinceMs: number;
-  /** Started by `sealgate start`, with which it ends. */
+  /** Started by `sealgate start`, and exits with it. */
   readonly supervised: boolean;
-  /** The data folder as it was called then. */
+  /** The path of the data folder at that time. */
   readonly root: string;
-  /** The same for ever, also in a copy. */
+  /** Never changes, even in a copy. */
   readonly folderId: string;
 }
 
-/** For as long as this process lives: a database that nobody refers to is closed, and its lock with it. */
+/** Keeps the databases from being garbage-collected, which would release their locks. */
 const locks: DatabaseSync[] = [];
 
 const ownersOf = (root: string): string => join(root, 'owners');
 
-/** True: it is this process's own until it ends. False: another process has it. */
+/** Holds the lock until this process exits. Returns false if another process has it. */
 export function takeLock(root: string, name: string, supervised: boolean): boolean {
-  // Under the permission model the folder is there already, and may not be made (node/platform/config/permission-arguments.ts).
+  // Under the permission model the folder already exists and cannot be created
+  // (node/platform/config/permission-arguments.ts).
   if (process.permission === undefined) mkdirSync(ownersOf(root), { recursive: true, mode: FOLDER_MODE });
   const lock = new DatabaseSync(lockFileOf(root, name), { timeout: LOOKED_AT_MS });
-  // Nothing is ever written, and no second file lies about.
+  // Nothing is written, so no journal file is needed.
   if (!isDone(lock, 'PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE')) return false;
   locks.push(lock);
   const before = lastHolder(root, name);
@@ -49,30 +50,30 @@ export function takeLock(root: string, name: string, supervised: boolean): boole
   return true;
 }
 
-/** The folder that this one was copied from, or the other way round, says from now on who is at work. */
+/** Records the new holder in the other copy of this folder. */
 function tellCopied(root: string, name: string, holder: Holder): void {
   if (lastHolder(root, name)?.folderId !== holder.folderId) return;
   try {
     writeRecord(recordOf(root, name), holder);
   } catch {
-    // Somebody else's, or read-only, as a backup may be.
+    // It belongs to another user or is read-only, as a backup may be.
   }
 }
 
 function writeRecord(path: string, holder: Holder): void {
   try {
-    // Never through a link: processes with users of their own share this folder.
+    // Never follow a link: processes with different users share this folder.
     rmSync(`${path}.tmp`, { force: true });
     writeFileSync(`${path}.tmp`, JSON.stringify(holder), { mode: FILE_MODE, flag: 'wx' });
     renameSync(`${path}.tmp`, path);
   } catch (error) {
-    // The lock holds without the record: on a full disk, where another user has taken the name, and in a unit whose
-    // permissions were written down for an earlier version.
+    // The lock works without the record. Writing it can fail on a full disk, if another user has taken the name, or in
+    // a unit whose permissions were written for an earlier version.
     if (!WITHOUT_RECORD.includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   }
 }
 
-/** Whether its process lives. Makes no file. */
+/** Whether the lock's holder is alive. Creates no file. */
 export function isLocked(root: string, name: string): boolean {
   if (!existsSync(lockFileOf(root, name))) return false;
   const lock = new DatabaseSync(lockFileOf(root, name), { readOnly: true });
@@ -81,7 +82,7 @@ export function isLocked(root: string, name: string): boolean {
   return !isFree;
 }
 
-/** Who has it, or had it last; null: nobody ever, or it was not written yet. */
+/** The current or last holder, or null if none has been recorded. */
 export function lastHolder(root: string, name: string): Holder | null {
   try {
     return JSON.parse(readFileSync(recordOf(root, name), 'utf8')) as Holder;
@@ -93,7 +94,7 @@ export function lastHolder(root: string, name: string): Holder | null {
 const lockFileOf = (root: string, name: string): string => join(ownersOf(root), `${name}.lock`);
 const recordOf = (root: string, name: string): string => join(ownersOf(root), `${name}.json`);
 
-/** False: another process has the lock; the database is closed then. */
+/** Returns false, and closes the database, if another process has the lock. */
 function isDone(lock: DatabaseSync, statement: string): boolean {
   try {
     lock.exec(statement);

@@ -1,19 +1,20 @@
-/** How each process uses memory: options of V8, and the environment for Node and malloc. */
+/** Memory tuning for each process: V8 options and the environment for Node.js and malloc. */
 import { join } from 'node:path';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { ProcessName } from './process-table.ts';
 
 /**
- * Of those that work for each mail; `web` indexes its trace. The first full collection comes at this size instead of after half the
- * heap's limit, which buffers of large mails would fill. It is some times what lives there under load (20 MB in each thread of
- * `protect`, 13 in `send`): with less, full collections follow each other and take a tenth of a mail's time.
+ * Initial old-space size of the processes that handle every message (`web` indexes the traces). The first full
+ * collection runs at this size rather than at half the heap limit, which buffers of large messages would fill. It is
+ * several times the live data under load (20 MB per `protect` thread, 13 MB in `send`); with less, back-to-back full
+ * collections take a tenth of the time per message.
  */
 const OLD_MB: Partial<Record<ProcessName, number>> = { protect: 80, receive: 64, send: 64, web: 80 };
 
 /**
- * In a young space of 16 MB most of a mail's objects die before a collection has to move them; at rest it shrinks. Waking other threads
- * for so short a collection costs more than they help. Worker threads give back memory at rest, too, for which they need `--expose-gc`
- * (node/platform/runtime/collect-garbage.ts).
+ * With a 16 MB young generation, most of a message's objects die before a collection has to move them; it shrinks when
+ * idle. Parallel scavenging costs more than it saves on such short collections. Worker threads need `--expose-gc` to
+ * release memory when idle (node/platform/runtime/collect-garbage.ts).
  */
 export function heapOf(name: ProcessName): string[] {
   const oldMb = OLD_MB[name];
@@ -25,12 +26,13 @@ export function heapOf(name: ProcessName): string[] {
   ];
 }
 
-/** No mail passes through them, so they may allocate thriftily: 5 MB less at rest. */
+/** These handle no messages, so they can use slower allocator settings that save 5 MB when idle. */
 const BESIDE_MAIL: readonly ProcessName[] = ['web', 'fetch', 'validate'];
 
 /**
- * Pieces of this size go back to the system at once, not into a heap that they leave full of holes (mallopt(3)). In `protect` these are
- * the pieces of large mails: 70 MB less at the peak. Elsewhere a read of a socket, 64 KB, must not be such a piece.
+ * Blocks of this size are returned to the system at once instead of fragmenting the heap (mallopt(3)). In `protect`
+ * that covers the chunks of large messages and saves 70 MB at the peak. Elsewhere the threshold must stay above a 64 KB
+ * socket read.
  */
 function largePieceBytesOf(name: ProcessName): string | undefined {
   if (name === 'protect') return '65536';
@@ -38,9 +40,9 @@ function largePieceBytesOf(name: ProcessName): string | undefined {
 }
 
 /**
- * Environment of a process. The compile cache keeps what Node made of the sources: a later start is quicker, and each
- * process rests with 15 MB less, since the compiler of TypeScript is not loaded. One folder a process, and none where the
- * permission model holds: what a stranger could take over must not write what it will run at the next start.
+ * The compile cache speeds up later starts and saves 15 MB per process, because the TypeScript compiler is not loaded.
+ * Each process has its own folder. Sandboxed processes have none: a compromised process must not be able to write the
+ * code that it runs at its next start.
  */
 export function environmentOf(
   name: ProcessName,
@@ -50,7 +52,7 @@ export function environmentOf(
   return {
     NODE_COMPILE_CACHE: confined ? undefined : join(layout.root, 'cache', name),
     UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '16',
-    // Otherwise each of these threads keeps freed pieces of large mails for itself: 25 MB more at the peak.
+    // Otherwise each pool thread keeps freed chunks of large messages in its own arena, 25 MB more at the peak.
     MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (BESIDE_MAIL.includes(name) ? '1' : '2'),
     MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? largePieceBytesOf(name),
     NODE_NO_WARNINGS: '1',

@@ -1,8 +1,8 @@
 /**
- * The processes of a gateway: which there are, when one belongs to it, what it may touch, and whether it is there. Supervisor,
- * status, alarms and readiness all read this table; the texts of the page and ARCHITECTURE.md are tested against it.
+ * The processes of a gateway: when each runs, which files it may access, and how its health is checked. The supervisor,
+ * status, alerts and readiness all read this table. Tests check the UI texts and ARCHITECTURE.md against it.
  *
- * In the order of their needs; stopped in the opposite order, so that none loses what it needs before its end.
+ * Rows are in dependency order, and processes are stopped in reverse.
  */
 import { existsSync } from 'node:fs';
 import { receivePermissions } from '#node/mail/receive/permissions.ts';
@@ -16,12 +16,12 @@ import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { isLocked } from './process-lock.ts';
 
 interface ProcessRow {
-  /** What mail stands still without: `accept` is asked for readiness, too. */
+  /** Which part of mail flow stops without it. Readiness requires every `accept` process. */
   readonly need: 'accept' | 'deliver' | 'beside';
   isWanted(settings: Settings, layout: Layout): boolean;
-  /** The files that it may touch, as options of Node; null: those of the gateway's user. */
+  /** Node.js permission options that limit its file access. If null, it has all the rights of its user. */
   readonly permissions: ((settings: Settings, layout: Layout) => string[]) | null;
-  /** Where it answers, or its sign of life. */
+  /** Probes its socket, port or heartbeat. */
   answers(settings: Settings, layout: Layout): Promise<boolean>;
 }
 
@@ -34,7 +34,7 @@ const TABLE = {
     permissions: null,
     answers: (_, l) => isListening({ path: l.ledgerSocket }),
   },
-  /** Before `keys`, which asks it. */
+  /** Before `keys`, which calls it. */
   hsm: {
     need: 'beside',
     isWanted: ({ hsm }) => hsm !== undefined,
@@ -47,7 +47,7 @@ const TABLE = {
     permissions: null,
     answers: (_, l) => isListening({ path: l.keysSocket }),
   },
-  /** From the moment on that this gateway has joined a cluster or made one. */
+  /** Runs once this gateway has created or joined a cluster. */
   peer: {
     need: 'beside',
     isWanted: (_, l) => existsSync(l.clusterFile),
@@ -87,7 +87,7 @@ const TABLE = {
   render: {
     need: 'beside',
     isWanted: ({ render }) => render !== undefined,
-    permissions: null, // It starts programs.
+    permissions: null, // It spawns Chromium.
     answers: (_, l) => isListening({ path: l.renderSocket }),
   },
   web: {
@@ -106,7 +106,7 @@ const TABLE = {
   webmail: {
     need: 'beside',
     isWanted: ({ webmail }) => webmail !== undefined,
-    permissions: null, // It starts a process for each partner who is signed in, and gives it rights of its own.
+    permissions: null, // It spawns a sandboxed process for each session.
     answers: async ({ webmail }) =>
       webmail !== undefined && isListening({ host: webmail.address, port: webmail.port }),
   },
@@ -137,11 +137,11 @@ export const needOf = (name: ProcessName): ProcessRow['need'] => TABLE[name].nee
 export const isWanted = (name: ProcessName, settings: Settings, layout: Layout): boolean =>
   TABLE[name].isWanted(settings, layout);
 
-/** Node's own options for a process: no way to files that are not its own. Folders that it needs are made. */
+/** Returns the Node.js options that confine a process to its own files, and creates the folders it needs. */
 export const permissionsOf = (name: ProcessName, settings: Settings, layout: Layout): string[] =>
   TABLE[name].permissions?.(settings, layout) ?? [];
 
-/** It runs, and answers. Who else may answer at its port is not it. */
+/** Checks the lock as well, because another program could be listening on the port. */
 export async function isUp(name: ProcessName, settings: Settings, layout: Layout): Promise<boolean> {
   return isLocked(layout.root, name) && TABLE[name].answers(settings, layout);
 }

@@ -1,4 +1,4 @@
-/** The supervisor's side of supervisor-client.ts: one request at a time, and none before the gateway has started. */
+/** The server side of supervisor-client.ts. Handles one request at a time, once the gateway has started. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -10,11 +10,11 @@ import { isWanted, PROCESS_NAMES, type ProcessName } from './process-table.ts';
 import type { SupervisedProcess } from './supervised-process.ts';
 import type { FailedStart, RestartReport, RestartResponse, Rollback } from './supervisor-client.ts';
 
-const ANSWER_LEAVES_MS = 1000; // For `web` to record the act and to answer the browser before it is stopped.
+const ANSWER_LEAVES_MS = 1000; // Lets `web` record the action and respond to the browser before it is stopped.
 
 /**
- * Processes whose restart costs more than a moment (a vote in the cluster, a typed PIN), and the only settings that they read.
- * Every other process is restarted at any change.
+ * The only settings read by processes that are costly to restart (a cluster vote, a typed PIN). All other processes are
+ * restarted on any change.
  */
 const READS_ONLY: Partial<Record<ProcessName, readonly (keyof Settings)[]>> = {
   ledger: ['node', 'cluster', 'hsm'],
@@ -27,19 +27,19 @@ interface Supervised {
   readonly processes: ReadonlyMap<ProcessName, SupervisedProcess>;
   readonly started: Promise<unknown>;
   readSettings(): Settings;
-  /** From now on processes get their rights by these. */
+  /** Sets the settings from which later launches derive their permissions. */
   useSettings(settings: Settings): void;
 }
 
 function concerns(name: ProcessName, before: Settings, after: Settings): boolean {
-  // Its lines pass through the supervisor only if it was started so. That is not worth a PIN that has to be typed again.
+  // Log forwarding to syslog needs a restart, which for `hsm` is not worth typing the PIN again.
   if (name !== 'hsm' && !before.logs.syslog && after.logs.syslog) return true;
   const all = Object.keys({ ...before, ...after }) as (keyof Settings)[];
   const read = READS_ONLY[name] ?? all.filter((key) => key !== 'ignored');
   return read.some((key) => !isDeepStrictEqual(before[key], after[key]));
 }
 
-/** Stops and starts processes, and knows by which settings each runs. */
+/** Restarts processes and tracks the settings that each one runs with. */
 function restarter(
   { settings: first, layout }: ProcessContext,
   supervised: Supervised,
@@ -63,7 +63,7 @@ function restarter(
           ? !isKept(name) || concerns(name, runsBy.get(name) ?? first, settings)
           : isKept(name),
       ),
-    /** All are stopped before any starts: one may take the port of another. */
+    /** Stops all before starting any, because one may take over another's port. */
     async renew(names: readonly ProcessName[], settings: Settings): Promise<FailedStart[]> {
       for (const name of [...names].reverse()) if (!isClosed()) await processes.get(name)?.stop();
       const starts = names.map(async (name) => {
@@ -94,11 +94,11 @@ export async function serveRestarts(
     wayBack?: Rollback,
   ): Promise<void> {
     const settings = read();
-    // Not any file that the caller names: this user decides what each process runs.
+    // Never write to a path of the caller's choice: the supervisor's user controls what every process runs.
     if (wayBack && wayBack.path !== settingsFileOf(context.settings))
-      throw new Error('The way back is not the file of the settings.');
+      throw new Error('The rollback file is not the configuration file.');
     const names = chosen(settings);
-    log.warn({ processes: names }, 'restart on request');
+    log.warn({ processes: names }, 'restart requested');
     const restarted = names.filter((name) => isWanted(name, settings, layout));
     const stopped = names.filter((name) => !restarted.includes(name));
     const report = (failed: FailedStart[], undone: boolean, webFollows: boolean): void => {
@@ -115,7 +115,7 @@ export async function serveRestarts(
       failed.push(...(await renew(['web'], settings)));
     }
     if (failed.length === 0 || !wayBack || closed) return report(failed, false, false);
-    log.error({ failed }, 'the new settings do not work, the former ones are put back');
+    log.error({ failed }, 'the new settings failed; restoring the previous ones');
     if (wayBack.text === null) rmSync(wayBack.path, { force: true });
     else writeFileSync(wayBack.path, wayBack.text, { flush: true });
     const former = read();
@@ -130,7 +130,7 @@ export async function serveRestarts(
       turn = turn
         .then(() => carryOut(chosen, notify, wayBack))
         .catch((error: Error) => {
-          log.error({ error: error.message }, 'restart not carried out');
+          log.error({ error: error.message }, 'restart failed');
           notify({ kind: 'refused', problem: error.message });
         });
     });

@@ -1,8 +1,8 @@
 /**
- * One process under the supervisor: started, started again when it dies, and stopped.
+ * Starts one process, restarts it when it dies, and stops it.
  *
- * A process that dies is started again after a wait that doubles from BACKOFF_MIN_MS to BACKOFF_MAX_MS and is forgotten after it has
- * run for STEADY_MS. Nothing of a mail is lost meanwhile: it is on disk.
+ * The restart delay doubles from BACKOFF_MIN_MS to BACKOFF_MAX_MS, and is reset once the process has run for STEADY_MS.
+ * No message is lost in the meantime, because all are on disk.
  */
 
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -16,25 +16,25 @@ import { type ProcessName, permissionsOf } from './process-table.ts';
 import type { StartResult } from './supervisor-link.ts';
 
 const BACKOFF_MIN_MS = 100;
-const BACKOFF_MAX_MS = 30_000; // An operator who mends something sees it work within half a minute.
+const BACKOFF_MAX_MS = 30_000; // An operator who fixes the cause sees the result within half a minute.
 const STEADY_MS = 60_000;
-const READY_WAIT_MS = 60_000; // Replay of a large log at first start; afterwards the next process is started anyway.
+const READY_WAIT_MS = 60_000; // Allows for replaying a large log. After that, the caller stops waiting.
 
 export interface SupervisedProcess {
-  /** It runs, or waits for its next start. */
+  /** Whether it is running or waiting to be restarted. */
   isKept(): boolean;
-  /** Resolves when it serves for the first time, however long that takes. */
+  /** Resolves the first time it is ready, however long that takes. */
   readonly served: Promise<void>;
   /**
-   * Resolves with null once it serves, else with what is wrong; it is tried again all the same.
-   * `patient`: a wrong setting does not end the wait, for it may be mended meanwhile.
-   * `justRead`: the first run takes these. Any later one reads the file, which may have changed by then, as may the program.
+   * Resolves with null once it is ready, or with the problem; restarts continue either way. With `keepRetrying`, an
+   * invalid setting does not end the wait, since it may still be corrected. Only the first run uses `justRead`; later
+   * runs read the file, because it or the program may have changed.
    */
   start(keepRetrying: boolean, justRead?: Settings): Promise<string | null>;
   stop(): Promise<void>;
 }
 
-/** `words`: the program, and what follows the name of the process. `current`: with the settings that hold now. */
+/** `args` follow the process name on the command line. `current` returns the context with the current settings. */
 export function supervisedProcess(
   name: ProcessName,
   { main, args }: { readonly main: string; readonly args: readonly string[] },
@@ -60,9 +60,10 @@ export function supervisedProcess(
       forwards: forwardLog(context),
       settings,
       onNews(notification) {
-        // `systemctl status sealgate` shows only the lines of the supervisor.
+        // `systemctl status sealgate` shows only the supervisor's lines.
         if (notification === 'ready') served.resolve();
-        else if (isPackaged()) log.error({ process: name, problem: notification.problem }, 'does not start');
+        else if (isPackaged())
+          log.error({ process: name, problem: notification.problem }, 'process failed to start');
         notify(notification);
       },
       onFault: (error) => log.error({ process: name, error: error.message }, 'cannot start'),
@@ -75,7 +76,7 @@ export function supervisedProcess(
       if (!kept) return;
       if (performance.now() - startedAtMs > STEADY_MS) backoffMs = BACKOFF_MIN_MS;
       log.warn({ process: name, ...how, againInMs: backoffMs }, 'process ended, starting it again');
-      // One that waited in vain for another at its first attempt is ready with the next.
+      // A process that timed out waiting for another one succeeds on the next attempt.
       timer = setTimeout(launch, backoffMs, null);
       backoffMs = Math.min(backoffMs * 2, BACKOFF_MAX_MS);
     }

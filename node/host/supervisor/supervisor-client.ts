@@ -1,9 +1,9 @@
 /**
- * What `web` may ask of the supervisor: to restart one process, or to make a changed `sealgate.yaml` hold.
+ * Lets `web` ask the supervisor to restart a process or to apply a changed `sealgate.yaml`.
  *
- * Access: the socket's token lies in `run/`, which no confined process may read.
- * Errors: never rejects. Where each process is a unit of its own there is no supervisor: the answer is `units`, with what to do.
- * Order:  `web` is the caller, so it is restarted last, a moment after the answer. `lastRestart` tells how that ended.
+ * The socket's token is in `run/`, which sandboxed processes cannot read. Calls never reject. Without a supervisor, the
+ * result is `units`, with instructions for the operator. `web` itself is restarted last, just after the response;
+ * `lastRestart` reports the outcome.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
@@ -13,47 +13,47 @@ import type { ProcessName } from './process-table.ts';
 
 export interface FailedStart {
   readonly name: ProcessName;
-  /** For the operator; names file, line and setting where one is the cause. */
+  /** For the operator. Names the file, line and setting if one is the cause. */
   readonly problem: string;
 }
 
 export interface RestartReport {
   readonly kind: 'done';
   readonly atMs: number;
-  /** Started anew, or for the first time. */
+  /** Restarted, or started for the first time. */
   readonly restarted: readonly ProcessName[];
-  /** No longer wanted by the settings. */
+  /** No longer enabled by the settings. */
   readonly stopped: readonly ProcessName[];
   readonly failed: readonly FailedStart[];
-  /** Something failed, and the settings of `wayBack` hold again. */
+  /** Something failed, and the previous settings were restored. */
   readonly undone: boolean;
-  /** `web` is about to restart: the connection will break, and `lastRestart` has the end of it. */
+  /** `web` is about to restart. The connection will drop, and `lastRestart` has the outcome. */
   readonly webFollows: boolean;
 }
 
 export type RestartResponse =
   | RestartReport
-  /** Nothing was touched: the file is wrong, the process is not wanted here, or the supervisor does not answer. */
+  /** Nothing changed: the file is invalid, the process is not enabled, or the supervisor did not respond. */
   | { readonly kind: 'refused'; readonly problem: string }
-  /** Nothing was touched: there is no supervisor. */
+  /** Nothing changed: there is no supervisor. */
   | { readonly kind: 'units'; readonly problem: string };
 
-/** A file as it was before the change; `text` null: it was not there. */
+/** A file's previous contents. `text` is null if it did not exist. */
 export interface Rollback {
   readonly path: string;
   readonly text: string | null;
 }
 
 export interface SupervisorClient {
-  /** False where each process is a unit of its own. */
+  /** False if a service manager runs each process separately. */
   isThere(): boolean;
   restart(name: ProcessName): Promise<RestartResponse>;
   /**
-   * Reads the settings again, and restarts, starts or stops the processes that the change concerns.
-   * With `wayBack` that file is put back when any process does not start, also `web`, and the settings of before hold again.
+   * Rereads the settings and restarts, starts or stops the affected processes. With a rollback, the previous file and
+   * settings are restored if any process fails to start, including `web`.
    */
   reload(wayBack?: Rollback): Promise<RestartResponse>;
-  /** Null: none since the supervisor started. */
+  /** Null if there has been none since the supervisor started. */
   lastRestart(): Promise<RestartReport | null>;
 }
 

@@ -1,17 +1,17 @@
-/** A process's side of launch.ts: it tells its supervisor how its start went, and ends when the supervisor has gone. */
+/** The child's side of launch.ts: reports the result of start-up, and notices when the supervisor is gone. */
 import type { Settings } from '#node/platform/config/settings.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { copyLogLines } from '#node/platform/runtime/log.ts';
 import { isStartedBySocket, unitCallers } from '#node/platform/runtime/unit.ts';
 
-/** More than this waits for a supervisor that hangs: further lines are in the journal alone. */
+/** If a stalled supervisor leaves this much unread, further lines go only to the journal. */
 const UNREAD_BYTES_MAX = 1024 * 1024;
 const LINE_CHARS_MAX = 32_768;
 
-/** Set for a child whose first message will be its settings. A supervisor of an earlier version sends none. */
+/** Set if the child's first message will be its settings. Supervisors of earlier versions send none. */
 export const SETTINGS_FOLLOW_VARIABLE = 'SEALGATE_SETTINGS_FOLLOW';
 
-/** That it serves, or which setting keeps it from starting. */
+/** Ready, or the setting that prevents start-up. */
 export type StartResult = 'ready' | { readonly problem: string };
 
 export interface UnitRequest {
@@ -25,14 +25,14 @@ export type UnitMessage =
   | { readonly news: StartResult };
 
 export interface SupervisorLink {
-  /** As the supervisor has read them a moment ago; null: the process reads the file itself. */
+  /** The settings that the supervisor has just read, or null if the process must read the file itself. */
   readonly settings: Promise<Settings | null>;
   tell(notification: StartResult): Promise<unknown>;
-  /** The supervisor has died, or wants the end of a service. */
+  /** Resolves when the supervisor has died or wants the service to stop. */
   readonly lost: Promise<unknown>;
 }
 
-/** Null: this process has no supervisor. */
+/** Returns null if this process has no supervisor. */
 export async function supervisorLink(): Promise<SupervisorLink | null> {
   if (isStartedBySocket()) return unitLink();
   if (!process.channel) return null;

@@ -1,7 +1,7 @@
 /**
- * Supervisor: starts the processes of a gateway, keeps them running, restarts them on request, stops everything cleanly.
+ * The supervisor starts a gateway's processes, keeps them running, restarts them on request, and stops them cleanly.
  *
- * A process that needs another one (keys the ledger, receive the spool key) waits for it by itself.
+ * A process that depends on another (`keys` on the ledger, `receive` on the spool key) waits for it by itself.
  */
 
 import { spawn } from 'node:child_process';
@@ -19,11 +19,11 @@ import { isWanted, PROCESS_NAMES } from './process-table.ts';
 import { serveRestarts } from './serve-restarts.ts';
 import { supervisedProcess } from './supervised-process.ts';
 
-const MEMBER_POLL_MS = 500; // After `sealgate cluster init`.
+const MEMBER_POLL_MS = 500; // How soon `peer` starts after `sealgate cluster init`.
 
 const MAIN = fileURLToPath(new URL('../../main.ts', import.meta.url));
 
-/** `readSettings`: as the file has them now; throws with a message for the operator. */
+/** `readSettings` rereads the file, and throws with a message for the operator. */
 export async function superviseGateway(
   context: ProcessContext,
   args: readonly string[],
@@ -33,7 +33,7 @@ export async function superviseGateway(
   let { settings } = context;
   if (isPackaged()) refuseOtherPlaces(context);
   mkdirSync(layout.root, { recursive: true, mode: FOLDER_MODE });
-  // A webmail server of its own shares nothing with the gateway of a try-out but the folder.
+  // A standalone webmail server may share the data folder of a demo gateway.
   await claimDataFolder(
     context,
     PROCESS_NAMES.filter((name) => name !== 'webmail' || isWanted(name, settings, layout)),
@@ -44,7 +44,7 @@ export async function superviseGateway(
   );
   const wanted = [...processes].filter(([name]) => isWanted(name, settings, layout));
 
-  /** `peer` runs from the moment on that this gateway has joined a cluster or made one. */
+  /** Start `peer` as soon as this gateway has created or joined a cluster. */
   const watching = setInterval(() => {
     if (!isWanted('peer', settings, layout)) return;
     clearInterval(watching);
@@ -52,7 +52,7 @@ export async function superviseGateway(
     if (peer && !peer.isKept()) void peer.start(true);
   }, MEMBER_POLL_MS).unref();
 
-  // All at once: whoever needs another waits for its socket or file, and two cores are busy instead of one.
+  // Start in parallel: each process waits for the sockets and files that it needs.
   const started = Promise.all(wanted.map(([, kept]) => kept.start(true, settings)));
   const restarts = await serveRestarts(context, {
     processes,
@@ -65,11 +65,11 @@ export async function superviseGateway(
   const late = (await started).flatMap((problem, index) =>
     problem === null ? [] : [`  ${wanted[index]?.[0]}: ${problem}`],
   );
-  // The others work meanwhile, and the admin page may be the way to mend it.
+  // Keep going: the other processes work, and the admin UI may be the way to fix it.
   if (late.length > 0)
-    console.log(['Sealgate runs, but these processes do not serve yet:', ...late].join('\n'));
+    console.log(['Sealgate is running, but these processes are not ready yet:', ...late].join('\n'));
   void Promise.all(wanted.map(([, kept]) => kept.served)).then(() => announce(context));
-  // Node cannot write to this kind of socket (sd_notify(3)).
+  // Node.js cannot write to this kind of socket (sd_notify(3)).
   if (process.env.NOTIFY_SOCKET)
     spawn('systemd-notify', ['--ready'], { stdio: 'ignore' }).on('error', () => {});
   return {
@@ -84,14 +84,14 @@ export async function superviseGateway(
 
 function refuseOtherPlaces({ settings, layout }: ProcessContext): void {
   if (settings.file === undefined)
-    throw new SettingsError(`${PACKAGE_SETTINGS} is missing. Put it back, or restore a backup.`);
+    throw new SettingsError(`${PACKAGE_SETTINGS} is missing. Recreate it, or restore a backup.`);
   if (layout.root !== PACKAGE_DATA)
     throw new SettingsError(
       `data: the services of the Debian package work in ${PACKAGE_DATA}. Mount another disk there.`,
     );
 }
 
-/** On standard output: the one thing a newcomer reads. */
+/** Prints the addresses to standard output. */
 function announce({ settings }: ProcessContext): void {
   const { listeners } = settings.receive;
   const lines = [
@@ -101,7 +101,7 @@ function announce({ settings }: ProcessContext): void {
   ];
   if (settings.portal) lines.push(`  Portal       ${urlOf(settings.portal)}`);
   if (settings.tryOut)
-    lines.push('  Try-out: nothing leaves this machine; what was sent is on the page under Mailbox.');
+    lines.push('  Demo mode: no mail leaves this machine. Sent messages appear in the demo mailbox.');
   console.log(lines.join('\n'));
 }
 

@@ -1,4 +1,4 @@
-/** Rows of the rights table as the text that `setfacl --restore` reads (setfacl(1), acl(5)). */
+/** Formats rows of the rights table as input for `setfacl --restore` (setfacl(1), acl(5)). */
 import type { FolderRights, Who } from './rights-table.ts';
 
 export interface Ids {
@@ -12,7 +12,7 @@ export const ROOT_IDS: Ids = { uid: 0, gid: 0 };
 
 type Grants = readonly (readonly [readonly Who[] | undefined, string])[];
 
-/** One entry for each user, with all that he is given. */
+/** Merges the grants into one entry per user. */
 function entriesOf(grants: Grants, users: Users, { isFolder }: { isFolder: boolean }): string[] {
   const given = new Map<Who, string>();
   for (const [names = [], letters] of grants)
@@ -32,7 +32,7 @@ const onContent = (row: FolderRights): Grants => [
 ];
 
 function inherited(row: FolderRights, users: Users): string[] {
-  // What a file is made with limits this: only SHOWN_MODE keeps the right of others.
+  // A file's creation mode masks this entry, so only files created with SHOWN_MODE keep it.
   const other = row.shown ? 'other::r--' : 'other::---';
   return [...entriesOf(onContent(row), users, { isFolder: true }), other].map((entry) => `default:${entry}`);
 }
@@ -44,7 +44,7 @@ function blockOf(path: string, { uid, gid }: Ids, lines: readonly string[]): str
   return [`# file: ${name}`, `# owner: ${uid}`, `# group: ${gid}`, ...lines, '\n'].join('\n');
 }
 
-/** The folder that the row names. The supervisor goes through all: it looks whether the folders of a process are there. */
+/** The ACL of the row's own folder. The supervisor may traverse every folder, to check that it exists. */
 export function folderAcl(row: FolderRights, users: Users): string {
   const [owner] = row.write;
   const grants: Grants = [
@@ -60,7 +60,7 @@ export function folderAcl(row: FolderRights, users: Users): string {
   ]);
 }
 
-/** What lies below it, as if its owner had made it there. */
+/** The ACL of an entry below the row's folder, as if its owner had created it there. */
 export function contentAcl(
   row: FolderRights,
   users: Users,

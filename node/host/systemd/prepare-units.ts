@@ -1,4 +1,7 @@
-/** `sealgate rights`: what root does before each start of the Debian package's services. The places are fixed, since `web` writes the settings. */
+/**
+ * `sealgate rights`: runs as root before the Debian package's services start. Its paths are fixed, because `web` can
+ * write the settings.
+ */
 import { spawnSync } from 'node:child_process';
 import { globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +17,7 @@ import { setSettingsRights } from './settings-rights.ts';
 
 const ETCD_STOP_MS = 10_000;
 
-/** Answers the exit code. */
+/** Returns the exit code. */
 export async function prepareUnits(): Promise<number> {
   try {
     if (process.getuid?.() !== 0) throw new RightsError('Only root can set owners.');
@@ -45,12 +48,12 @@ function machineUsers(): Users {
   return Object.fromEntries(entries);
 }
 
-/** `sealgate witness join` leaves one; its service starts it again. */
+/** `sealgate witness join` leaves an etcd running as root. The service restarts it. */
 async function stopEtcdOfRoot({ etcd }: Layout): Promise<void> {
   for (const folder of globSync(join(etcd, 'gen*'))) {
     const pid = runningEtcd(folder);
     const isOfRoot = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.uid === 0;
-    // Its file, too: `ledger` could write any process id there.
+    // Check the file's owner too: `ledger` could write any process id there.
     if (pid !== null && isOfRoot(`/proc/${pid}`) && isOfRoot(join(folder, 'etcd.pid')))
       await stopEtcd(folder, ETCD_STOP_MS);
   }

@@ -1,14 +1,16 @@
 /**
- * Who may touch what in the data folder, where each process has a user of its own (docs/adr/0019). set-rights.ts makes ACLs of it.
+ * File permissions in the data folder when each process has its own user
+ * (docs/development/adr/0019-a-service-for-each-process.md). set-rights.ts turns them into ACLs.
  *
- * A row holds for its folder and all below it, down to the next row. The backup may read whatever it takes.
+ * A row applies to its folder and everything below it, unless a deeper row overrides it. The backup user can read
+ * everything that it backs up.
  */
 import { dirname, join } from 'node:path';
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { unitNameOf } from '#node/platform/runtime/unit.ts';
 
-/** `start` is the supervisor. etcd runs as the user of `ledger`, which is its administrator. */
+/** `start` is the supervisor. etcd runs as the user of `ledger`, which administers it. */
 export type Who = ProcessName | 'start' | 'backup';
 
 export const ALL_PROCESSES: readonly Who[] = ['start', ...PROCESS_NAMES, 'backup'];
@@ -17,18 +19,18 @@ export const userOf = (who: Who): string => (who === 'start' ? 'sealgate' : unit
 
 export interface FolderRights {
   readonly path: string;
-  /** The first one owns it; none: root does, and nobody removes the files of another. */
+  /** The first is the owner. If empty, root owns the folder and the sticky bit is set. */
   readonly write: readonly Who[];
   readonly read?: readonly Who[];
-  /** They may make files there, but open only their own and those that are shown. */
+  /** May create files, but can open only their own and those matched by `shown`. */
   readonly guests?: readonly Who[];
-  /** They may go through it, to a folder of theirs or a file that is shown. */
+  /** May traverse the folder, to reach their own subfolder or a `shown` file. */
   readonly pass?: readonly Who[];
-  /** They may use its files, but not come in: they meet them in another folder, or know the name of a socket. */
+  /** May use its files but not enter it: the files move to another folder, or are sockets with a known name. */
   readonly use?: readonly Who[];
-  /** Names of the files that are made with SHOWN_MODE. */
+  /** Matches the names of files created with SHOWN_MODE. */
   readonly shown?: RegExp;
-  /** The backup has no business there. */
+  /** Excluded from backups. */
   readonly isLeftOut?: true;
 }
 
@@ -36,7 +38,7 @@ export const TLS_SERVERS = ['receive', 'web', 'portal', 'publish', 'webmail'] as
 
 type SocketName = Extract<keyof Layout, `${string}Socket`>;
 
-/** Its server, then who may call it. */
+/** Each socket's server, followed by its clients. */
 const SOCKETS: Readonly<Record<SocketName, readonly [Who, ...Who[]]>> = {
   supervisorSocket: ['start', 'web'],
   ledgerSocket: ['ledger', 'keys', 'peer', 'protect', 'validate', 'web', 'backup'],
@@ -58,7 +60,7 @@ const SOCKETS: Readonly<Record<SocketName, readonly [Who, ...Who[]]>> = {
   shadowSocket: ['peer', 'receive', 'protect'],
   progressSocket: ['peer', 'protect', 'send'],
   othersSocket: ['peer', 'keys', 'web'],
-  webSocket: ['web'], // And root, at the command line.
+  webSocket: ['web'], // And root, through the CLI.
   traceSocket: ['web', 'peer'],
   publishSocket: ['web', 'publish'],
   mailboxSocket: ['mailbox', 'web'],
@@ -66,10 +68,7 @@ const SOCKETS: Readonly<Record<SocketName, readonly [Who, ...Who[]]>> = {
 
 export const runFolderOf = ({ ledgerSocket }: Layout): string => dirname(ledgerSocket);
 
-/**
- * Where each socket really lies: in a folder of its own, so that no other process can put one in its place. A link leads there from
- * the place that the layout names.
- */
+/** Each socket is in a folder of its own, so that no other process can replace it. The path in the layout is a link to it. */
 export function socketPlaces(
   layout: Layout,
 ): { path: string; folder: string; users: readonly [Who, ...Who[]] }[] {
@@ -92,7 +91,7 @@ function commonRights(layout: Layout): FolderRights[] {
     { path: layout.levels, write: ['web'], read: ALL_PROCESSES },
     { path: layout.trace, write: [], guests: ['receive', 'protect', 'send', 'web'], read: ['web', 'peer'] },
     { path: runFolderOf(layout), write: [], pass: ALL_PROCESSES, isLeftOut: true },
-    // `web` looks whether each is served; without the token that is all that it can do.
+    // `web` probes every socket. Without the token it can do no more than connect.
     ...socketPlaces(layout).map(({ folder, users: [server, ...callers] }): FolderRights => {
       return { path: folder, write: [server], use: callers, pass: [...callers, 'web'], isLeftOut: true };
     }),
@@ -103,10 +102,10 @@ function commonRights(layout: Layout): FolderRights[] {
   ];
 }
 
-/** Of one process, and what others may see of it. */
+/** The folders owned by a single process, and what others may read there. */
 function ownRights(layout: Layout): FolderRights[] {
   const certificates = /^(public|certificate)\.pem$/;
-  /** The server makes its key; `protect` puts the certificate beside it. */
+  /** The server generates its key, and `protect` adds the certificate. */
   const tls = (path: string, server: Who): FolderRights[] => [
     { path: dirname(path), write: [server], pass: ['protect', 'web'] },
     { path, write: [server], guests: ['protect'], pass: ['web'], shown: certificates },
@@ -132,7 +131,7 @@ function ownRights(layout: Layout): FolderRights[] {
     ...tls(layout.webTls, 'web'),
     ...tls(layout.publishTls, 'publish'),
     ...tls(layout.responder, 'validate'),
-    // `protect` and `web` warn before a certificate ends.
+    // `protect` and `web` warn before a certificate expires.
     { path: layout.serverCertificates, write: ['web'], read: ['protect'], pass: TLS_SERVERS },
     ...TLS_SERVERS.map((server): FolderRights => {
       return { path: join(layout.serverCertificates, server), write: ['web'], read: [server, 'protect'] };
@@ -147,7 +146,7 @@ function ownRights(layout: Layout): FolderRights[] {
   ];
 }
 
-/** A mail's file moves through these folders with the ACL that it was made with, and in the end `receive` writes the next mail into it. */
+/** A message file keeps its original ACL as it moves through these folders, and `receive` finally reuses it for another message. */
 function spoolRights(layout: Layout): FolderRights[] {
   const inner: readonly Who[] = ['protect', 'peer', 'web'];
   const behind = [

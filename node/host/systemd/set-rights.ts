@@ -1,9 +1,10 @@
 /**
- * Gives the data folder the owners and ACLs of the rights table. As root, while no process runs.
+ * Applies the owners and ACLs of the rights table to the data folder. Runs as root while the gateway is stopped, and
+ * follows no links.
  *
- * What the processes make inherits its ACL and needs nothing. So this touches the content only when the table or the users have
- * changed, when the folder is a copy, where a mode was narrowed, and where somebody else has made a file: root by `restore` or `cluster join`, or an earlier
- * version with one user. No link in it is followed.
+ * Files created by the processes inherit their ACLs. Existing files are therefore touched only if the table or the
+ * users have changed, the folder is a copy, a mode was narrowed, or another user created the file (root during
+ * `restore` or `cluster join`, or an earlier single-user version).
  */
 import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -29,7 +30,7 @@ export function setRights(layout: Layout, users: Users): void {
     (a, b) => a.path.length - b.path.length,
   );
   for (const { path } of rows) if (path !== layout.root) ensureFolder(path);
-  // Of a backup's test that a power cut has ended.
+  // Leftovers of a backup verification that was interrupted by a power failure.
   for (const name of readdirSync(layout.unpacked)) rmSync(join(layout.unpacked, name), { recursive: true });
   for (const entry of readdirSync(layout.owners, { withFileTypes: true }))
     if (!entry.isFile()) rmSync(join(layout.owners, entry.name), { recursive: true });
@@ -38,7 +39,7 @@ export function setRights(layout: Layout, users: Users): void {
   setfacl(['--restore=-'], folders);
 
   const stamp = join(runFolderOf(layout), 'rights');
-  // A copy has other inodes, and may have lost its ACLs.
+  // A copy has different inodes and may have lost its ACLs.
   const now = createHash('sha256')
     .update(`${statSync(layout.keys).ino} ${folders}`)
     .digest('hex');
@@ -52,7 +53,7 @@ export function setRights(layout: Layout, users: Users): void {
     for (const { path, isFolder, uid, mode } of contentOf(row.path, named)) {
       const owner = ownerOf(row, path, users);
       const isShown = !isFolder && row.shown?.test(basename(path)) === true;
-      const needed = isShown ? 0o044 : isFolder ? 0o050 : 0o040; // The group's bits are the mask of the ACL.
+      const needed = isShown ? 0o044 : isFolder ? 0o050 : 0o040; // The group bits are the ACL mask.
       const isOwnedWell = row.write.length > 0 ? makers.has(uid) : uid === owner.uid;
       if (isKnown && isOwnedWell && (mode & needed) === needed) continue;
       const own = withOldCertificate(row, path, layout);
@@ -64,7 +65,7 @@ export function setRights(layout: Layout, users: Users): void {
   if (!isKnown) writeFileSync(stamp, now, { flush: true });
 }
 
-/** The log from before a join: `ledger` looks in it for what the cluster does not know. */
+/** The log from before a join, which `ledger` searches for events that the cluster lacks. */
 function asideRights({ root }: Layout): FolderRights[] {
   mkdirSync(root, { recursive: true, mode: 0o700 });
   return readdirSync(root)
@@ -95,21 +96,21 @@ function linkSockets(layout: Layout): void {
   }
 }
 
-/** Files and folders; a socket is made anew by its server. */
+/** Yields files and folders only; servers recreate their sockets. */
 function* contentOf(
   folder: string,
   named: ReadonlySet<string>,
 ): Generator<{ path: string; isFolder: boolean; uid: number; mode: number }> {
   for (const name of readdirSync(folder)) {
     const path = join(folder, name);
-    const found = named.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false }); // etcd may be at work.
+    const found = named.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false }); // etcd may be running and deleting files.
     if (!found?.isFile() && !found?.isDirectory()) continue;
     yield { path, isFolder: found.isDirectory(), uid: found.uid, mode: found.mode };
     if (found.isDirectory()) yield* contentOf(path, named);
   }
 }
 
-/** In a folder of root, a file has the name of its process in front. */
+/** In a folder owned by root, each file name starts with the name of its process. */
 function ownerOf({ path: folder, write, guests = [] }: FolderRights, path: string, users: Users): Ids {
   const [first = ''] = relative(folder, path).split(/[./]/);
   const other: Who | undefined =
@@ -118,7 +119,7 @@ function ownerOf({ path: folder, write, guests = [] }: FolderRights, path: strin
   return who ? users[who] : ROOT_IDS;
 }
 
-/** Without users of their own, the servers' certificates lie side by side in one folder. */
+/** Single-user installations keep all server certificates in one folder. */
 function withOldCertificate(row: FolderRights, path: string, { serverCertificates }: Layout): FolderRights {
   const server = TLS_SERVERS.find((name) => path === join(serverCertificates, `${name}.pem`));
   return server ? { ...row, read: [...(row.read ?? []), server] } : row;

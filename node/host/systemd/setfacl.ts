@@ -1,7 +1,7 @@
-/** Node cannot set an ACL; `setfacl` of the package acl can. */
+/** Runs `setfacl` from the acl package, because Node.js cannot set ACLs. */
 import { spawnSync } from 'node:child_process';
 
-/** For the owner of the machine. */
+/** The message is for the machine's administrator. */
 export class RightsError extends Error {}
 
 export function setfacl(words: readonly string[], input = ''): void {
@@ -12,7 +12,7 @@ export function setfacl(words: readonly string[], input = ''): void {
     maxBuffer: 2 ** 28,
   });
   if (status === 0) return;
-  // A file of etcd may have gone since it was listed.
+  // etcd may have deleted a file since it was listed.
   const [first] = (stderr ?? '')
     .split('\n')
     .filter((line) => line !== '' && !line.endsWith('No such file or directory'));
@@ -20,5 +20,5 @@ export function setfacl(words: readonly string[], input = ''): void {
   const hint = first?.endsWith('not supported')
     ? ' Sealgate needs a file system with POSIX ACLs there: ext4, XFS, Btrfs, or ZFS with acltype=posixacl.'
     : '';
-  throw new RightsError(`Owners and rights cannot be set: ${first ?? error?.message}.${hint}`);
+  throw new RightsError(`Cannot set file owners and permissions: ${first ?? error?.message}.${hint}`);
 }

@@ -1,8 +1,9 @@
 /**
- * Who may touch the folder of the settings. As root, while no process runs.
+ * Sets the permissions of the configuration folder. Runs as root while the gateway is stopped.
  *
- * Every process reads `sealgate.yaml`; `web` replaces it, and the supervisor puts the former text back. A file in this folder that the
- * settings name becomes readable for the processes that need it. Files elsewhere are never touched: `web` decides what is named.
+ * Every process reads `sealgate.yaml`, `web` replaces it, and the supervisor rolls it back. A file in this folder that
+ * the settings refer to becomes readable by the processes that need it. Files elsewhere are never touched, because
+ * `web` controls the settings.
  */
 import { chmodSync, chownSync, existsSync, lstatSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -15,15 +16,15 @@ import { ALL_PROCESSES, TLS_SERVERS, type Who } from './rights-table.ts';
 import { setfacl } from './setfacl.ts';
 
 /**
- * New files get the group of `web`, which the supervisor is in. Not sticky: there, with `fs.protected_regular`, neither the supervisor
- * nor root's editor could write a file of `web` (proc(5)).
+ * New files get the group of `web`, which includes the supervisor. Not sticky: with `fs.protected_regular`, neither the
+ * supervisor nor root's editor could then write a file owned by `web` (proc(5)).
  */
 const FOLDER_MODE = 0o2770;
-/** Others are only those who may enter the folder. */
+/** "Others" are limited to those who may enter the folder. */
 const SETTINGS_MODE = 0o664;
 const OWNER_WRITES = 0o200;
 
-/** By the first word of the entry. */
+/** By top-level settings key. */
 const READERS: Readonly<Record<string, readonly Who[]>> = {
   hsm: ['hsm'],
   statusKeyFile: ['keys', 'backup'],
@@ -33,7 +34,7 @@ const READERS: Readonly<Record<string, readonly Who[]>> = {
   extensions: ['start', 'protect', 'web', 'backup'],
   send: ['send', 'web', 'backup'],
   fetch: ['fetch', 'send', 'web', 'backup'],
-  // `web` tries them before a change of the settings.
+  // `web` validates these files before it changes the settings.
   ...Object.fromEntries(TLS_SERVERS.map((server) => [server, [server, 'web', 'backup']])),
 };
 
@@ -45,12 +46,12 @@ function readersOf({ entry }: NamedPath): Who[] {
 export function setSettingsRights(file: string, users: Users): void {
   const folder = realpathSync(dirname(file));
   const found = lstatSync(file, { throwIfNoEntry: false });
-  // Without the right to write it, the owner of the machine keeps the file to himself.
+  // An administrator who has removed the write permission wants the file to be edited only by hand.
   const isKept = found !== undefined && (found.mode & OWNER_WRITES) === 0;
   chownSync(folder, 0, users.web.gid);
   chmodSync(folder, FOLDER_MODE);
   setfacl(['-m', `group::${isKept ? 'r-x' : 'rwx'},group:${users.start.gid}:r-x`, folder]);
-  // What is no longer named is no longer given.
+  // Revoke access to files that the settings no longer refer to.
   setfacl(['-R', '-P', '-x', ALL_PROCESSES.map((who) => `user:${users[who].uid}`).join(','), folder]);
   if (found?.isFile()) {
     chownSync(file, isKept ? 0 : users.web.uid, users.web.gid);
@@ -62,7 +63,7 @@ export function setSettingsRights(file: string, users: Users): void {
     if (readers.length === 0 || !path.startsWith(`${folder}/`)) continue;
     const grant = (letters: string): string => readers.map((uid) => `user:${uid}:${letters}`).join(',');
     setfacl(['-R', '-P', '-m', grant('rX'), path]);
-    // On the way to a link, too.
+    // Also grant access along the path to a symbolic link.
     for (const end of new Set([path, join(realpathSync(dirname(named.path)), 'file')]))
       for (let above = dirname(end); above.startsWith(`${folder}/`); above = dirname(above))
         setfacl(['-m', grant('rx'), above]);
@@ -73,7 +74,7 @@ function namedIn(file: string): NamedPath[] {
   try {
     return pathsIn(settingsSchema, loadSettings(file, undefined));
   } catch (error) {
-    if (error instanceof SettingsError) return []; // The supervisor says so.
+    if (error instanceof SettingsError) return []; // The supervisor reports the error.
     throw error;
   }
 }

@@ -1,22 +1,22 @@
 /**
- * What a gateway says of itself for an upgrade, and what follows from that for all: the order, the way to drain each, and what
- * stands in the way. Pure.
+ * What each gateway reports about itself for an upgrade, and what follows from the reports: the order, the drain mode
+ * and any obstacles. Pure.
  */
 import { z } from 'zod';
 import { type GatewayRole, votes } from '#domain/cluster/gateway-role.ts';
 import type { DrainMode } from '#domain/cluster/upgrade.ts';
 
-/** Gateways of two versions tell it to each other: fields are only ever added. */
+/** Exchanged between gateways of different versions, so fields may only be added. */
 export const gatewayFacts = z.object({
   version: z.string(),
-  /** What is wrong with it, a sentence; empty: all processes are up, it has the whole log, and it votes if it shall. */
+  /** A sentence describing the problem. Empty if all processes are up, the log is complete, and it votes if it is a voter. */
   unwell: z.string(),
   acceptsMail: z.boolean(),
-  /** An operator has drained it, or set its run level. */
+  /** An operator has drained it or changed its run level. */
   isDrained: z.boolean(),
-  /** Its mails have copies on other gateways. */
+  /** Whether its messages have copies on other gateways. */
   makesCopies: z.boolean(),
-  /** What it can install, the newest last; null: it is installed by hand. */
+  /** The versions that it can install, newest last. Null if it is upgraded by hand. */
   offers: z.array(z.string()).nullable(),
   isInstalling: z.boolean(),
 });
@@ -26,21 +26,21 @@ export interface SurveyedMember {
   readonly node: string;
   readonly name: string;
   readonly role: GatewayRole;
-  /** Null: nobody can say, as of a witness on a gateway that does not vote. */
+  /** Null if unknown, as a witness is to a gateway that does not vote. */
   readonly alive: boolean | null;
-  /** Null: a witness, or it does not answer. */
+  /** Null for a witness or a gateway that does not respond. */
   readonly facts: GatewayFacts | null;
 }
 
 export interface Survey {
   readonly members: readonly SurveyedMember[];
-  /** Something else that is being done to the members, a sentence; else empty. */
+  /** A sentence describing another membership operation in progress, or empty. */
   readonly busy: string;
-  /** An operator keeps a gateway without mails; only one at a time can hand them over. */
+  /** A gateway is being kept drained. Only one at a time can hand over its messages. */
   readonly hasDeparture: boolean;
 }
 
-/** Those that do not vote first: a version that does not work shows there, and costs no vote. */
+/** Non-voters go first, so that a broken version shows up without costing a vote. */
 export function upgradeOrder({ members }: Survey, version: string): SurveyedMember[] {
   const rank = (member: SurveyedMember): number => (votes(member) ? 2 : Number(member.role === 'standby'));
   return members
@@ -48,7 +48,7 @@ export function upgradeOrder({ members }: Survey, version: string): SurveyedMemb
     .sort((a, b) => rank(a) - rank(b));
 }
 
-/** One member may be away only while all others are there: so the majority stays, and so does a second copy of each mail. */
+/** A member may go down only while all others are up. That preserves the majority and the second copy of each message. */
 export function obstaclesIn({ members, busy }: Survey): string[] {
   const found = members.map(({ name, role, alive, facts }) => {
     if (role === 'witness') return alive === false ? `the witness ${name} does not answer` : '';
@@ -60,7 +60,7 @@ export function obstaclesIn({ members, busy }: Survey): string[] {
   return [busy, ...found].filter((sentence) => sentence !== '');
 }
 
-/** Why this gateway cannot get the version; empty: it can, or has it. */
+/** Why the gateway cannot get the version. Empty if it can, or already has it. */
 export function lacksVersion({ name, facts }: SurveyedMember, version: string): string {
   if (facts === null || facts.version === version) return '';
   if (facts.offers === null)
@@ -69,7 +69,10 @@ export function lacksVersion({ name, facts }: SurveyedMember, version: string): 
   return `${version} is not on offer on ${name}: run apt-get update there, or put the package into /var/cache/sealgate-upgrade`;
 }
 
-/** By their leading numbers, on which Debian and npm agree; of two packages also by the number of the commit (docs/development/building.md). */
+/**
+ * Compares the leading numbers, on which Debian and npm agree, and for two packages also the commit count
+ * (docs/development/building.md).
+ */
 function isOlder(version: string, than: string): boolean {
   const ofPackage = /^[\d.]+\+\d+(?=\.g)/;
   const numbers = ofPackage.test(version) && ofPackage.test(than) ? ofPackage : /^[\d.]*/;
@@ -77,7 +80,7 @@ function isOlder(version: string, than: string): boolean {
   return one.localeCompare(other, 'en', { numeric: true }) < 0;
 }
 
-/** Names of those that run an older version; a version that is not known is none. */
+/** The names of gateways known to run an older version. */
 export const leftOut = (gateways: readonly { name: string; version: string }[], wanted: string): string[] =>
   gateways.filter(({ version }) => version !== '' && isOlder(version, wanted)).map(({ name }) => name);
 
@@ -87,14 +90,14 @@ export function drainModeOf(gateway: SurveyedMember, survey: Survey, withoutDrai
   return withoutDrain || survey.hasDeparture || gateway.facts?.makesCopies === false ? 'pause' : 'hand-over';
 }
 
-/** Versions that every gateway that installs by itself has or can get, the newest last. */
+/** The versions that every self-installing gateway has or can install, newest last. */
 export function commonOffers({ members }: Survey): string[] {
   const installing = members.flatMap(({ facts }) =>
     facts?.offers ? [{ ...facts, offers: facts.offers }] : [],
   );
   const isCommon = (offer: string): boolean =>
     installing.every(({ version, offers }) => version === offer || offers.includes(offer));
-  // The gateway with the oldest version has all of them, in apt's order.
+  // The gateway with the oldest version lists all of them, in apt's order.
   const lists = installing.map(({ offers }) => offers.filter(isCommon));
   return lists.sort((a, b) => b.length - a.length)[0] ?? [];
 }

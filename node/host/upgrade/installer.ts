@@ -1,8 +1,8 @@
 /**
- * What the gateway may ask of the part that installs newer versions as root (deploy/debian/upgrade/install-newer.sh), and its client.
+ * The client of the root service that installs newer versions (deploy/debian/upgrade/install-newer.sh).
  *
- * Access: the socket is open to the user of `web` alone.
- * Errors: rejects with a sentence for the operator when it refuses, or does not answer in time.
+ * Only the user of `web` can open its socket. Calls reject with a message for the operator if the service refuses or
+ * times out.
  */
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -14,22 +14,22 @@ export interface Installation {
   readonly version: string;
   readonly begunAtMs: number;
   readonly end: 'running' | 'done' | 'failed';
-  /** The last lines of apt when it has failed. */
+  /** The last lines of apt's output, if it failed. */
   readonly problem: string;
 }
 
 export interface Installer {
-  /** The owner of the machine has switched it on. */
+  /** Whether the machine's administrator has enabled the service. */
   isThere(): boolean;
-  /** Versions that are newer than the installed one, the newest last. */
+  /** Versions newer than the installed one, newest last. */
   offers(): Promise<readonly string[]>;
-  /** Null: there was none yet. */
+  /** Null if nothing has been installed yet. */
   last(): Promise<Installation | null>;
-  /** Resolves when it has begun. The gateway is stopped and started again by it. */
+  /** Resolves once the installation has started. It restarts the gateway. */
   install(version: string): Promise<void>;
 }
 
-/** `socket` undefined: this gateway is not from the Debian package. */
+/** `socket` is undefined unless the gateway was installed from the Debian package. */
 export function installerAt(socket: string | undefined): Installer {
   return {
     isThere: () => socket !== undefined && existsSync(socket),

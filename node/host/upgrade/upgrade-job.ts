@@ -1,18 +1,18 @@
 /**
- * Brings an upgrade about. It runs on every gateway, and none of them leads: the one whose turn it is does its steps and records them,
- * the others watch that it answers. The first fault that anybody sees stops the upgrade.
+ * Drives a rolling upgrade. It runs on every gateway, without a leader: the gateway whose turn it is performs and
+ * records its steps, and the others check that it responds. The first failure that any of them sees stops the upgrade.
  */
 import { turnOf, type Upgrade, type UpgradeCommand, type UpgradeStep } from '#domain/cluster/upgrade.ts';
 import { type StepOutcome, type StepPorts, upgradeSteps } from './upgrade-steps.ts';
 
-/** A process that ends soon after each start is up at some looks. */
+/** A process that keeps crashing is still up at some polls. */
 const STEADY_MS: Partial<Record<UpgradeStep, number>> = { check: 5000 };
 const CAUSE_CHARS_MAX = 2000;
 
 export interface JobPorts extends StepPorts {
-  /** Of this gateway. */
+  /** This gateway's name. */
   readonly name: string;
-  /** Whether another gateway answers; null: nobody can say, because there is no majority here. */
+  /** Whether another gateway responds. Null if unknown, because there is no majority here. */
   answers(node: string): Promise<boolean | null>;
   record(command: UpgradeCommand): Promise<void>;
   /** Monotonic. */
@@ -20,12 +20,12 @@ export interface JobPorts extends StepPorts {
 }
 
 export class UpgradeJob {
-  /** What the step of this gateway waits for, a sentence; else empty. */
+  /** A sentence describing what this gateway's step is waiting for, or empty. */
   waitsFor = '';
-  /** What the looks have found without a break, and since when. */
+  /** The outcome of consecutive polls, and when it was first seen. */
   #found = { revision: 0, kind: '', sinceMs: 0 };
 
-  /** Rejects with the errors of the log; what could not be recorded is found again at a later look. */
+  /** Rejects with the log's errors. An outcome that could not be recorded is found again at the next poll. */
   async look(upgrade: Upgrade | null, ports: JobPorts): Promise<void> {
     const turn = turnOf(upgrade);
     if (upgrade?.state !== 'running' || turn === null) return;
@@ -34,7 +34,7 @@ export class UpgradeJob {
       ({ message }: Error): StepOutcome => ({ kind: 'waits', why: message }),
     );
     this.waitsFor = isOwn && outcome.kind !== 'done' ? outcome.why : '';
-    const { revision, step, patienceMs } = upgrade;
+    const { revision, step, patienceMs: timeoutMs } = upgrade; // legacy name
     if (this.#found.revision !== revision || this.#found.kind !== outcome.kind)
       this.#found = { revision, kind: outcome.kind, sinceMs: ports.nowMs() };
     const lastsMs = ports.nowMs() - this.#found.sinceMs;
@@ -47,16 +47,16 @@ export class UpgradeJob {
       outcome.kind === 'fault' ||
       (outcome.kind === 'waits' && this.#isOverdue(upgrade, ports, lastsMs))
     ) {
-      const waited = outcome.kind === 'waits' ? `, after ${Math.round(patienceMs / 60_000)} min` : '';
+      const waited = outcome.kind === 'waits' ? `, after ${Math.round(timeoutMs / 60_000)} min` : '';
       const cause = `${outcome.why.slice(0, CAUSE_CHARS_MAX)}${waited}`;
       await ports.record({ type: 'StopUpgrade', revision, cause, at });
     }
   }
 
-  /** A new version that is well and unwell in turns, or starts this process again and again, must not begin the count anew. */
+  /** A new version that flaps, or keeps restarting this process, must not reset the timeout. */
   #isOverdue(upgrade: Upgrade, { node }: JobPorts, lastsMs: number): boolean {
     const isTried = turnOf(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
-    return (isTried ? Date.now() - upgrade.at : lastsMs) > upgrade.patienceMs;
+    return (isTried ? Date.now() - upgrade.at : lastsMs) > upgrade.patienceMs; // legacy name
   }
 }
 

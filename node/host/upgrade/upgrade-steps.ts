@@ -1,6 +1,6 @@
 /**
- * The steps of this gateway in an upgrade (domain/cluster/upgrade.ts). Each look does what is due and says how the step stands. All that
- * counts is in the log or with the installer, so the new version goes on where the old one was stopped.
+ * This gateway's steps in an upgrade (domain/cluster/upgrade.ts). Each poll does whatever is due and returns the step's
+ * state. All state is in the log or the installer, so the new version continues where the old one stopped.
  */
 import type { DrainMode, Upgrade, UpgradeMode } from '#domain/cluster/upgrade.ts';
 import { drainModeOf, lacksVersion, obstaclesIn, type Survey } from './gateway-facts.ts';
@@ -8,30 +8,29 @@ import type { Installer } from './installer.ts';
 
 export type StepOutcome =
   | { readonly kind: 'done'; readonly way?: UpgradeMode }
-  /** It becomes a fault when it lasts. */
+  /** Becomes a failure if it persists. */
   | { readonly kind: 'waits'; readonly why: string }
-  /** Somebody else is at work, and ends it or has a limit. */
+  /** Another party is working on the step, and will finish it or time out. */
   | { readonly kind: 'goes-on'; readonly why: string }
   | { readonly kind: 'fault'; readonly why: string };
 
 export interface StepPorts {
-  /** Of this gateway. */
+  /** This gateway's id. */
   readonly node: string;
   readonly version: string;
   readonly installer: Installer;
   survey(): Promise<Survey>;
-  /** Begins the drain unless it has begun; `done` when no mail is being worked on here. */
+  /** Starts the drain if necessary. Returns `done` once no message is in progress here. */
   drain(way: DrainMode, upgrade: Upgrade): Promise<StepOutcome>;
-  /** What is wrong with this gateway; empty: nothing. */
+  /** What is wrong with this gateway, or empty. */
   unwell(): Promise<string>;
-  /** Why it accepts no mail although no operator has said so; empty: it does, or one has. */
+  /** Why it accepts no mail. Empty if it does, or if an operator has stopped it. */
   refusesMail(): Promise<string>;
 }
 
 export const DONE: StepOutcome = { kind: 'done' };
 const waitsFor = (reason: string): StepOutcome => (reason === '' ? DONE : { kind: 'waits', why: reason });
 
-/** Rejects as its ports do. */
 export async function upgradeSteps(upgrade: Upgrade, ports: StepPorts): Promise<StepOutcome> {
   const { step, way, version } = upgrade;
   if (step === 'wait' || way === null) return chooseWay(upgrade, ports);
@@ -39,7 +38,7 @@ export async function upgradeSteps(upgrade: Upgrade, ports: StepPorts): Promise<
     case 'drain': {
       const drained = await ports.drain(way.drain, upgrade);
       if (drained.kind !== 'done') return drained;
-      const ready = await chooseWay(upgrade, ports); // The drain has taken its time.
+      const ready = await chooseWay(upgrade, ports); // Check again, because the drain takes time.
       return ready.kind === 'done' && ready.way
         ? { kind: 'done', way: { ...ready.way, drain: way.drain } }
         : ready;
@@ -71,7 +70,7 @@ const otherVersion = (runs: string, wanted: string): StepOutcome => ({
   why: `it runs version ${runs}, not ${wanted}`,
 });
 
-/** The operator may come hours later, and is told to install only while no other member is away. */
+/** The operator may arrive hours later, and is asked to install only while all other members are up. */
 async function installedByHand(
   wanted: string,
   { from }: UpgradeMode,
@@ -93,7 +92,7 @@ async function install(
 ): Promise<StepOutcome> {
   if (from === version) return DONE;
   const last = await ports.installer.last();
-  // Both times are of this machine's clock.
+  // Both times come from this machine's clock.
   if (last?.version === version && last.begunAtMs >= at) {
     if (last.end === 'running') return { kind: 'goes-on', why: '' };
     if (last.end === 'failed') return { kind: 'fault', why: `apt has failed: ${last.problem}` };
@@ -102,7 +101,7 @@ async function install(
     );
   }
   if (ports.version === version) return DONE;
-  const obstacles = obstaclesIn(await ports.survey()); // This process may have been away since they were looked for.
+  const obstacles = obstaclesIn(await ports.survey()); // This process may have been down since the last check.
   if (obstacles.length > 0) return waitsFor(obstacles.join('; '));
   await ports.installer.install(version);
   return { kind: 'goes-on', why: '' };

@@ -1,15 +1,15 @@
 /**
- * Whether a password that a person chose would soon be guessed: common ones, patterns of the keyboard, dates, repetitions,
- * and what stands in the addresses of the two.
+ * Detects passwords that are easy to guess: common passwords, keyboard patterns, dates, repetitions, and parts of the
+ * sender's or recipient's address.
  *
- * Who has a PDF tries passwords on machines of his own, with no lock-out in between; a minimum of characters alone lets
- * `passwort1234` pass. The estimate is zxcvbn's; its list of words is read at the first question (28 MB).
+ * Anyone who has a PDF can try passwords offline, without a lockout, and a minimum length alone would accept
+ * `passwort1234`. The estimate comes from zxcvbn, whose 28 MB word list is loaded on first use.
  */
 import type { ZxcvbnFactory } from '@zxcvbn-ts/core';
 
-/** A hundred times what zxcvbn calls very strong: it thinks of a server's slow hash, not of years with a file. */
+/** 100 times zxcvbn's "very strong" threshold, which assumes a server's slow hash rather than years of offline attack. */
 const GUESSES_MIN = 1e12;
-const CHARACTERS_MAX = 64; // Its time grows faster than the length; who has more has enough.
+const CHARACTERS_MAX = 64; // zxcvbn's time is superlinear, and a longer password is strong enough.
 const LANGUAGES = ['en', 'de', 'nl', 'fr'];
 
 let estimator: Promise<ZxcvbnFactory> | null = null;
@@ -19,7 +19,7 @@ async function loadEstimator(): Promise<ZxcvbnFactory> {
   return new core.ZxcvbnFactory({ dictionary: common.dictionary, graphs: common.adjacencyGraphs });
 }
 
-/** Months and days of the week: what a password of the day is made of. */
+/** Names of months and weekdays. */
 function wordsOfTheCalendar(): string[] {
   const days = Array.from({ length: 12 }, (_, month) => Date.UTC(2024, month, 1 + month));
   return LANGUAGES.flatMap((language) =>
@@ -29,7 +29,7 @@ function wordsOfTheCalendar(): string[] {
     ]),
   );
 }
-/** Made at the first question: it takes a tenth of a second. */
+/** Computed on first use, because it takes 100 ms. */
 let calendar: readonly string[] | null = null;
 
 export async function isGuessable(

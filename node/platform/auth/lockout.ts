@@ -1,18 +1,18 @@
 /**
- * Lock-out of sign-ins: after some failures each further attempt waits twice as long, per account and per address.
+ * Sign-in throttling: after a few failures, the delay doubles with each attempt, per account and per address.
  *
- * An attempt is counted before it is checked, so that many at once gain nothing. A name that does not exist is counted
- * like one that does: the answer tells neither. The command line on the machine is not affected, so an administrator
- * whose account is under attack is never locked out of the gateway itself.
+ * An attempt is counted before it is checked, so parallel attempts gain nothing. Unknown accounts are counted like
+ * existing ones, so the response does not reveal which exist. The local CLI is not throttled, so an attack on an
+ * administrator's account cannot lock them out of the gateway.
  */
 import { isIPv6 } from 'node:net';
 
-const FREE_FAILURES = 5; // A person mistypes, looks at the paper, finds Caps Lock.
+const FREE_FAILURES = 5; // Allows for typos and Caps Lock.
 const DELAY_FIRST_MS = 2_000;
-const DELAY_ACCOUNT_MS_MAX = 5 * 60_000; // Against guessing this is enough (300 a day); a longer one is a denial of service.
+const DELAY_ACCOUNT_MS_MAX = 5 * 60_000; // Limits guessing to 300 attempts a day. A longer delay would enable denial of service.
 const DELAY_ADDRESS_MS_MAX = 30 * 60_000;
 const FORGET_AFTER_MS = 24 * 3_600_000;
-const ENTRIES_MAX = 20_000; // About 4 MB; the oldest go first.
+const ENTRIES_MAX = 20_000; // About 4 MB. The oldest entries are evicted first.
 
 interface Entry {
   failures: number;
@@ -21,13 +21,13 @@ interface Entry {
 }
 
 export interface Lockout {
-  /** Milliseconds to wait before an attempt is looked at, 0 = now; counts the attempt as failed when it is 0. */
+  /** Returns the milliseconds to wait. If that is 0, the attempt may proceed and is counted as failed. */
   attempt(account: string, address: string, nowMs: number): number;
-  /** The attempt was right: the account's and the address's failures are forgotten. */
+  /** Clears the failures of the account and the address. */
   succeeded(account: string, address: string): void;
 }
 
-/** One household or company has a whole /64 (RFC 6177 §2); an IPv4 address stands for itself. */
+/** Groups IPv6 addresses by /64, since a site has at least that (RFC 6177 §2). IPv4 addresses are returned unchanged. */
 export function networkOf(address: string): string {
   const plain = address.replace(/^::ffff:(?=\d+\.)/, '');
   if (!isIPv6(plain)) return plain;
@@ -48,7 +48,7 @@ export function createLockout(): Lockout {
   const current = (key: string, nowMs: number): Entry => {
     const known = entries.get(key);
     if (known && nowMs < known.lastMs) {
-      // The clock was set back: nobody waits until it is there again.
+      // The clock was set back. Shift the delay so that it does not grow.
       known.blockedUntilMs -= known.lastMs - nowMs;
       known.lastMs = nowMs;
     }

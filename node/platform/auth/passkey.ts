@@ -1,8 +1,8 @@
 /**
- * Passkeys: what a browser brings when one is made, and when one signs in (Web Authentication Level 2).
+ * Verifies passkey registration and authentication (Web Authentication Level 2).
  *
- * No attestation is asked for, so nothing in a new passkey is signed, and the browser's own reading of its public key is as good as
- * ours (§5.2.1.1): no CBOR is read here.
+ * No attestation is requested, so a registration is unsigned and the public key as extracted by the browser is as
+ * trustworthy as one that we would extract (§5.2.1.1). No CBOR parsing is needed.
  */
 import { createHash, createPublicKey, type KeyObject, timingSafeEqual, verify } from 'node:crypto';
 import { z } from 'zod';
@@ -26,7 +26,7 @@ export const passkeySchema = z.object({
 
 export type Passkey = Readonly<z.infer<typeof passkeySchema>>;
 
-/** Where it counts: a page elsewhere that looks the same gets nothing that opens anything. */
+/** The site that a passkey is bound to, which makes it useless to a lookalike site. */
 export interface PasskeyPlace {
   readonly origin: string;
   /** Host name. */
@@ -42,7 +42,7 @@ export const placeOf = (url: string): PasskeyPlace => {
   return { origin, rpId: hostname };
 };
 
-/** `told`: JSON that the page's script makes. Null: it is none, or not made here and now. */
+/** `json` comes from the page's script. Returns null if it is malformed, or for another challenge or origin. */
 export function newPasskey(
   told: string,
   challenge: string,
@@ -57,7 +57,7 @@ export function newPasskey(
   return { id, publicKey, atMs };
 }
 
-/** The one that has signed (§7.2); null: none of these. */
+/** Returns the passkey that signed the assertion (§7.2), or null. */
 export function signingPasskey(
   told: string,
   passkeys: readonly Passkey[],
@@ -78,7 +78,7 @@ export function signingPasskey(
   return verify(algorithm, signed, key, Buffer.from(signature, 'base64url')) ? passkey : null;
 }
 
-/** Which passkey it says it is, and whether that has checked a PIN or a finger. True only once `signingPasskey` has found it so. */
+/** The passkey id and user-verification flag that an assertion claims. Trust them only after `signingPasskey` has succeeded. */
 export function claimOfPasskey(told: string): { readonly id: string; readonly isVerified: boolean } | null {
   const used = usedSchema.safeParse(jsonOf(told));
   if (!used.success) return null;

@@ -1,9 +1,9 @@
-/** Ranges of peer addresses. */
+/** Matches peer addresses against ranges. */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 
 export type PeerMatcher = (peer: string) => boolean;
 
-/** CIDR; an IPv4 peer of an IPv6 listener is an IPv4 peer. What is no address is in no range. */
+/** Takes CIDR ranges. An IPv4-mapped IPv6 address counts as IPv4, and an invalid address never matches. */
 export function peersIn(ranges: readonly string[]): PeerMatcher {
   const list = new BlockList();
   for (const range of ranges) {

@@ -1,6 +1,6 @@
-/** A QR code as a picture for a page, drawn here: no service sees what is in it. */
+/** Renders QR codes locally, so that no external service sees their content. */
 
-/** An address of `data:`. The package is loaded when somebody needs it. */
+/** Returns a `data:` URL. The library is loaded on first use. */
 export async function qrCodeImage(text: string): Promise<string> {
   const [{ generate }, { toSvgSource }] = await Promise.all([
     import('lean-qr'),

@@ -1,11 +1,11 @@
-/** Codes on paper for the day on which app and passkeys are lost. Only their digests are kept. */
+/** Recovery codes, for when the authenticator app and passkeys are lost. Only their digests are stored. */
 import { createHash, randomBytes } from 'node:crypto';
 
 const RECOVERY_CODES = 8;
-const RECOVERY_GROUPS = 4; // Of four characters of five bits: nobody guesses 80 bits.
-const LETTERS = '0123456789abcdefghjkmnpqrstvwxyz'; // Crockford: none that looks like another.
+const RECOVERY_GROUPS = 4; // Four groups of four 5-bit characters: 80 bits.
+const LETTERS = '0123456789abcdefghjkmnpqrstvwxyz'; // Crockford's Base32 has no look-alike characters.
 
-/** To be shown once, and what is kept of them. */
+/** Returns the codes, to be shown once, and the digests to store. */
 export function newRecoveryCodes(): { readonly codes: readonly string[]; readonly digests: string[] } {
   const codes = Array.from({ length: RECOVERY_CODES }, () =>
     Array.from({ length: RECOVERY_GROUPS }, () =>
@@ -15,7 +15,7 @@ export function newRecoveryCodes(): { readonly codes: readonly string[]; readonl
   return { codes, digests: codes.map(recoveryDigest) };
 }
 
-/** As it is typed: without regard to case and separators. */
+/** Ignores case and separators. */
 export function recoveryDigest(code: string): string {
   const plain = code.toLowerCase().replace(/[^0-9a-z]/g, '');
   return createHash('sha256').update(plain).digest('base64url');

@@ -1,13 +1,13 @@
 /**
- * What the password of a device is checked with: SCRAM-SHA-256 (RFC 5802, RFC 7677), written as in RFC 5803.
+ * Password verifiers for devices: SCRAM-SHA-256 (RFC 5802, RFC 7677), stored in the format of RFC 5803.
  *
- * One verifier serves PLAIN and LOGIN, where the password comes, and SCRAM, where it does not. The passwords are made by
- * the gateway (99 bits), so that the fewest rounds that the standard allows are enough: nobody tries them out.
+ * One verifier serves PLAIN, LOGIN and SCRAM. The gateway generates these passwords with 99 bits of entropy, so the
+ * standard's minimum iteration count is enough.
  */
 import { createHash, createHmac, pbkdf2, randomBytes, timingSafeEqual } from 'node:crypto';
 import { promisify } from 'node:util';
 
-export const ROUNDS = 4096; // RFC 7677 §4; some 2 ms in the thread pool.
+export const ROUNDS = 4096; // RFC 7677 §4. About 2 ms in the thread pool.
 export const SALT_BYTES = 16;
 const KEY_BYTES = 32;
 
@@ -22,13 +22,13 @@ export const hmac = (key: Uint8Array, text: string): Buffer =>
   createHmac('sha256', key).update(text).digest();
 export const sha256 = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
-/** RFC 5802 §3. In the thread pool: mail goes on meanwhile. */
+/** RFC 5802 §3. Runs in the thread pool, so it does not block mail. */
 async function keysOf(password: string, salt: Uint8Array, rounds: number) {
   const salted = await promisify(pbkdf2)(password.normalize('NFKC'), salt, rounds, KEY_BYTES, 'sha256');
   return { storedKey: sha256(hmac(salted, 'Client Key')), serverKey: hmac(salted, 'Server Key') };
 }
 
-/** `beside`: the verifier of another password of the same device; a client is told one salt for both. */
+/** `sibling` is the verifier of the device's other password. Both must share a salt, because a client is sent only one. */
 export async function verifierText(password: string, beside: string | null): Promise<string> {
   const salt = beside === null ? randomBytes(SALT_BYTES) : readVerifier(beside).salt;
   const { storedKey, serverKey } = await keysOf(password, salt, ROUNDS);
@@ -36,7 +36,7 @@ export async function verifierText(password: string, beside: string | null): Pro
   return `SCRAM-SHA-256$${ROUNDS}:${salted}$${stored}:${server}`;
 }
 
-/** Of a text that the log took. */
+/** Parses a verifier that was validated when it was stored. */
 export function readVerifier(text: string): ScramVerifier {
   const [, cost = '', keys = ''] = text.split('$');
   const [rounds, salt = ''] = cost.split(':');

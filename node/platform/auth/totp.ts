@@ -1,26 +1,26 @@
-/** Codes of an authenticator app: TOTP (RFC 6238) with the parameters that every app knows: SHA-1, six digits, thirty seconds. */
+/** TOTP (RFC 6238) with the parameters that every authenticator app supports: SHA-1, six digits, 30 seconds. */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 
-const SECRET_BYTES = 20; // RFC 4226 §4, its sixth requirement: as long as the digest.
+const SECRET_BYTES = 20; // RFC 4226 §4 recommends the length of the digest.
 const DIGITS = 6;
 const STEP_MS = 30_000;
-/** RFC 6238 §5.2: one step for the way. One more, since a telephone's clock may be some seconds ahead. */
+/** One step back for network delay (RFC 6238 §5.2), and one ahead for a phone whose clock runs fast. */
 const STEPS_AROUND = [0, -1, 1] as const;
 const BASE32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'; // RFC 4648 §6
 
-/** Base32, as apps take it when it is typed. */
+/** Returns Base32, which apps accept as typed input. */
 export function newTotpSecret(): string {
   const bits = [...randomBytes(SECRET_BYTES)].map((byte) => byte.toString(2).padStart(8, '0')).join('');
   return (bits.match(/.{5}/g) ?? []).map((five) => BASE32[Number.parseInt(five, 2)]).join('');
 }
 
-/** What stands in the QR code (github.com/google/google-authenticator/wiki/Key-Uri-Format). */
+/** The content of the QR code (github.com/google/google-authenticator/wiki/Key-Uri-Format). */
 export function totpUri(secret: string, issuer: string, account: string): string {
   const label = [issuer, account].map((part) => encodeURIComponent(part.replaceAll(':', ' '))).join(':');
   return `otpauth://totp/${label}?secret=${secret}&issuer=${encodeURIComponent(issuer)}`;
 }
 
-/** Of one step of thirty seconds (RFC 4226 §5.3). */
+/** The code for one 30-second step (RFC 4226 §5.3). */
 export function totpCode(secret: string, step: number): string {
   const bits = [...secret]
     .map((character) => BASE32.indexOf(character).toString(2).padStart(5, '0'))
@@ -35,7 +35,10 @@ export function totpCode(secret: string, step: number): string {
 
 export const isTotpShaped = (typed: string): boolean => typed.replace(/\s/g, '').length === DIGITS;
 
-/** The step whose code it is; null: none of now. `usedStep`: each code is good once (RFC 6238 §5.2). */
+/**
+ * Returns the step that the code belongs to, or null. Only steps after `usedStep` count, so each code works once (RFC
+ * 6238 §5.2).
+ */
 export function totpStepOf(secret: string, typed: string, usedStep: number, nowMs: number): number | null {
   const code = Buffer.from(typed.replace(/\s/g, ''));
   if (code.length !== DIGITS) return null;

@@ -1,4 +1,4 @@
-/** A host as it stands in front of `:port`. */
+/** Puts an IPv6 address in brackets, for use before `:port`. */
 import { isIP } from 'node:net';
 
 export const bracketed = (host: string): string => (isIP(host) === 6 ? `[${host}]` : host);

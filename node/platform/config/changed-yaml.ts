@@ -1,4 +1,4 @@
-/** YAML that people wrote, with some entries changed: comments, order and the spelling of everything else stay. */
+/** Changes entries in hand-written YAML, preserving comments, order and the formatting of everything else. */
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isCollection, isMap, isScalar, isSeq, parseDocument } from 'yaml';
 import { yamlSource } from './read-yaml.ts';
@@ -6,7 +6,7 @@ import { yamlSource } from './read-yaml.ts';
 export interface EntryChange {
   /** `['web', 'port']` */
   readonly path: readonly string[];
-  /** Plain JSON. Undefined takes the entry away. */
+  /** Plain JSON. Undefined removes the entry. */
   readonly value: unknown;
 }
 
@@ -23,7 +23,7 @@ function withEntry(whole: unknown, [key, ...rest]: readonly string[], value: unk
   return Object.fromEntries(Object.entries({ ...parts, [key]: inner }).filter(([, v]) => v !== undefined));
 }
 
-/** The node that says `value`: as much of `node` as can stay, since comments hang on nodes. */
+/** Returns a node for `value` that reuses as much of `node` as possible, because comments are attached to nodes. */
 function saying(document: Document, node: unknown, value: unknown): unknown {
   const says = (item: unknown, what: unknown): boolean =>
     isDeepStrictEqual((item as { toJS?(d: Document): unknown } | null)?.toJS?.(document), what);
@@ -38,7 +38,7 @@ function saying(document: Document, node: unknown, value: unknown): unknown {
     return node;
   }
   if (isSeq(node) && Array.isArray(value)) {
-    // A row that only moves takes its comment along; one that is changed keeps the comment of its place.
+    // A moved item keeps its own comment; a changed item keeps the comment at its position.
     const free = new Set(node.items);
     const kept = value.map((row) => [...free].find((item) => says(item, row) && free.delete(item)));
     const before = node.items;
@@ -53,7 +53,7 @@ function saying(document: Document, node: unknown, value: unknown): unknown {
   return created;
 }
 
-/** `text` must be YAML. Null where an anchor would carry the change to other entries, or lose its aliases. */
+/** `text` must be valid YAML. Returns null if an anchor would spread the change to other entries or lose its aliases. */
 export function changedYaml(text: string, changes: readonly EntryChange[]): string | null {
   const document: Document = parseDocument(yamlSource(text));
   const wanted: unknown = JSON.parse(

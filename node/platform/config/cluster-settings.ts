@@ -1,14 +1,14 @@
-/** What this gateway is to the others; without `sealgate cluster init` or `join` nothing of it is used. */
+/** Cluster settings of this gateway. They take effect only after `sealgate cluster init` or `join`. */
 import { z } from 'zod';
 import { filePath, port, programPath } from './setting-schemas.ts';
 
 export const clusterSettings = z.strictObject({
-  /** Where the other gateways reach this one: HTTP/2 with mutual TLS. */
+  /** The listener for other gateways: HTTP/2 with mutual TLS. */
   peer: z
     .strictObject({
       address: z.string().default('127.0.0.1'),
       port: port.default(2528),
-      /** `host:port` as the others dial it; `address:port` when not given. */
+      /** The `host:port` that the others connect to. Defaults to `address:port`. */
       advertise: z
         .string()
         .regex(/^[^\s/]+:\d{1,5}$/, 'host:port')
@@ -20,12 +20,12 @@ export const clusterSettings = z.strictObject({
       address: z.string().default('127.0.0.1'),
       clientPort: port.default(2379),
       peerPort: port.default(2380),
-      /** Host name or address as the others dial it; `address` when not given. */
+      /** The host name or address that the others connect to. Defaults to `address`. */
       advertiseHost: z.string().min(1).optional(),
       binary: programPath.default('etcd'),
-      /** The round trip between the voters, at least 100; an election takes ten of them. */
+      /** The round-trip time between voters, but at least 100. The election timeout is ten times this. */
       heartbeatMs: z.number().int().min(10).max(5000).default(100),
-      /** What etcd may hold at most, the same on all voters; a quarter of it is where operators are told. */
+      /** etcd's storage quota, the same on all voters. An alert is raised at a quarter of it. */
       quotaBytes: z
         .number()
         .int()
@@ -34,13 +34,13 @@ export const clusterSettings = z.strictObject({
         .default(2 * 1024 * 1024 * 1024),
     })
     .prefault({}),
-  /** How much of the log stays in etcd; every gateway has all of it. */
+  /** How much of the log stays in etcd. Every gateway has a complete copy. */
   log: z
     .strictObject({
       keptEvents: z.number().int().min(1).default(20_000),
-      /** The gateways sign a checkpoint every so many events; the same on all of them. */
+      /** The number of events between signed checkpoints. Must be the same on all gateways. */
       checkpointEvents: z.number().int().min(1).default(10_000),
-      /** A gateway silent for longer no longer holds events in etcd; it catches up from another one. */
+      /** After this long, events are no longer retained for an unreachable gateway. It catches up from another one. */
       silentMs: z
         .number()
         .int()
@@ -49,26 +49,26 @@ export const clusterSettings = z.strictObject({
       trimEveryMs: z.number().int().min(100).default(60_000),
     })
     .prefault({}),
-  /** An etcd of the operator's own as the database of the cluster; without it etcd runs inside the gateways. */
+  /** An external etcd as the cluster's database. Without it, the gateways run etcd themselves. */
   external: z
     .strictObject({
       endpoints: z
         .array(z.string().regex(/^[^\s/]+:\d{1,5}$/, 'host:port'))
         .min(1)
         .max(9),
-      /** PEM files: who the servers are, and who this gateway is to them. */
+      /** PEM files: the servers' CA, and this gateway's client certificate and key. */
       ca: filePath,
       clientCertificate: filePath,
       key: filePath,
-      /** In front of every key; nothing outside of it is read or written. */
+      /** The prefix of every key. Nothing outside it is read or written. */
       prefix: z.string().regex(/^\/(?:[A-Za-z0-9._-]{1,63}\/){1,8}$/, 'begins and ends with a slash'),
     })
     .optional(),
-  /** Location of this gateway: copies of mails go to another one first. */
+  /** This gateway's location. Message copies preferably go to another site. */
   site: z
     .string()
     .regex(/^[A-Za-z0-9 ._-]{0,63}$/, 'letters, digits, dots, hyphens')
     .default(''),
-  /** A gateway that is silent for so long may be taken over. */
+  /** A gateway that is unreachable for this long may be taken over. */
   leaseTtlMs: z.number().int().min(1000).max(600_000).default(15_000),
 });

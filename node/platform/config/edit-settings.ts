@@ -1,10 +1,9 @@
 /**
- * Changes entries of `sealgate.yaml`: comments stay, the result is read as a start reads it, the file is replaced whole, and
- * the version before is kept beside it.
+ * Edits `sealgate.yaml`. Comments are preserved, the result is validated as at start-up, the file is replaced
+ * atomically, and the previous version is kept next to it.
  *
- * Shape:  `draftSettings` writes nothing; `writeSettings` writes a draft; `putBackSettings` undoes the last one. No process
- *         takes the file up by this. Files that entries name are not opened: `givenCertificate` checks those of a draft.
- * Errors: SettingsError, whose message is for the operator. The file is then as it was.
+ * Running processes do not reload the file, and files that the settings refer to are not opened. On SettingsError,
+ * whose message is for the operator, the file is unchanged.
  */
 import {
   accessSync,
@@ -30,19 +29,19 @@ import { SETTINGS_FILE } from './settings-path.ts';
 
 export interface SettingsDraft {
   readonly file: string;
-  /** The text that was changed, and the new one. */
+  /** The text before and after the change. */
   readonly before: string;
   readonly after: string;
-  /** What a start makes of `after`. */
+  /** `after`, parsed. */
   readonly settings: Settings;
 }
 
 type Running = Pick<Settings, 'file' | 'data'>;
 
-/** Where the file is, or where the next start looks for one. */
+/** The file's path, or the path where the next start will look for it. */
 export const settingsFileOf = ({ file }: Running): string => file ?? resolve(SETTINGS_FILE);
 
-/** What the file says. Where there is none yet: a text that means the same as none. */
+/** The file's text or, if there is no file, an equivalent of the defaults. */
 export function settingsText(running: Running): string {
   const file = settingsFileOf(running);
   if (!existsSync(file)) {
@@ -51,13 +50,16 @@ export function settingsText(running: Running): string {
     return `# Settings of this machine. All keys: docs/reference/configuration.md\n\ndata: ${data}\ntryOut: true\n`;
   }
   const written = readSettingsText(file, file);
-  // What cannot be read now is mended by hand: nobody knows what it means.
+  // A file with undecodable characters must be fixed by hand, because its meaning is unknown.
   const loss = written.lossIn(settingsOfText(written, file, file, undefined));
   if (loss) throw new SettingsError(`${loss.place}: ${loss.problem}`);
   return written.text;
 }
 
-/** Of the file as it is now, which may be newer than `running`. Also refuses entries that would have no effect, and implausible numbers. */
+/**
+ * Applies the changes to the file on disk, which may be newer than `running`, without writing it. Also rejects new
+ * entries that would have no effect, and implausible numbers.
+ */
 export function draftSettings(running: Running, changes: readonly EntryChange[]): SettingsDraft {
   const file = settingsFileOf(running);
   const read = (text: string): Settings =>
@@ -74,12 +76,12 @@ export function draftSettings(running: Running, changes: readonly EntryChange[])
   return { file, before, after, settings };
 }
 
-/** A link stays a link. */
+/** Resolves a symbolic link, so that it is preserved. */
 const realFile = (file: string): string => (existsSync(file) ? realpathSync(file) : file);
 
 const previousOf = (file: string): string => `${realFile(file)}.before`;
 
-/** False where the owner of the machine keeps the file to himself. */
+/** False if the administrator has made the file or its folder read-only. */
 export function canWriteSettings(running: Running): boolean {
   const file = realFile(settingsFileOf(running));
   try {
@@ -95,7 +97,7 @@ function replace(path: string, content: string | Uint8Array, mode: number): void
   try {
     rmSync(beside, { force: true });
     writeFileSync(beside, content, { mode, flag: 'wx', flush: true });
-    chmodSync(beside, mode); // Whatever the umask: who could read the settings still can.
+    chmodSync(beside, mode); // Overrides the umask, so that everyone who could read the file still can.
     renameSync(beside, path);
     const folder = openSync(dirname(path), 'r');
     try {
@@ -106,7 +108,9 @@ function replace(path: string, content: string | Uint8Array, mode: number): void
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
-    throw new SettingsError(`${path} cannot be written (${code}): check its folder's rights and free space`);
+    throw new SettingsError(
+      `${path} cannot be written (${code}): check the folder's permissions and free space`,
+    );
   }
 }
 
@@ -116,12 +120,12 @@ export function writeSettings({ file, before, after, settings }: SettingsDraft):
   if (!canWriteSettings(settings))
     throw new SettingsError(`The gateway's user may not write ${file} or its folder: change it by hand`);
   if (settingsText(settings) !== before)
-    throw new SettingsError(`${file} was changed meanwhile: look at it again`);
+    throw new SettingsError(`${file} was changed in the meantime: reload it`);
   replace(previousOf(file), existsSync(file) ? readFileSync(file) : before, modeOf(file));
   replace(realFile(file), after, modeOf(file));
 }
 
-/** The version before the last `writeSettings` is the file again. False when none is kept. */
+/** Restores the version from before the last `writeSettings`. Returns false if there is none. */
 export function restorePreviousSettings(running: Running): boolean {
   const file = settingsFileOf(running);
   if (!existsSync(previousOf(file))) return false;

@@ -1,4 +1,4 @@
-/** The hardware security module of this machine; absent = keys lie in the data folder, sealed. */
+/** This machine's hardware security module. Without one, keys are stored encrypted in the data folder. */
 import { z } from 'zod';
 import { filePath } from './setting-schemas.ts';
 
@@ -7,7 +7,7 @@ export const hsmSettings = z.strictObject({
   module: filePath,
   /** Label or serial number. */
   token: z.string().min(1).max(64),
-  /** A systemd credential, or a file that only the gateway can read. Absent: typed after each start. */
+  /** A systemd credential, or a file that only the gateway can read. If absent, the PIN must be entered after each start. */
   pin: z
     .strictObject({
       credential: z
@@ -20,8 +20,8 @@ export const hsmSettings = z.strictObject({
       error: 'needs one of credential and file',
     })
     .optional(),
-  /** Operations at the same time. Small tokens do one after the other, whatever stands here. */
+  /** The number of concurrent operations. Small tokens serialise them regardless. */
   sessions: z.number().int().min(1).max(64).default(8),
-  /** After so long an operation counts as failed, and its mail is tried again. */
+  /** After this long an operation fails, and its message is retried. */
   timeoutMs: z.number().int().min(100).max(120_000).default(10_000),
 });

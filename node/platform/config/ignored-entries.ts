@@ -1,6 +1,6 @@
 /**
- * Entries of `sealgate.yaml` that are schema-correct and can have no effect as they are written. The gateway starts without
- * them and tells them: a file that it once started with must not stop it after an upgrade.
+ * Finds entries in `sealgate.yaml` that pass the schema but cannot have any effect. The gateway reports them and starts
+ * anyway, so that a file that once worked cannot block an upgrade.
  */
 import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
 import type { Settings } from './settings.ts';
@@ -11,9 +11,9 @@ type Path = readonly (string | number)[];
 type Tell = (path: Path, problem: string) => void;
 
 const FORMS = 'write example.org, .example.org for its subdomains, an address, or "*" for all others';
-const RANGE = 'is no IP address and no range as 192.0.2.0/24';
+const RANGE = 'is not an IP address or a range such as 192.0.2.0/24';
 
-/** `written` gives what stands in the file at a path. */
+/** `written` returns the file's raw value at a path. */
 export function withoutIgnored(settings: Settings, written: (path: Path) => unknown, notify: Tell): Settings {
   const { send, web, portal, publish, fetch } = settings;
   const usable = (path: Path, list: readonly string[], fits: (text: string) => boolean): string[] =>
@@ -47,7 +47,7 @@ export function withoutIgnored(settings: Settings, written: (path: Path) => unkn
   };
 }
 
-/** `domain: a.example, b.example` are two rows of the mailer table. */
+/** `domain: a.example, b.example` expands to two routes. */
 function rowsOf(row: Route, path: Path, notify: Tell): Route[] {
   const domains = writtenAddresses(row.domain);
   if (domains.length === 0) notify([...path, 'domain'], `names no domain: ${FORMS}`);
@@ -58,23 +58,23 @@ function rowsOf(row: Route, path: Path, notify: Tell): Route[] {
   });
 }
 
-/** A row with a host that is none stays: without it the mail would take another way than it should, perhaps in clear. */
+/** A route with an invalid host is kept. Without it, mail would take another route, possibly unencrypted. */
 function withHost(row: Route, hasPort: boolean, path: Path, notify: Tell): Route {
   const read = writtenHop(row.host);
   if (read !== null && (read.port === null || read.port === row.port || !hasPort))
     return { ...row, host: read.host, port: read.port ?? row.port };
   const problem =
-    read === null ? 'is no host name and no address' : `names another port than \`port\`, ${row.port}`;
-  notify([...path, 'host'], `'${row.host}' ${problem}: the mail of this route waits`);
+    read === null ? 'is not a host name or address' : `has a different port from \`port\`, ${row.port}`;
+  notify([...path, 'host'], `'${row.host}' ${problem}: mail for this route stays in the queue`);
   return row;
 }
 
-/** What is no host among several is left out: the others do. */
+/** Drops invalid fallback hosts, since the others still work. */
 function withOthers(row: Route, path: Path, notify: Tell): Route {
   if (row.otherHosts === undefined) return row;
   const otherHosts = row.otherHosts.filter((host, i) => {
     if (writtenHop(host) !== null) return true;
-    notify([...path, 'otherHosts', i], `'${host}' is no host name and no address`);
+    notify([...path, 'otherHosts', i], `'${host}' is not a host name or address`);
     return false;
   });
   return { ...row, otherHosts };
@@ -87,6 +87,6 @@ function withBothFiles(
   const { tlsCertificate, tlsKey, ...plain } = portal;
   if ((tlsCertificate === undefined) === (tlsKey === undefined)) return portal;
   const [there, missing] = tlsKey === undefined ? ['tlsCertificate', 'tlsKey'] : ['tlsKey', 'tlsCertificate'];
-  notify(['portal', there], `needs ${missing} beside it: the portal speaks plain HTTP`);
+  notify(['portal', there], `needs ${missing} as well: the portal is using plain HTTP`);
   return plain;
 }

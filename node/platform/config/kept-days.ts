@@ -1,2 +1,2 @@
-/** How long a mail can be found and its decision replayed, at most and unless less is set: a year, and the month of its audit. */
+/** The default and maximum retention of traces and decisions: a year, plus a month for the audit. */
 export const KEPT_DAYS_MAX = 400;

@@ -1,181 +1,184 @@
 /**
- * Where things lie in a gateway's data folder. One place, so that the permission of each process can be read off it.
+ * Every path in a gateway's data folder, with the processes that use it.
  *
- * Sockets lie below `run/`, which neither `receive` nor `send` may read.
+ * Sockets are under `run/`, which `receive` and `send` cannot read.
  */
 import { join } from 'node:path';
 
 export interface Layout {
   readonly root: string;
-  /** Locks that say which processes are at work here (node/host/supervisor/). Each writes its own. */
+  /** The lock of each running process (node/host/supervisor/). */
   readonly owners: string;
-  /** Restarts of processes (node/host/supervisor/supervisor-client.ts): only `web` uses it. */
+  /** For restarting processes (node/host/supervisor/supervisor-client.ts). Only `web` uses it. */
   readonly supervisorSocket: string;
-  /** Run level and log level of this machine. Written by `web`, read by all. */
+  /** This machine's run level and log level. Written by `web`, read by all. */
   readonly levels: string;
-  /** Certificates with their keys that were uploaded or came by ACME. Written by `web`; each server reads its own. */
+  /** Uploaded and ACME certificates with their keys. Written by `web`; each server reads its own. */
   readonly serverCertificates: string;
-  /** LevelDB of the event log and the vault, head file, this gateway's signing key. Only `ledger`. */
+  /** The event log and vault (LevelDB), the head file, and this gateway's signing key. Only `ledger`. */
   readonly ledger: string;
   readonly ledgerSocket: string;
-  /** Partners' certificates and keys as the read models have them. Written by `protect`, read by `web`. */
+  /** External users' certificates and keys from the read models. Written by `protect`, read by `web`. */
   readonly modelTexts: string;
   /** This gateway's X25519 node key. Only `keys`. */
   readonly keys: string;
   readonly keysSocket: string;
-  /** Passwords of PDFs in clear: only `protect` may use it. */
+  /** Returns plaintext PDF passwords. Only `protect` may use it. */
   readonly keysPdfSocket: string;
-  /** What opens records of decisions: only `web` may use it. */
+  /** Decrypts decision records. Only `web` may use it. */
   readonly keysDecisionsSocket: string;
-  /** What the token said of a PIN. Only `hsm`. */
+  /** The token's response to the last PIN. Only `hsm`. */
   readonly hsm: string;
-  /** What other gateways ask of keys in this one's hardware security module: only `peer` may use it. */
+  /** HSM key operations on behalf of other gateways. Only `peer` may use it. */
   readonly keysGatewaysSocket: string;
-  /** Operations with keys in a hardware security module: only `keys` may use it. */
+  /** HSM key operations. Only `keys` may use it. */
   readonly hsmSocket: string;
-  /** Its status, and where an administrator types the PIN: `web` and the commands on this machine. */
+  /** HSM status and PIN entry, for `web` and the local CLI. */
   readonly hsmConsoleSocket: string;
   readonly fetchSocket: string;
   readonly validateSocket: string;
-  /** OCSP for strangers: questions that `publish` passes on, and nothing else. */
+  /** Public OCSP requests forwarded by `publish`, and nothing else. */
   readonly ocspSocket: string;
-  /** Key and certificates that `validate` signs OCSP answers with (node/pki/tls/). */
+  /** The key and certificates with which `validate` signs OCSP responses (node/pki/tls/). */
   readonly responder: string;
-  /** Revocation lists of others as they were fetched. Only `validate`. */
+  /** Downloaded CRLs. Only `validate`. */
   readonly fetchedLists: string;
-  /** HTML onto pages. */
+  /** Renders HTML to PDF pages. */
   readonly renderSocket: string;
   /** `spool.pub`: raw X25519 public key that `receive` seals to. Written by `keys`, read by `receive`. */
   readonly spoolPublicKey: string;
-  /** Sign of life of `protect` (node/platform/ipc/heartbeat.ts), for `web`. */
+  /** The heartbeat of `protect` (node/platform/ipc/heartbeat.ts), for `web`. */
   readonly protectPulseSocket: string;
-  /** The same of `send`, in a folder of its own: the only one below `run/` that it may touch. */
+  /** The heartbeat of `send`. Its folder is the only one under `run/` that `send` can access. */
   readonly sendPulseSocket: string;
-  /** Key and certificate of the listeners (node/pki/tls/). The key is read by `receive` only; `protect` puts the certificate there. */
+  /** The SMTP listeners' key and certificate (node/pki/tls/). Only `receive` reads the key; `protect` writes the certificate. */
   readonly receiveTls: string;
-  /** The same for the page. */
+  /** The same for the admin UI. */
   readonly webTls: string;
   /** The same for the key server. */
   readonly publishTls: string;
-  /** Which mail domains are ours, for `receive`. Written by `protect`. */
+  /** The internal mail domains. Written by `protect`, read by `receive`. */
   readonly receivePolicy: string;
-  /** Connection rules and limits for all connections, for `receive`. Written by `protect`. */
+  /** Connection rules and limits. Written by `protect`, read by `receive`. */
   readonly receiveConnectionRules: string;
-  /** There in a cluster, where something newer can be missing in it. Written by `protect`. */
+  /** Exists in a cluster, where those files can be out of date. Written by `protect`. */
   readonly receivePolicyUntil: string;
-  /** Of `protect`, for `receive`: until when nothing is missing (node/mail/protect/receive-config/policy-lease.ts). */
+  /** Served by `protect`: tells `receive` until when those files are current (node/mail/protect/receive-config/policy-lease.ts). */
   readonly policyUntilSocket: string;
-  /** Mail servers in clouds, for `receive`. Written by `protect`. */
+  /** Cloud mail servers. Written by `protect`, read by `receive`. */
   readonly receiveCloud: string;
   /** `receive` writes here and renames into `spoolReady`. Same file system. */
   readonly spoolIncoming: string;
-  /** Devices that prove that they are inside, for `receive`. Written by `protect`. */
+  /** Devices that may authenticate. Written by `protect`, read by `receive`. */
   readonly receiveDevices: string;
-  /** Complete sealed mails, `<spoolId>.sgf`. `protect` reads and removes. */
+  /** Complete sealed messages, `<spoolId>.sgf`. `protect` reads and removes them. */
   readonly spoolReady: string;
-  /** Files of settled mails, to be written over (spare-files.ts). `protect` puts, `receive` takes. Same file system. */
+  /** Files of finished messages, kept for reuse (spare-files.ts). `protect` adds them, `receive` takes them. Same file system. */
   readonly spoolSpare: string;
-  /** Unlinked files of large mails while they are open; always empty. Only `protect`. */
+  /** Unlinked temporary files for large messages, so it always looks empty. Only `protect`. */
   readonly scratch: string;
-  /** Cluster only: sealed originals of mails that are through the line and not done, for another copy. */
+  /** Cluster only: sealed originals of messages that are processed but not yet delivered, in case another copy is needed. */
   readonly spoolKept: string;
-  /** Cluster only: what is done already of adopted mails. Written by `peer`, read by `protect`. */
+  /** Cluster only: the progress already made on adopted messages. Written by `peer`, read by `protect`. */
   readonly spoolDone: string;
-  /** Cluster only: how mails are named and copied. Written by `peer`, read by `receive` and `protect`. */
+  /** Cluster only: how messages are named and copied. Written by `peer`, read by `receive` and `protect`. */
   readonly spoolPolicy: string;
-  /** Cluster only: until when `send` may deliver without asking. Written by `peer`. */
+  /** Cluster only: the time until which `send` may deliver. Written by `peer`. */
   readonly sendFence: string;
-  /** Of `peer`, for `receive`: copies of mails that are being accepted. */
+  /** Served by `peer`: `receive` sends it copies of messages before accepting them. */
   readonly shadowSocket: string;
-  /** Of `peer`, for `protect` and `send`: what became of mails. */
+  /** Served by `peer`: `protect` and `send` report each message's progress. */
   readonly progressSocket: string;
-  /** What the line learnt while the log takes no changes. Only `protect`. */
+  /** Commands from the pipeline that wait while the log is read-only. Only `protect`. */
   readonly spoolOutbox: string;
-  /** What waits for the log, for `web`. Written by `protect`. */
+  /** The state of that outbox. Written by `protect`, read by `web`. */
   readonly lineState: string;
-  /** Authorities of signed mail that nobody has decided on, for `web`. Written by `protect`. */
+  /** CAs seen in signed mail that await a trust decision. Written by `protect`, read by `web`. */
   readonly seenAuthorities: string;
-  /** Mails that wait for a key or a person. Only `protect`. */
+  /** Quarantined messages. Only `protect`. */
   readonly spoolHold: string;
-  /** `queue.pub`: raw X25519 public key that `protect` seals outgoing mails to. Written by `send`. */
+  /** `queue.pub`: the raw X25519 public key that `protect` seals outgoing messages to. Written by `send`. */
   readonly queuePublicKey: string;
   readonly queueIncoming: string;
-  /** Complete sealed outgoing mails, `<queueId>.sgf`. `send` reads and removes. */
+  /** Complete sealed outgoing messages, `<queueId>.sgf`. `send` reads and removes them. */
   readonly queueReady: string;
-  /** How mail goes back to mail servers in clouds, with keys and words, sealed to `send`. Written by `protect`. */
+  /** Return routes to cloud mail servers, with keys and secrets, sealed to `send`. Written by `protect`. */
   readonly queueCloud: string;
-  /** The webmail servers and who the gateways are there, sealed to `send`. Written by `protect`. */
+  /** The webmail servers and the gateways' credentials for them, sealed to `send`. Written by `protect`. */
   readonly queueWebmail: string;
-  /** What partners have written in webmail, as it came from there: `send` puts, `protect` takes. */
+  /** Messages written in webmail, as fetched. `send` adds them, `protect` takes them. */
   readonly webmailPosts: string;
-  /** Where `protect` writes them before they are in the spool. Same file system as `spoolReady`. */
+  /** Where `protect` writes those messages before moving them into the spool. Same file system as `spoolReady`. */
   readonly webmailIncoming: string;
   readonly webmailSpare: string;
-  /** How the webmail servers are, for `web`. Written by `send`. */
+  /** The status of the webmail servers. Written by `send`, read by `web`. */
   readonly webmailState: string;
-  /** Files of mails that have left, to be written over. `send` puts, `protect` and `send` take. Same file system. */
+  /** Files of delivered messages, kept for reuse. `send` adds them, `protect` and `send` take them. Same file system. */
   readonly queueSpare: string;
-  /** Reports of `send` that `protect` signs and queues (reports-to-sign.ts). Same file system. */
+  /** Delivery reports from `send`, which `protect` signs and queues. Same file system. */
   readonly queueReports: string;
-  /** Per-mail state of delivery (attempts, next time). Only `send`. */
+  /** The delivery state of each message (attempts, next retry). Only `send`. */
   readonly queueState: string;
-  /** Which domains have got a report on TLS for yesterday. Only `protect`. */
+  /** The domains that have been sent yesterday's TLS report. Only `protect`. */
   readonly tlsReported: string;
   /** The queue's private key. Only `send`. */
   readonly send: string;
   /** Control commands for `send` (retry, hold, delete), dropped as files by `web` and the CLI. */
   readonly queueCommands: string;
-  /** Questions of `receive` to `send`, and their answers (node/storage/queue/flush-request.ts). */
+  /** Requests from `receive` to `send`, and their responses (node/storage/queue/flush-request.ts). */
   readonly queueQuestions: string;
-  /** Trace journals, JSON lines: one a process. Read by `web` and `peer`. */
+  /** Trace journals in JSON Lines, one per process. Read by `web` and `peer`. */
   readonly trace: string;
-  /** What each decision saw, sealed (node/storage/decisions/). Written by `protect`, read by `web`. */
+  /** The sealed inputs of each decision (node/storage/decisions/). Written by `protect`, read by `web`. */
   readonly decisions: string;
-  /** `decisions.pub`: raw X25519 public key that they are sealed to. Written by `keys`. */
+  /** `decisions.pub`: the raw X25519 public key that they are sealed to. Written by `keys`. */
   readonly decisionsPublicKey: string;
-  /** Bounces and notices that `send` hands back to the mail line: `receive`-like sealed mails. */
+  /** The files of the `web` process. */
   readonly web: string;
   readonly webSocket: string;
-  /** Of `web`, for `peer`: what other gateways ask about traces. */
+  /** Served by `web`: `peer` forwards trace queries from other gateways. */
   readonly traceSocket: string;
-  /** Of `peer`, for `web`: what this gateway asks of the others. */
+  /** Served by `peer`: `web` sends requests to other gateways. */
   readonly othersSocket: string;
   readonly mailboxSocket: string;
-  /** Of `protect`, for `web`: what an operator may see of a held mail. */
+  /** Served by `protect`: `web` inspects quarantined messages. */
   readonly heldSocket: string;
-  /** The desk in `protect` that the portal asks. */
+  /** The portal back end in `protect`. */
   readonly portalSocket: string;
-  /** What the key server may ask of `web`: public keys. */
+  /** Served by `web`: the key server looks up public keys. */
   readonly publishSocket: string;
-  /** Sealed answers on their way from the portal to the desk. */
+  /** Sealed replies on their way from the portal to its back end. */
   readonly portalIncoming: string;
   readonly portalReady: string;
   readonly portalSpare: string;
-  /** Where the desk writes answers before they are in the spool. Same file system as `spoolReady`. */
+  /** Where the portal back end writes replies before moving them into the spool. Same file system as `spoolReady`. */
   readonly portalBackendIncoming: string;
-  /** Of a webmail server: mailboxes, settings, its key. Only `webmail`. */
+  /** A webmail server's mailboxes, settings and key. Only `webmail`. */
   readonly webmail: string;
-  /** Sockets of its processes, one a session. */
+  /** One socket per webmail session. */
   readonly webmailSessions: string;
-  /** What partners are writing there: a folder for each session. */
+  /** Messages being composed in webmail, one folder per session. */
   readonly webmailWritten: string;
-  /** Membership: certificates of this gateway and the file below. Read by `ledger` and `peer`. */
+  /** Cluster membership: this gateway's certificates and `clusterFile`. Read by `ledger` and `peer`. */
   readonly cluster: string;
-  /** There once this gateway is a member of a cluster: who it is there, and how the others are reached. */
+  /** Exists once this gateway is a cluster member: its identity and the addresses of the others. */
   readonly clusterFile: string;
-  /** Data of the etcd members, one folder a generation, with process id and log. */
+  /** etcd's data, process id and log, one folder per generation. */
   readonly etcd: string;
-  /** Where a backup is unpacked, to be tested or put in place; empty or absent otherwise. */
+  /** Where a backup is unpacked for verification or restore. Otherwise empty or absent. */
   readonly unpacked: string;
-  /** Which backup this folder was made of, until the log has it. Written by `sealgate restore`, read by `web`. */
+  /**
+   * The backup that this folder was restored from, until that is recorded in the log. Written by `sealgate restore`,
+   * read by `web`.
+   */
   readonly restored: string;
-  /** Copies of mails that other gateways accepted: one folder an owner. Only `peer`. */
+  /** Copies of messages accepted by other gateways, one folder per owner. Only `peer`. */
   readonly shadow: string;
-  /** Counts of copies, for `web`. Written by `peer`. */
+  /** The number of copies. Written by `peer`, read by `web`. */
   readonly shadowCounts: string;
-  /** Copies of the traces of other gateways: one folder a gateway. Written by `peer`, read by `web`. */
+  /** Copies of other gateways' traces, one folder per gateway. Written by `peer`, read by `web`. */
   readonly traceCopies: string;
-  /** Try-out only: the demonstration partner's keys and, for `protect`, their public parts. Written by `mailbox`. */
+  /** Demo mode only: the sample recipient's keys, and their public parts for `protect`. Written by `mailbox`. */
   readonly mailbox: string;
 }
 

@@ -1,8 +1,8 @@
 /**
- * Reads `sealgate.yaml`. An unknown or wrong key is an error that names its line; nothing is guessed.
+ * Loads `sealgate.yaml`. An unknown key or invalid value is an error that names its line.
  *
- * Without a file the gateway runs as a try-out in `data/`: everything on the loopback, all mail that leaves goes to the
- * local mailbox page.
+ * Without a file, the gateway runs in demo mode in `data/`: it listens on loopback only, and all outgoing mail goes to
+ * the demo mailbox.
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -17,13 +17,13 @@ import { withFilesFrom } from './settings-files.ts';
 import { SETTINGS_FILE } from './settings-path.ts';
 import { readWrittenText } from './written-text.ts';
 
-/** The promise of the try-out: whatever the file says, everything that leaves ends in the mailbox of this machine. */
+/** In demo mode all outgoing mail goes to the local mailbox, whatever routes the file has. */
 function keptHere(settings: Settings): Settings {
   const mailbox = { domain: '*', host: '127.0.0.1', port: settings.mailboxPort, tls: 'none' as const };
   return { ...settings, send: { ...settings.send, routes: [mailbox] } };
 }
 
-/** Text of a settings file → settings; `name` is for messages. */
+/** `name` is the file name for error messages. */
 function parseSettings(text: string, name: string): Settings {
   const yaml = readYaml(text, { isLenient: true });
   if ('problems' in yaml)
@@ -64,11 +64,11 @@ export function valueAt(value: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce((part, step) => (part as Record<PropertyKey, unknown> | undefined)?.[step], value);
 }
 
-/** `file` given = it must exist. Relative paths inside count from the file's folder. */
+/** If `file` is given, it must exist. Relative paths in it are resolved against its folder. */
 export function loadSettings(file: string | undefined, dataDir: string | undefined): Settings {
   const path = resolve(file ?? SETTINGS_FILE);
   if (!existsSync(path)) {
-    if (file) throw new SettingsError(`${file}: there is no such file`);
+    if (file) throw new SettingsError(`${file}: no such file`);
     const settings = keptHere(settingsSchema.parse({ tryOut: true }));
     return { ...settings, data: resolve(dataDir ?? settings.data) };
   }
@@ -76,7 +76,7 @@ export function loadSettings(file: string | undefined, dataDir: string | undefin
   return settingsOfText(readSettingsText(path, name), path, name, dataDir);
 }
 
-/** What a start makes of this text when it stands in the file at `path`. */
+/** Parses the text as if it were the file at `path`. */
 export function settingsOfText(
   { text, lossIn }: ReturnType<typeof readWrittenText>,
   path: string,

@@ -1,11 +1,11 @@
-/** Where this machine's log messages go beside standard error, and how patient it is with alarms. */
+/** Settings for log forwarding and alert timing. */
 import { z } from 'zod';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { filePath } from './setting-schemas.ts';
 import { syslogAddress } from './syslog-address.ts';
 
 export const logSettings = z.strictObject({
-  /** Absent: nowhere else. */
+  /** If absent, logs go only to standard error. */
   syslog: z
     .string()
     .refine(
@@ -16,29 +16,29 @@ export const logSettings = z.strictObject({
   facility: z
     .enum(['mail', 'daemon', 'local0', 'local1', 'local2', 'local3', 'local4', 'local5', 'local6', 'local7'])
     .default('mail'),
-  /** PEM; whom the certificate of a syslog server must be from, instead of the built-in authorities. */
+  /** A PEM file with the CAs to trust for the syslog server, instead of the built-in ones. */
   tlsCaFile: filePath.optional(),
 });
 
 export const alarmSettings = z.strictObject({
-  /** Longer than a restart of a process or of another gateway takes. */
+  /** Longer than a process or another gateway needs to restart. */
   raiseAfterMs: z
     .number()
     .int()
     .nonnegative()
     .default(2 * MINUTE_MS),
-  /** What comes back within this time is the same alarm. */
+  /** A problem that recurs within this time continues the same alert. */
   endAfterMs: z
     .number()
     .int()
     .nonnegative()
     .default(5 * MINUTE_MS),
-  /** 0: never. */
+  /** 0 disables reminders. */
   remindAfterMs: z
     .number()
     .int()
     .nonnegative()
     .default(24 * 60 * MINUTE_MS),
-  /** Where operators open the admin page; absent: by `hostname` and `web.port`. */
+  /** The admin UI's URL. By default it is built from `hostname` and `web.port`. */
   pageUrl: z.url({ protocol: /^https?$/, error: 'an address that begins with https://' }).optional(),
 });

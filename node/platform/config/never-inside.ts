@@ -1,15 +1,16 @@
 /**
- * Addresses behind which anybody can stand: where ports are mapped, as for a container, a stranger's connection can seem to come from
- * the router of its network. A listener that took them for inside would be an open relay that signs (docs/install/container.md).
+ * Guards against trusting addresses that anyone can appear to have. With port mapping, as in a container, an outside
+ * connection can seem to come from the network's router. A listener that treated that address as inside would be an
+ * open relay that signs mail (docs/install/container.md).
  */
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 import type { Settings } from './settings.ts';
 import { isLoopback } from './written-settings.ts';
 
-/** Of the environment: these addresses, with spaces between them. The container's first program sets it. */
+/** The environment variable with those addresses, separated by spaces. The container's entry point sets it. */
 export const NEVER_INSIDE_VARIABLE = 'SEALGATE_NEVER_INSIDE';
 
-/** The first listener that takes one of them for inside, and what to say; null: there is none. */
+/** Returns the first listener that treats one of them as inside, with an error message, or null. */
 export function openToUntrusted({ receive }: Settings): { index: number; problem: string } | null {
   const addresses = (process.env[NEVER_INSIDE_VARIABLE] ?? '').split(' ').filter((one) => one !== '');
   for (const [index, { zone, address, peers }] of receive.listeners.entries()) {

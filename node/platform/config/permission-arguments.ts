@@ -1,12 +1,13 @@
 /**
- * Node's permission model as arguments: what a process of the gateway may read and write, and nothing else.
+ * Builds the Node.js permission options that confine a process to the files it needs. The code, `package.json`, the
+ * settings and the levels are always readable. Add-ons, worker threads, child processes and the inspector stay
+ * forbidden.
  *
- * Shape:  folders and files it needs → the options in front of `main.ts`. Code, `package.json`, the settings file
- *         and the levels are added; add-ons, worker threads, child processes and the inspector stay forbidden.
- * Note:   folders are made here, with this caller's rights, because the process could not make them; and Node takes
- *         the path of a folder that exists for all that is below it.
- * Trap:   under the permission model Node 24 refuses `fs.fsync` and `fs.fdatasync` on descriptors; `sync()` and
- *         `datasync()` of a `FileHandle` work.
+ * Folders are created here, because the process could not create them, and because Node.js extends a permission to a
+ * folder's contents only if the folder exists.
+ *
+ * Under the permission model, Node.js 24 refuses `fs.fsync` and `fs.fdatasync` on descriptors. Use `sync()` and
+ * `datasync()` of a `FileHandle`.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -17,22 +18,22 @@ import type { Settings } from './settings.ts';
 import { SETTINGS_FILE } from './settings-path.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
-/** Never the whole root: the try-out's data folder may lie in it. */
+/** Never the whole root, which may contain the demo's data folder. */
 const CODE = ['package.json', 'dist/*', 'node/*', 'domain/*', 'locales/*', 'node_modules/*'].map(
   (path) => `${ROOT}${path}`,
 );
-/** Where npm puts the packages of an installed one: beside it. */
+/** When Sealgate is installed with npm, its dependencies are next to it. */
 const AROUND = dirname(ROOT);
 const PACKAGES = basename(AROUND) === 'node_modules' ? [`${AROUND}/*`] : [];
 
 export interface FileAccess {
-  /** Files the process reads; `*` at the end stands for anything. Undefined ones are left out. */
+  /** Files that it reads. A trailing `*` is a wildcard, and undefined entries are skipped. */
   readonly read: readonly (string | undefined)[];
-  /** Files it writes and reads back; `*` as above. */
+  /** Files that it reads and writes, with the same wildcard. */
   readonly write: readonly string[];
-  /** Folders it makes, lists, reads and writes files in. */
+  /** Folders in which it lists, reads and writes files. */
   readonly folders: readonly string[];
-  /** Folders that must be there for it but that it may not list. */
+  /** Folders that must exist, but that it may not list. */
   readonly present: readonly string[];
 }
 

@@ -1,10 +1,10 @@
-/** How outgoing HTTP leaves this machine: the forward proxy of `fetch.proxy`. */
+/** `fetch.proxy`: the forward proxy for outgoing HTTP. */
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { filePath } from './setting-schemas.ts';
 import { isRange, rangeList } from './written-settings.ts';
 
-/** `*.example.org` and `.example.org` → `example.org`. Null: not a domain name. */
+/** Normalises `*.example.org` and `.example.org` to `example.org`. Returns null if it is not a domain name. */
 export const exceptedDomain = (text: string): string | null =>
   /^[\d.]+$/.test(text) ? null : canonicalDomain(text.replace(/^\*?\./, ''));
 

@@ -1,6 +1,6 @@
 /**
- * Passwords and certificates in files that an operator gives: read in the encoding that they have, or refused with file and
- * line. YAML files: `written-text.ts`.
+ * Reads password and certificate files in whatever encoding they were saved, or fails with the file and line. For YAML
+ * files, see `written-text.ts`.
  */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -9,14 +9,14 @@ import { decodeText } from '#domain/kernel/text/decode-text.ts';
 /** The message is for the operator. */
 export class TextFileError extends Error {}
 
-/** PEM is ASCII; the names that openssl and people write above each certificate may be in any encoding. */
+/** PEM is ASCII, but the labels above each certificate may be in any encoding. */
 export function readPemFile(path: string): string {
   const bytes = readFileSync(path);
   const read = decodeText(bytes);
   return read.kind === 'text' ? read.text : bytes.toString('latin1');
 }
 
-/** As PEM, also where the file has one certificate as DER, which is how Windows exports it. */
+/** Returns PEM. Also accepts a single DER certificate, as Windows exports it. */
 export function readAuthorityFile(path: string): string {
   const text = readPemFile(path);
   if (text.includes('-----BEGIN ')) return text;
@@ -27,7 +27,7 @@ export function readAuthorityFile(path: string): string {
   }
 }
 
-/** An editor ends the last line, which is no part of the password; everything else is, spaces too. */
+/** Strips the final line break that editors add. Everything else, including spaces, is part of the password. */
 export function readPasswordFile(path: string): string {
   const read = decodeText(readFileSync(path));
   if (read.kind === 'refused') throw new TextFileError(`${path}:${read.line}: ${read.reason}`);

@@ -1,4 +1,4 @@
-/** YAML that people write by hand: its value with the line of each part, or what is wrong in words that name the cause. */
+/** Parses hand-written YAML. Returns the value with line numbers, or errors that name the likely mistake. */
 import {
   type Alias,
   type Document,
@@ -21,14 +21,14 @@ export interface YamlProblem {
 
 /** A number that was probably meant differently. */
 interface YamlWarning extends YamlProblem {
-  /** The key that it belongs to. */
+  /** The key that has this value. */
   readonly key: string;
 }
 
 interface ReadOptions {
-  /** Ambiguous numbers are warnings instead of problems: for a file that a gateway may already be running with. */
+  /** Reports ambiguous numbers as warnings, for a file that a gateway may already be running with. */
   readonly isLenient?: boolean;
-  /** `50MB` stays text. */
+  /** Leaves values such as `50MB` as text. */
   readonly keepsUnits?: boolean;
 }
 
@@ -36,24 +36,24 @@ type ReadYaml =
   | {
       readonly value: unknown;
       readonly warnings: readonly YamlWarning[];
-      /** Where a part begins, or the nearest thing above it that is there. */
+      /** The line of the entry, or of its nearest existing ancestor. */
       lineOf(path: readonly PropertyKey[]): number;
     }
   | { readonly problems: readonly YamlProblem[] };
 
-const ALIASES_MAX = 100; // Anchors may repeat a list, not blow the file up.
+const ALIASES_MAX = 100; // Allows anchors, but not a "billion laughs" expansion.
 
 const TIMER_KEY = /(?:Timeout|Every)Ms$/;
 /** Node.js fires a timer of more than 24.8 days after 1 ms, and the SMTP client doubles one of its timeouts. */
 const TIMER_MS_MAX = 12 * 86_400_000;
 
-/** Spaces copied from a web page are letters to YAML: before a name, and behind its colon. */
+/** Text copied from a web page has no-break spaces in the indentation and after colons, which YAML treats as letters. */
 const HARD_INDENT = /^[ \u00a0]*\u00a0[ \u00a0]*/gm;
 const HARD_BEHIND_COLON = /(?<=^[ -]*[\w.]+:)\u00a0+/gm;
 
-/** The text as its writer meant it. */
+/** Normalises line breaks and no-break spaces. */
 export function yamlSource(text: string): string {
-  // YAML 1.2 §5.4: a carriage return alone ends a line, too.
+  // YAML 1.2 §5.4: a lone carriage return also ends a line.
   const lined = text.replace(/\r\n?/g, '\n');
   return lined.replace(HARD_INDENT, (spaces) => ' '.repeat(spaces.length)).replace(HARD_BEHIND_COLON, ' ');
 }
@@ -69,7 +69,7 @@ export function readYaml(text: string, options: ReadOptions = {}): ReadYaml {
       const [here = '', below = ''] = source.split('\n').slice(line - 1, line + 1);
       return { line, message: /^ *\t/.test(below) ? NO_TABS_BELOW : causeOf(error, here) };
     });
-    // One slip often has several errors in its line; the first names it.
+    // One mistake often causes several errors on its line. The first is the most accurate.
     return { problems: found.filter((p, i) => found.findIndex((first) => first.line === p.line) === i) };
   }
   const stars = withoutAnchor(document).map((alias) => ({
@@ -119,9 +119,10 @@ function readNumbers(
 }
 
 const NO_TABS_BELOW = 'the line below begins with a tab: use spaces';
-const QUOTES_FOR = (value: string): string => `what begins with ${value[0]} must stand in quotes: "${value}"`;
+const QUOTES_FOR = (value: string): string =>
+  `a value that begins with ${value[0]} must be quoted: "${value}"`;
 
-/** The library's errors name the rule of the grammar that was broken; these name what was written. */
+/** The library's errors name the grammar rule that was broken. These name the mistake. */
 function causeOf({ code, message }: YAMLParseError, line: string): string {
   const value = /:\s+([^\s,\]}]+)/.exec(line)?.[1] ?? line.trim().replace(/^-\s+/, '');
   switch (code) {
@@ -132,7 +133,7 @@ function causeOf({ code, message }: YAMLParseError, line: string): string {
     case 'TAB_AS_INDENT':
       return 'a tab cannot indent a line: use spaces';
     case 'DUPLICATE_KEY':
-      return 'this key stands twice; keys must be unique';
+      return 'duplicate key; keys must be unique';
     case 'MULTIPLE_DOCS':
       return 'a second document begins here: remove the line ---';
     case 'BAD_DQ_ESCAPE':
@@ -142,7 +143,7 @@ function causeOf({ code, message }: YAMLParseError, line: string): string {
     case 'BAD_INDENT':
       return message.startsWith('Flow')
         ? 'a bracket [ or { before this line is not closed'
-        : 'this line is indented otherwise than those it belongs to';
+        : 'this line is indented differently from its siblings';
     case 'BLOCK_AS_IMPLICIT_KEY':
       return /:\s+\S.*:(?:\s|$)/.test(line)
         ? 'two colons in one line: put the value in quotes, or begin a line of its own below, indented'
@@ -154,7 +155,7 @@ function causeOf({ code, message }: YAMLParseError, line: string): string {
   }
 }
 
-/** `domain: *.example.org` is an alias to YAML. */
+/** YAML reads `domain: *.example.org` as an alias. */
 function withoutAnchor(document: Document): Alias[] {
   const found: Alias[] = [];
   visit(document, {

@@ -1,10 +1,10 @@
-/** What several settings are: ports, paths. */
+/** Schemas shared by several settings. */
 import { z } from 'zod';
 
 export const port = z.number().int().min(0).max(65535);
 
-/** Path of a file or folder; `settings-files.ts` knows these schemas and makes relative paths absolute. */
+/** A file or folder. `settings-files.ts` recognises these schemas by identity and makes relative paths absolute. */
 export const filePath = z.string();
 export const portalFilePath = z.string();
-/** Path of a program, or its name in the search path. */
+/** A program's path, or a name to look up in PATH. */
 export const programPath = z.string().min(1);

@@ -1,2 +1,2 @@
-/** Wrong configuration; the message is for the administrator and names file and line. */
+/** Invalid configuration. The message is for the administrator and names the file and line. */
 export class SettingsError extends Error {}

@@ -1,4 +1,4 @@
-/** Paths in `sealgate.yaml`: a relative one counts from the file's folder, wherever the gateway was started. */
+/** Resolves relative paths in `sealgate.yaml` against the file's folder, regardless of the working directory. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { z } from 'zod';
@@ -6,7 +6,7 @@ import { filePath, portalFilePath, programPath } from './setting-schemas.ts';
 
 type Schema = z.core.$ZodTypes;
 
-/** `value` is what `schema` made of the file; every path in it becomes absolute. */
+/** Makes every path in `value`, the output of `schema`, absolute. */
 export function withFilesFrom<T>(folder: string, schema: z.ZodType<T>, value: T): T {
   return resolved(schema as unknown as Schema, value, folder) as T;
 }
@@ -17,7 +17,7 @@ export interface NamedPath {
   readonly path: string;
 }
 
-/** The files and folders that settings name, but no programs. */
+/** Lists the files and folders that the settings refer to, excluding programs. */
 export function pathsIn<T>(schema: z.ZodType<T>, value: T): NamedPath[] {
   return named(schema as unknown as Schema, value, []);
 }
@@ -37,10 +37,10 @@ function named(schema: Schema | undefined, value: unknown, entry: NamedPath['ent
 }
 
 function resolved(schema: Schema, value: unknown, folder: string): unknown {
-  if (value === undefined || value === '') return value; // An empty path is none.
+  if (value === undefined || value === '') return value; // An empty path means none.
   if (schema === (filePath as unknown)) return resolve(folder, value as string);
   if (schema === (portalFilePath as unknown)) return besideOrHere(folder, value as string);
-  // Without a slash it is a name for the search path.
+  // A name without a slash is looked up in PATH.
   if (schema === (programPath as unknown))
     return (value as string).includes('/') ? besideOrHere(folder, value as string) : value;
   const { def } = schema._zod;
@@ -55,14 +55,14 @@ function resolved(schema: Schema, value: unknown, folder: string): unknown {
   return Object.fromEntries(parts);
 }
 
-/** These once counted from the folder that the gateway was started in: a file that lies only there is still found. */
+/** For compatibility, falls back to the working directory if the file exists only there. */
 function besideOrHere(folder: string, path: string): string {
   const beside = resolve(folder, path);
   const here = resolve(path);
   return here !== beside && !exists(beside) && exists(here) ? here : beside;
 }
 
-/** A process that is shut in may not even ask about files of others; its own ones are those that the supervisor found. */
+/** A sandboxed process may not even stat other files. It has permission for the paths that the supervisor resolved. */
 function exists(path: string): boolean {
   return (process.permission?.has('fs.read', path) ?? true) && existsSync(path);
 }

@@ -1,2 +1,2 @@
-/** Where the settings are looked for. A package for a whole machine names the machine's file; otherwise it is the one in this folder. */
+/** The configuration file. System packages set the variable; otherwise it is in the working directory. */
 export const SETTINGS_FILE = process.env.SEALGATE_CONFIG || 'sealgate.yaml';

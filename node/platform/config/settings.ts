@@ -1,7 +1,7 @@
 /**
- * The machine's own settings, as `sealgate.yaml` gives them; everything else is in the log.
+ * The schema of `sealgate.yaml`, this machine's settings. Everything else is in the event log.
  *
- * Units are last in a name. Defaults are the try-out's: unprivileged ports on the loopback, nothing leaves the machine.
+ * Units are the suffix of a name. The defaults are safe for demo mode: unprivileged ports on loopback.
  */
 
 import { z } from 'zod';
@@ -15,21 +15,21 @@ import { sendSettings } from './send-settings.ts';
 import { filePath, port, portalFilePath, programPath } from './setting-schemas.ts';
 import { isRange, rangeList, writtenHost } from './written-settings.ts';
 
-const RANGE = 'an IP address or a range as 192.0.2.0/24';
-/** CIDR; one text with several is read as a list. */
+const RANGE = 'an IP address or a range such as 192.0.2.0/24';
+/** CIDR ranges. A string with several is split into a list. */
 const ranges = z.preprocess(rangeList, z.array(z.string().refine(isRange, RANGE)));
-/** Also with entries that are none, which `ignored-entries.ts` takes out. */
+/** Also accepts invalid entries, which `ignored-entries.ts` removes and reports. */
 const wantedRanges = z.preprocess(rangeList, z.array(z.string()));
 
-/** One of the two alone would be taken for none. */
+/** A certificate without its key, or the reverse, would silently disable TLS. */
 const bothOrNone = (part: { tlsCertificate?: string | undefined; tlsKey?: string | undefined }): boolean =>
   (part.tlsCertificate === undefined) === (part.tlsKey === undefined);
-const BOTH_OR_NONE = { path: ['tlsCertificate'], error: 'needs tlsKey beside it, and the other way round' };
+const BOTH_OR_NONE = { path: ['tlsCertificate'], error: 'tlsCertificate and tlsKey must be set together' };
 
 const mailbox = z.string().transform((text, context) => {
   const parsed = parseMailbox(text);
   if (parsed.ok) return parsed.address.text;
-  context.addIssue({ code: 'custom', message: 'a mail address' });
+  context.addIssue({ code: 'custom', message: 'an email address' });
   return z.NEVER;
 });
 
@@ -37,30 +37,33 @@ const listener = z.strictObject({
   name: z.string().min(1),
   address: z.string().default('127.0.0.1'),
   port,
-  /** What a connection to it proves: mails from `inside` are ours to sign, mails from `outside` are opened. */
+  /**
+   * Messages received on an `inside` listener are signed and encrypted; those on an `outside` listener are decrypted
+   * and verified.
+   */
   zone: z.enum(['inside', 'outside']),
-  /** Peers that may connect, CIDR; empty = any. */
+  /** The CIDR ranges that may connect. If empty, any. */
   peers: ranges.default([]),
-  /** The organisation whose mail server alone uses it: only its people may write here. Absent: the mail tells whose it is. */
+  /** Restricts the listener to one organisation's senders. If absent, each message's addresses determine its organisation. */
   organisation: z.string().min(1).optional(),
-  /** What comes here has passed another gateway of ours: its status fields are believed when their MAC is right. */
+  /** Mail on this listener has passed another of our gateways, whose status fields are trusted if their MAC is valid. */
   afterGateway: z.boolean().optional(),
-  /** Whether TLS clients are asked for a certificate. Absent: where somebody is known who proves himself by one. */
+  /** Whether to request a TLS client certificate. By default, only if some client is configured to authenticate with one. */
   asksCertificate: z.boolean().optional(),
-  /** REQUIRETLS (RFC 8689) is offered inside TLS. Absent: where `zone` is `inside`. */
+  /** Offer REQUIRETLS (RFC 8689) over TLS. By default, only in the zone `inside`. */
   requireTls: z.boolean().optional(),
 });
 
 export const settingsSchema = z.strictObject({
-  /** Name of this gateway in its cluster and in Received fields. */
+  /** This gateway's name in its cluster and in Received fields. */
   node: z
     .string()
     .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'lower-case letters, digits, hyphens')
     .default('gateway-1'),
-  /** Fully qualified name this gateway gives with EHLO and in Received fields. */
+  /** The fully qualified name used in EHLO and in Received fields. */
   hostname: z.string().default('gateway.example.org'),
   data: filePath.default('data'),
-  /** Secret that gateways share which are no cluster, so that one can believe the status that another has given. */
+  /** A secret shared by gateways that are not clustered, so that they can trust each other's status fields. */
   statusKeyFile: filePath.optional(),
   receive: z
     .strictObject({
@@ -71,19 +74,19 @@ export const settingsSchema = z.strictObject({
           { name: 'inside', address: '127.0.0.1', port: 2525, zone: 'inside', peers: [] },
           { name: 'outside', address: '127.0.0.1', port: 2526, zone: 'outside', peers: [] },
         ]),
-      /** Where devices and applications bring mail that prove who they are; absent = nowhere. */
+      /** Authenticated submission for devices and applications. Off if absent. */
       submission: z
         .strictObject({
           address: z.string().default('0.0.0.0'),
-          /** With STARTTLS (RFC 6409), and with TLS from the start (RFC 8314). */
+          /** The ports for STARTTLS (RFC 6409) and implicit TLS (RFC 8314). */
           port: port.or(z.literal('none')).default(587),
           tlsPort: port.or(z.literal('none')).default(465),
           peers: ranges.default([]),
         })
         .optional(),
-      /** Where the certificate for STARTTLS comes from when there are no PEM files; `none`: STARTTLS is not offered. */
+      /** The source of the STARTTLS certificate if no PEM files are given. `none` disables STARTTLS. */
       tls: z.enum(['own-ca', 'none']).default('own-ca'),
-      /** PEM files of the certificate for STARTTLS, by whatever authority. */
+      /** PEM files for STARTTLS, from any CA. */
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
       sizeBytesMax: z
@@ -93,14 +96,14 @@ export const settingsSchema = z.strictObject({
         .default(100 * 1024 * 1024),
       recipientsMax: z.number().int().positive().default(1000),
       connectionsMax: z.number().int().positive().default(500),
-      /** Of one peer address, so that none can take them all. A mail server opens some dozens. */
+      /** Per client address, so that no client can use all connections. A mail server opens a few dozen. */
       connectionsPerPeerMax: z.number().int().positive().default(100),
       idleTimeoutMs: z.number().int().positive().default(300_000),
-      /** Who gets mail for `postmaster` at `hostname`; absent: the postmaster of the mail domain that it lies in. */
+      /** The recipient of mail for `postmaster` at `hostname`. Defaults to the postmaster of the enclosing mail domain. */
       postmaster: mailbox.optional(),
-      /** A mail that has passed this many servers is in a loop (RFC 5321 §6.3 wants at least 100). */
+      /** A message that has passed this many servers is looping (RFC 5321 §6.3 recommends at least 100). */
       receivedLinesMax: z.number().int().positive().default(100),
-      /** Below this much free space the spool answers 452. */
+      /** With less free space than this, messages are deferred with 452. */
       freeBytesMin: z
         .number()
         .int()
@@ -116,13 +119,13 @@ export const settingsSchema = z.strictObject({
       workerMemoryMb: z.number().int().positive().default(256),
       /** How long a message waits, from its arrival, for a key or revocation lookup that fails. */
       lookupWaitMs: z.number().int().min(0).max(86_400_000).default(1_800_000),
-      /** What happens then if the rules would send it unencrypted for lack of the key. */
+      /** What happens after that if the rules would send it unencrypted for lack of a key. */
       onLookupFailure: z.enum(['bounce', 'follow-rule']).default('bounce'),
-      /** Received fields of outgoing mail name no internal host. */
+      /** Removes internal host names from the Received fields of outgoing mail. */
       hideInternalHosts: z.boolean().default(false),
-      /** How long the gateway can say again how a mail was decided, and try a draft of the rules on it; 0 = not at all. */
+      /** How long decisions are kept for replay and for testing draft rules. 0 disables the records. */
       decisionsKeptDays: z.number().int().min(0).max(KEPT_DAYS_MAX).default(KEPT_DAYS_MAX),
-      /** How long a mail can be found. */
+      /** How long message traces are kept. */
       tracesKeptDays: z.number().int().min(1).max(KEPT_DAYS_MAX).default(KEPT_DAYS_MAX),
     })
     .prefault({}),
@@ -131,30 +134,30 @@ export const settingsSchema = z.strictObject({
     .strictObject({
       address: z.string().default('127.0.0.1'),
       port: port.default(8080),
-      /** `own-ca`: TLS by a certificate of our own authority for `hostname`; PEM files win. */
+      /** `own-ca` uses a certificate for `hostname` from the built-in CA. PEM files take precedence. */
       tls: z.enum(['own-ca', 'none']).default('none'),
-      /** PEM files; without them the page is plain HTTP, for the loopback or behind a proxy that speaks TLS. */
+      /** PEM files. Without a certificate the UI uses plain HTTP, which suits only loopback or a TLS proxy. */
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
-      /** Proxies (CIDR) whose `X-Forwarded-For` is believed, so that the lock-out counts the browser's address. */
+      /** Proxies (CIDR) whose `X-Forwarded-For` is trusted, so that the lockout applies to the browser's address. */
       trustedProxies: wantedRanges.default([]),
-      /** A port of its own, plain HTTP, for revocation lists and nothing else. */
+      /** A separate plain HTTP port that serves only CRLs. */
       crl: z.strictObject({ address: z.string().default('127.0.0.1'), port }).optional(),
     })
     .refine(bothOrNone, BOTH_OR_NONE)
     .prefault({}),
-  /** Where partners answer PDF mails, on a host name of its own; absent = no portal. */
+  /** The portal where recipients reply to PDF mail, on its own host name. Off if absent. */
   portal: z
     .strictObject({
       address: z.string().default('127.0.0.1'),
       port: port.default(8443),
-      /** PEM files; without them it is plain HTTP, for a proxy in front that speaks TLS (`behindTls`). */
+      /** PEM files. Without them it uses plain HTTP, for a TLS proxy (`behindTls`). */
       tlsCertificate: portalFilePath.optional(),
       tlsKey: portalFilePath.optional(),
-      /** The partner's browser speaks TLS to a proxy: cookies and HSTS are as with an own certificate. */
+      /** A proxy terminates TLS. Cookies and HSTS are set as for HTTPS. */
       behindTls: z.boolean().default(false),
       trustedProxies: wantedRanges.default([]),
-      /** Of one answer. */
+      /** Per reply. */
       filesMax: z.number().int().min(1).max(100).default(20),
       attachmentsBytesMax: z
         .number()
@@ -163,19 +166,19 @@ export const settingsSchema = z.strictObject({
         .default(25 * 1024 * 1024),
     })
     .optional(),
-  /** The key server for the outside: public keys of our people; absent = none. */
+  /** The public key server for users' keys and certificates. Off if absent. */
   publish: z
     .strictObject({
       address: z.string().default('127.0.0.1'),
       port: port.default(8444),
-      /** Plain HTTP beside HTTPS, for what is signed by itself and asked for without TLS; absent = none. */
+      /** An additional plain HTTP port, for signed objects that clients fetch without TLS. Off if absent. */
       httpPort: port.optional(),
-      /** The directory: plain with StartTLS, and with TLS from the start; absent = none. */
+      /** The ports for LDAP with StartTLS and for LDAPS. Off if absent. */
       ldapPort: port.optional(),
       ldapsPort: port.optional(),
-      /** `own-ca`: TLS by a certificate of our own authority for `hostname`; PEM files win. */
+      /** `own-ca` uses a certificate for `hostname` from the built-in CA. PEM files take precedence. */
       tls: z.enum(['own-ca', 'none']).default('none'),
-      /** PEM files; without any certificate it is plain HTTP, for a proxy in front that speaks TLS (`behindTls`). */
+      /** PEM files. Without a certificate it uses plain HTTP, for a TLS proxy (`behindTls`). */
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
       behindTls: z.boolean().default(false),
@@ -190,22 +193,22 @@ export const settingsSchema = z.strictObject({
       },
     )
     .optional(),
-  /** A webmail server for partners: on a machine of its own in the DMZ (`sealgate webmail`), or on a gateway; absent = none. */
+  /** A webmail server, either on its own machine in the DMZ (`sealgate webmail`) or on a gateway. Off if absent. */
   webmail: z
     .strictObject({
       address: z.string().default('127.0.0.1'),
       port: port.default(8445),
-      /** PEM files; without them it is plain HTTP, for a proxy in front that speaks TLS (`behindTls`). */
+      /** PEM files. Without them it uses plain HTTP, for a TLS proxy (`behindTls`). */
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
       behindTls: z.boolean().default(false),
       trustedProxies: wantedRanges.default([]),
-      /** Where the gateways come to; it connects to nobody. */
+      /** The listener for gateways. The webmail server makes no outgoing connections. */
       linkAddress: z.string().default('127.0.0.1'),
       linkPort: port.default(8446),
-      /** The name or address by which they find it; absent: `hostname`. */
+      /** The name or address that gateways connect to. Defaults to `hostname`. */
       linkHost: z.string().min(1).max(253).optional(),
-      /** Partners signed in at the same time, each with a process of 40 MB. */
+      /** Concurrent sessions. Each has its own process of 40 MB. */
       sessionsMax: z.number().int().min(1).max(10_000).default(100),
       freeBytesMin: z
         .number()
@@ -215,17 +218,17 @@ export const settingsSchema = z.strictObject({
     })
     .refine(bothOrNone, BOTH_OR_NONE)
     .optional(),
-  /** Mails in PDFs as Chromium prints them; absent = the built-in renderer. */
+  /** Renders PDFs with Chromium. If absent, the built-in renderer is used. */
   render: z
     .strictObject({
-      /** Path of Chromium, or its name in the search path. */
+      /** Chromium's path, or a name to look up in PATH. */
       program: programPath.default('chromium'),
-      /** Of one mail. */
+      /** Per message. */
       timeoutMs: z.number().int().min(1000).max(100_000).default(20_000),
       memoryMb: z.number().int().min(100).default(1500),
     })
     .optional(),
-  /** The own certification authority; read when it is made at the first start. */
+  /** The built-in CA. Read only when it is created, at the first start. */
   ca: z
     .strictObject({
       commonName: z.string().min(1).max(64).default('Sealgate Internal Mail CA'),
@@ -234,31 +237,34 @@ export const settingsSchema = z.strictObject({
         .string()
         .regex(/^[A-Z]{2}$/, 'two letters, ISO 3166-1')
         .default('XX'),
-      /** http address where partners find the CRL. */
+      /** The HTTP URL of the CRL. */
       crlUrl: z.string().url().optional(),
-      /** http address where partners ask by OCSP; stands in people's certificates from then on. Absent: in none. */
+      /** The HTTP URL of the OCSP responder, included in users' new certificates if set. */
       ocspUrl: z.url({ protocol: /^http$/, error: 'an address that begins with http://' }).optional(),
     })
     .prefault({}),
   cluster: clusterSettings.prefault({}),
   spool: z
     .strictObject({
-      /** A second copy of each accepted mail on another gateway: `auto` = `require` from three gateways on, else `prefer`. */
+      /**
+       * Whether each accepted message is copied to another gateway. `auto` means `require` with three or more gateways,
+       * otherwise `prefer`.
+       */
       shadow: z.enum(['auto', 'require', 'prefer', 'off']).default('auto'),
-      /** A gateway that is cut off from all others delivers copied mail again after so long. */
+      /** A gateway that is cut off from all others resumes delivering copied messages after this long. */
       selfFenceGraceMs: z.number().int().nonnegative().default(60_000),
     })
     .prefault({}),
   fetch: z
     .strictObject({
-      /** Ranges (CIDR) of the own network where CRLs and key servers may be fetched from. */
+      /** Private ranges (CIDR) in which CRLs and key servers may be contacted. */
       allowPrivate: wantedRanges.default([]),
-      /** `host` or `host:port` of a resolver that validates by DNSSEC, on this machine or in the own network; absent = no keys from DNS. */
+      /** The `host` or `host:port` of a trusted, DNSSEC-validating resolver. If absent, keys are not looked up in DNS. */
       resolver: z
         .string()
         .refine((text) => writtenHost(text) !== null, 'a host name or address, also with a port')
         .optional(),
-      /** The forward proxy for all outgoing HTTP and HTTPS; absent = direct connections. */
+      /** The forward proxy for all outgoing HTTP and HTTPS. If absent, connections are direct. */
       proxy: proxySettings.optional(),
       /** CAs that outgoing HTTPS trusts in addition to the built-in ones. */
       tlsCaFile: filePath.optional(),
@@ -266,27 +272,27 @@ export const settingsSchema = z.strictObject({
     .prefault({}),
   validate: z
     .strictObject({
-      /** Where programs of the own network ask by OCSP whether a certificate is revoked; absent = nowhere. */
+      /** An OCSP responder for the internal network. Off if absent. */
       ocsp: z.strictObject({ address: z.string().default('127.0.0.1'), port: port.default(2560) }).optional(),
-      /** Revocation lists as files, for authorities that cannot be reached. */
+      /** A folder of CRL files, for CAs that cannot be reached. */
       listsFolder: filePath.optional(),
     })
     .prefault({}),
   hsm: hsmSettings.optional(),
   logs: logSettings.prefault({}),
   alarms: alarmSettings.prefault({}),
-  /** Files that add ciphers and profiles; `sha256` is that of the file, as a word that somebody has looked at it. */
+  /** Files that add ciphers and profiles. `sha256` pins the contents that the administrator has reviewed. */
   extensions: z
     .array(z.strictObject({ file: filePath, sha256: z.string().regex(/^[0-9a-f]{64}$/i, '64 hex digits') }))
     .max(20)
     .default([]),
-  /** True when there is no configuration file: local mailbox page, demonstration partner, one operator. */
+  /** Demo mode, with a local mailbox and sample users. True if there is no configuration file. */
   tryOut: z.boolean().default(false),
-  /** Port of the try-out's mailbox, where everything that leaves ends up. */
+  /** The port of the demo mailbox, which receives all outgoing mail. */
   mailboxPort: port.default(2527),
 });
 
-/** What stands in the file and has no effect. */
+/** An entry in the file that has no effect. */
 export interface IgnoredSetting {
   /** `sealgate.yaml:12: send.routes.0.host` */
   readonly place: string;
@@ -294,7 +300,7 @@ export interface IgnoredSetting {
 }
 
 export type Settings = z.infer<typeof settingsSchema> & {
-  /** Absolute path of the file they were read from; absent when there was none. */
+  /** The absolute path of the file, or absent if there is none. */
   readonly file?: string;
   readonly ignored?: readonly IgnoredSetting[];
   /** Numbers that are in effect as written, but were probably meant differently. */

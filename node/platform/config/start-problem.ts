@@ -1,4 +1,4 @@
-/** Why a process cannot start with these settings, where the cause is one of them: its name, the line, what to do. */
+/** Explains a start-up failure caused by a setting: its name, its line, and what to do. */
 import { bracketed } from './bracketed.ts';
 import { readYaml } from './read-yaml.ts';
 import type { Settings } from './settings.ts';
@@ -6,24 +6,24 @@ import { readWrittenText } from './written-text.ts';
 
 type Path = readonly (string | number)[];
 
-/** `sealgate.yaml:12: web.port`, or the name alone where the file does not say it. */
+/** Returns `sealgate.yaml:12: web.port`, or only the name if the line is unknown. */
 export function settingPlace({ file }: Settings, path: Path): string {
   const name = path.join('.');
   try {
     const yaml = file === undefined ? null : readYaml(readWrittenText(file).text, { isLenient: true });
     return yaml && 'lineOf' in yaml ? `${file}:${yaml.lineOf(path)}: ${name}` : name;
   } catch {
-    return name; // The file has changed since the start.
+    return name; // The file has changed since start-up.
   }
 }
 
 const ADVICE: Readonly<Record<string, string>> = {
   EADDRINUSE: 'is in use by another program: stop that one, or choose another port',
   EADDRNOTAVAIL: 'is not an address of this machine',
-  EACCES: 'may not be opened by this user: ports below 1024 need the right CAP_NET_BIND_SERVICE',
+  EACCES: 'may not be opened by this user: ports below 1024 need the capability CAP_NET_BIND_SERVICE',
 };
 
-/** Null when the error is none of a port that cannot be opened. */
+/** Returns null unless the error is a failure to open a configured port. */
 export function portProblem(error: unknown, settings: Settings): string | null {
   const {
     syscall,
@@ -32,7 +32,7 @@ export function portProblem(error: unknown, settings: Settings): string | null {
     port,
   } = error as NodeJS.ErrnoException & { address?: string; port?: number };
   const advice = ADVICE[code];
-  const isPort = syscall === 'listen' || syscall === 'bind'; // The second where a socket is shared (node:cluster).
+  const isPort = syscall === 'listen' || syscall === 'bind'; // `bind` is reported for shared sockets (node:cluster).
   if (!isPort || advice === undefined || port === undefined) return null;
   const path = portsOf(settings).find(([, known]) => known === port)?.[0];
   return path ? `${settingPlace(settings, path)}: ${bracketed(address)}:${port} ${advice}` : null;

@@ -1,6 +1,6 @@
-/** The address of a syslog server as operators write it: `udp://host`, `tcp://host:601`, `tls://host`, `unix:/dev/log`. Pure. */
+/** Parses the address of a syslog server: `udp://host`, `tcp://host:601`, `tls://host` or `unix:/dev/log`. */
 
-/** RFC 5426 §3.3, RFC 5425 §4.1; plain TCP has no port of its own, and servers mostly take 514 (RFC 6587 §3.3). */
+/** RFC 5426 §3.3, RFC 5425 §4.1. Plain TCP has no assigned port, but most servers use 514 (RFC 6587 §3.3). */
 const PORTS = { udp: 514, tcp: 514, tls: 6514 } as const;
 const WRITTEN = /^(udp|tcp|tls):\/\/(?:\[([0-9a-f:.]+)\]|([a-z0-9_.-]+))(?::(\d{1,5}))?$/i;
 

@@ -1,10 +1,10 @@
-/** Settings that hold lists or names as people write them: routes by domain, ranges of addresses, hosts. */
+/** Parses hand-written route domains, address ranges and hosts. */
 import { isIP, isIPv4 } from 'node:net';
 import { addressKey, canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 
 /**
- * Domain of a route in the form that addresses have here: `@Example.org` → `example.org`, `*.example.net` → `.example.net`.
- * An address and a text with `*` in its middle are taken, too. Null when it can never fit an address.
+ * Normalises a route's domain: `@Example.org` → `example.org`, `*.example.net` → `.example.net`. Also accepts an
+ * address, or a pattern containing `*`. Returns null if it can never match.
  */
 export function routeDomain(written: string): string | null {
   if (written === '*' || written === '*@*') return '*';
@@ -18,12 +18,12 @@ export function routeDomain(written: string): string | null {
     const domain = canonicalDomain(rest);
     return domain === null ? null : `${dot}${domain}`;
   }
-  // Any letter stands for what is left open: the text around it must be one of a domain.
+  // Substitute a letter for the wildcard to check that the rest is a valid domain.
   const isOne = /^[\x21-\x7e]+$/.test(rest) && canonicalDomain(rest.replaceAll('*', 'x')) !== null;
   return isOne ? `${dot === '' ? '' : '*.'}${rest.toLowerCase()}` : null;
 }
 
-/** `10.0.0.0/8, 192.0.2.1` in one text is a list, too. What is no text is left to the schema. */
+/** Splits a string such as `10.0.0.0/8, 192.0.2.1` into a list. Other values are left for the schema to reject. */
 export function rangeList(value: unknown): unknown {
   const items = typeof value === 'string' ? [value] : value;
   if (!Array.isArray(items)) return value;
@@ -44,7 +44,10 @@ export function isRange(text: string): boolean {
 
 const PROXY_NAMES = ['loopback', 'linklocal', 'uniquelocal'];
 
-/** As the web framework takes them: ranges, also with a mask in full, and three names. It does not start with any other. */
+/**
+ * Whether Fastify accepts it: a range, a range with a dotted netmask, or one of three names. Anything else stops it
+ * from starting.
+ */
 export function isProxyRange(text: string): boolean {
   if (PROXY_NAMES.includes(text)) return true;
   const [address = '', mask = ''] = text.split('/');
@@ -60,11 +63,11 @@ export interface WrittenHost {
   readonly port: number | null;
 }
 
-/** `relay.example:2525`, `[192.0.2.1]:25`, `smtp://relay.example`. Null when no host name or address is in it. */
+/** Parses `relay.example:2525`, `[192.0.2.1]:25` or `smtp://relay.example`. Returns null if there is no host name or address. */
 export function writtenHost(written: string): WrittenHost | null {
   const text = written.trim();
   if (isIP(text) !== 0) return { host: text, port: null };
-  // smtp:[host]:port is how the transport table of Postfix says it.
+  // `smtp:[host]:port` is the syntax of Postfix's transport table.
   const parts =
     /^(?:smtp:\/\/|smtp:(?=\[))?(?:\[(?:IPv6:)?([^\s/@[\],;]+)\]|([^\s:/@[\],;]+))(?::(\d{1,5}))?\/?$/i.exec(
       text,
@@ -75,7 +78,7 @@ export function writtenHost(written: string): WrittenHost | null {
   return { host: bracketed || plain, port: port === undefined ? null : Number(port) };
 }
 
-/** As `writtenHost`, and `mx:example.net` or `mx:*` for the MX hosts of a domain. */
+/** Like `parseHost`, but also accepts `mx:example.net` and `mx:*` for a domain's MX hosts. */
 export function writtenHop(written: string): WrittenHost | null {
   const [, domain = '', port] =
     /^mx:(\*|[^\s:/@[\],;*]*[^\s:/@[\],;*\d][^\s:/@[\],;*]*)(?::(\d{1,5}))?$/i.exec(written.trim()) ?? [];
@@ -85,6 +88,5 @@ export function writtenHop(written: string): WrittenHost | null {
   return { host: `mx:${name}`, port: port === undefined ? null : Number(port) };
 }
 
-/** Only this machine can reach what listens there. */
 export const isLoopback = (address: string): boolean =>
   (isIPv4(address) && address.startsWith('127.')) || address === '::1' || address === 'localhost';

@@ -1,19 +1,19 @@
 /**
- * Text of YAML files that people write. One that was saved as "ANSI" is taken as long as only its comments hold letters that
- * are none in UTF-8; what is lost in a value must be told.
+ * Reads hand-written YAML files. A file saved as "ANSI" is accepted if its invalid UTF-8 is confined to comments;
+ * damage to a value must be reported.
  */
 import { readFileSync } from 'node:fs';
 import { decodeText } from '#domain/kernel/text/decode-text.ts';
 import { TextFileError } from './read-text-file.ts';
 
 interface WrittenText {
-  /** With a replacement character for each letter that is lost. */
+  /** Undecodable characters are replaced by U+FFFD. */
   readonly text: string;
-  /** Of a value that was made of the text: where letters are lost in it, and what to do. */
+  /** If a value parsed from the text contains replaced characters, says where they are and what to do. */
   lossIn(value: unknown): { readonly place: string; readonly problem: string } | null;
 }
 
-/** `name` is what messages call the file. */
+/** `name` is the file name for error messages. */
 export function readWrittenText(path: string, name: string = path): WrittenText {
   const bytes = readFileSync(path);
   const read = decodeText(bytes);

@@ -1,8 +1,9 @@
 /**
- * Which addresses the gateway may be sent to by a URL in a hostile certificate or mail.
+ * Decides which addresses the gateway may connect to when a URL comes from an untrusted certificate or message (SSRF
+ * protection).
  *
- * Checked on the address that is really connected to, after resolution, so a name that resolves inwards does not help.
- * Ranges: the special-purpose registries of RFC 6890 and its updates.
+ * The check applies to the resolved address, so a name that points to an internal host does not get around it. The
+ * ranges are the special-purpose registries of RFC 6890 and its updates.
  */
 import { BlockList, isIP } from 'node:net';
 
@@ -23,7 +24,7 @@ const REFUSED_V4 = [
   '224.0.0.0/4',
   '240.0.0.0/4',
 ];
-/** IPv6: only global unicast is allowed, less the parts of it that embed IPv4 or are documentation. */
+/** For IPv6, only global unicast is allowed, except for ranges that embed IPv4 or are reserved for documentation. */
 const GLOBAL_V6 = '2000::/3';
 const REFUSED_V6 = ['2001::/32', '2001:db8::/32', '2002::/16', '3fff::/20'];
 
@@ -40,7 +41,7 @@ const refusedV4 = listOf(REFUSED_V4, 'ipv4');
 const globalV6 = listOf([GLOBAL_V6], 'ipv6');
 const refusedV6 = listOf(REFUSED_V6, 'ipv6');
 
-/** True for a public unicast address; `also` names ranges that the administrator allows besides (an internal CRL). */
+/** True for a public unicast address, or one in the ranges that the administrator allows (for an internal CRL, say). */
 export function mayConnect(address: string, also: BlockList | null): boolean {
   const family = isIP(address);
   if (family === 0) return false;
@@ -49,7 +50,7 @@ export function mayConnect(address: string, also: BlockList | null): boolean {
   return globalV6.check(address, 'ipv6') && !refusedV6.check(address, 'ipv6');
 }
 
-/** CIDR ranges of the settings. Throws on what is none. */
+/** Throws if one of the CIDR ranges is invalid. */
 export function allowedRanges(ranges: readonly string[]): BlockList | null {
   if (ranges.length === 0) return null;
   const list = new BlockList();

@@ -1,4 +1,4 @@
-/** Gives every question to the outside an end: an answer, or the reason why there is none. */
+/** Runs an outgoing request with a timeout, and turns its errors into results. */
 import { Refused } from './guarded-lookup.ts';
 import type { FetchFailure } from './port.ts';
 import { withoutNodeAdvice } from './trust-options.ts';
@@ -25,7 +25,7 @@ export async function bounded<End>(
     const { message, code, isProxied } = error as Error & Pick<FetchFailure, 'code' | 'isProxied'>;
     return {
       kind: 'failed',
-      detail: withoutNodeAdvice(message) || String(code), // No message when each of several addresses failed.
+      detail: withoutNodeAdvice(message) || String(code), // The message is empty when each of several addresses failed.
       ...(typeof code === 'string' && { code }),
       ...(code === 'ENOTFOUND' && { isNoName: true }),
       ...(isProxied && { isProxied }),

@@ -1,4 +1,4 @@
-/** Changes values of entries in a directory, one entry after the other; those of others in the same attribute stay. Never in clear. */
+/** Adds and removes attribute values in LDAP entries, one entry at a time, leaving other values alone. Requires TLS. */
 import type { BlockList } from 'node:net';
 import { Attribute, Change } from 'ldapts';
 import { bounded } from './bounded.ts';
@@ -11,13 +11,13 @@ export async function changeDirectory(
   also: BlockList | null,
 ): Promise<DirectoryChangeResult> {
   if (!wanted.startTls && !wanted.server.startsWith('ldaps:'))
-    return { kind: 'refused', detail: 'it is written by TLS only: use ldaps:// or StartTLS' };
+    return { kind: 'refused', detail: 'writing requires TLS: use ldaps:// or StartTLS' };
   return bounded(wanted.timeoutMs, (signal) =>
     withDirectory(wanted, also, signal, async (client) => {
       const refused: { dn: string; detail: string }[] = [];
       for (const { dn, values } of wanted.changes) {
         await client.modify(dn, values.flatMap(changesOf)).catch((error: Error & { code?: unknown }) => {
-          // The server's word is about this entry; anything else ends them all.
+          // An LDAP result code concerns only this entry. Any other error aborts the whole request.
           if (typeof error.code !== 'number') throw error;
           refused.push({ dn, detail: describeLdapError(error).message });
         });

@@ -1,4 +1,4 @@
-/** FetchPort over the socket of the `fetch` process; when that is away, the answer is `failed`, never an exception. */
+/** The client of the `fetch` process. If that is down, calls return `failed` instead of throwing. */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';

@@ -1,9 +1,9 @@
-/** Where the entries of a directory are: as it was set, or as the directory says itself (RFC 4512 §5.1). */
+/** Determines a directory's search base, from the settings or from its root DSE (RFC 4512 §5.1). */
 import type { DirectorySearch, FetchFailure, FetchPort } from './port.ts';
 
 type Server = Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'>;
 
-/** `set`: empty where the directory is to say it. */
+/** If `configured` is empty, the directory is asked. */
 export async function baseOf(
   set: string,
   server: Server,
@@ -24,8 +24,8 @@ export async function baseOf(
   return { kind: 'refused', detail: 'it does not say where its entries are: set the base' };
 }
 
-/** Groups are often beside the place that people are read from: the domain has both. The place itself where it names none. */
+/** The domain part of a base DN, or the DN itself if it has none. Groups are often outside the users' subtree. */
 export const domainAbove = (base: string): string => /(?:^|,)\s*(DC=.*)$/i.exec(base)?.[1] ?? base;
 
-/** The global catalogue of Active Directory has the entries of all domains of a forest: its root is above them. */
+/** Active Directory's global catalogue covers all domains of a forest, so its base is the root. */
 const isCatalogue = (server: string): boolean => /:326[89]$/.test(server);

@@ -1,8 +1,8 @@
 /**
- * One connection to a directory by LDAP, from the sign-in to its end: address checked after resolution, size capped.
+ * Runs one LDAP session, from bind to close, with the address guard and a size limit.
  *
- * A connection that is lost is not made again in between: the new one would not be signed in, and a server then gives a part of
- * the answer without a word.
+ * A lost connection is not reopened: the new one would be anonymous, and the server would silently return partial
+ * results.
  */
 import { type BlockList, connect, isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
@@ -53,7 +53,7 @@ export async function withDirectory<T>(
     url: server,
     createConnection: ((port: number, host: string) =>
       first(() => connect({ port, host, lookup }))) as typeof connect,
-    // With options instead of a port: a connection that goes on by TLS.
+    // Options instead of a port mean a StartTLS upgrade.
     createSecureConnection: ((port: number | ConnectionOptions) =>
       typeof port === 'number'
         ? first(() => connectTls({ ...tls, port, lookup }))
@@ -67,7 +67,7 @@ export async function withDirectory<T>(
   const giveUp = (): void => void socket?.destroy(new Error('no answer in time'));
   signal.addEventListener('abort', giveUp);
   try {
-    // Of several servers with the same settings, some may speak TLS from the start.
+    // Some of the servers that share these settings may use LDAPS.
     if (startTls && server.startsWith('ldap:')) await client.startTLS(tls);
     if (user) await client.bind(user.dn, user.password);
     const done = await use(client);
@@ -87,8 +87,8 @@ export async function withDirectory<T>(
 const parserOf = (client: Client): MessageParser => Reflect.get(client, 'messageParser');
 
 /**
- * Active Directory ends a page when its time is over, perhaps without an entry, and has more of them (RFC 2696 §2: only an empty
- * cookie is the end). ldapts takes a page with nothing in it for the last one; a reference to nowhere makes it go on.
+ * Active Directory can return an empty page when its time limit expires, although more follow (RFC 2696 §2: only an
+ * empty cookie ends the search). ldapts treats an empty page as the last one; a dummy reference makes it continue.
  */
 function goOnAfterEmptyPages(client: Client): void {
   parserOf(client).prependListener('message', (message) => {

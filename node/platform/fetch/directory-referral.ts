@@ -1,17 +1,17 @@
 /**
- * Where a directory refers to for the rest of an answer (RFC 4511 §4.5.3). Followed only to hosts that the request names, and with
- * the protection of the first connection, whatever the address of the reference says: it may come from anywhere.
+ * Selects the LDAP referrals to follow (RFC 4511 §4.5.3). A referral is untrusted, so only hosts listed in the request
+ * are contacted, and always with the first connection's protocol.
  */
 import type { DirectorySearch } from './port.ts';
 
 const PORTS = { 'ldap:': '389', 'ldaps:': '636' };
 
-/** Active Directory refers to these in each answer: settings and DNS, nobody's entry. */
+/** Active Directory refers to these partitions in every response. They contain no users. */
 const OF_EVERY_DOMAIN = /^(?:CN=Configuration|CN=Schema|DC=ForestDnsZones|DC=DomainDnsZones),/i;
 
 export interface ReferredServers {
   readonly follow: readonly { readonly server: string; readonly base: string }[];
-  /** `host` or `host:port` of those that may not be asked. */
+  /** The `host` or `host:port` of servers that may not be contacted. */
   readonly leave: readonly string[];
 }
 
@@ -27,7 +27,7 @@ export function referredServers(
     const url = URL.parse(text);
     if (!url || !(url.protocol in PORTS) || url.hostname === '') continue;
     if (OF_EVERY_DOMAIN.test(placeOf(url.pathname))) continue;
-    // By another protocol, its port is not the one of ours.
+    // A port given for another protocol does not apply to ours.
     const port = url.protocol === protocol && url.port !== PORTS[protocol] ? url.port : '';
     const host = `${url.hostname}${port && `:${port}`}`.toLowerCase();
     if (hosts.has(host)) follow.push({ server: `${protocol}//${host}`, base: placeOf(url.pathname) || base });

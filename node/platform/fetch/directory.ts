@@ -1,9 +1,9 @@
 /**
- * Searches in a directory by LDAP, whole or not at all: pages and long lists of values are read to their end. Other servers that
- * it refers to are asked only where the request names them.
+ * LDAP searches that return complete results or fail: pages and ranged attributes are read to the end. Referrals are
+ * followed only to servers listed in the request.
  *
- * See: RFC 4511, RFC 2696; MS-ADTS 3.1.1.3.1.3.3 (long lists of values); RFC 4516 (addresses of CRLs and certificates, RFC 5280
- * §4.2.1.13 and §4.2.2.1).
+ * See RFC 4511, RFC 2696 (paging), MS-ADTS 3.1.1.3.1.3.3 (ranged attributes), and RFC 4516 (LDAP URLs, as used in RFC
+ * 5280 §4.2.1.13 and §4.2.2.1).
  */
 import { isUtf8 } from 'node:buffer';
 import type { BlockList } from 'node:net';
@@ -13,14 +13,14 @@ import { TooLarge, withDirectory } from './directory-connection.ts';
 import { referredServers } from './directory-referral.ts';
 import type { DirectoryEntry, DirectoryResult, DirectorySearch, FetchResult, GetRequest } from './port.ts';
 
-/** ldapts gives values as UTF-8 but for those whose attribute is in its list: here all are octets. */
+/** ldapts decodes values as UTF-8 unless their attribute is in a list. This list contains every attribute. */
 class EveryAttribute extends Array<string> {
   override includes(): boolean {
     return true;
   }
 }
 
-const PAGE_ENTRIES = 500; // Active Directory gives 1,000 at most, OpenLDAP 500 unless it is set otherwise.
+const PAGE_ENTRIES = 500; // Active Directory returns at most 1,000, and OpenLDAP 500 by default.
 
 export async function searchDirectory(
   wanted: DirectorySearch,
@@ -35,7 +35,7 @@ export async function searchDirectory(
       if (error instanceof TooLarge)
         return {
           kind: 'too-large',
-          detail: `more than ${entriesMax} entries or ${bytesMax} octets`,
+          detail: `more than ${entriesMax} entries or ${bytesMax} bytes`,
         } as const;
       code = (error as { code?: unknown }).code;
       throw error;
@@ -44,7 +44,7 @@ export async function searchDirectory(
   return end.kind === 'failed' && code !== undefined ? { ...end, code: String(code) } : end;
 }
 
-/** First the server of the request, then those that it refers to and that may be asked, each place once. */
+/** Searches the requested server, then each permitted referral once. */
 async function searchAll(
   wanted: DirectorySearch,
   also: BlockList | null,
@@ -69,9 +69,11 @@ async function searchAll(
     for (const host of leave) notAsked.add(host);
     waiting.push(...follow);
     if (follow.length > 0 && wanted.user && !wanted.startTls && wanted.server.startsWith('ldap:'))
-      throw new Error('it refers to another server, and the password would go there in clear: use TLS');
+      throw new Error(
+        'it refers to another server, and the password would be sent there unencrypted: use TLS',
+      );
   }
-  // Samba passes over the limit of a request, and each server that is referred to fills it again.
+  // Samba ignores the size limit, and it applies separately to each referral.
   return { entries: [...entries.values()].slice(0, wanted.entriesMax), notAsked: [...notAsked] };
 }
 
@@ -92,7 +94,7 @@ async function search(
     const entries: GrowingEntry[] = [];
     const references: string[] = [];
     const unfinished: [GrowingEntry, Part][] = [];
-    // Page by page: as ldapts has them, entries take several times the memory.
+    // Convert page by page, because ldapts's entries take several times the memory.
     for await (const { searchEntries, searchReferences } of pages) {
       for (const found of searchEntries) {
         const entry: GrowingEntry = { dn: found.dn, attributes: {} };
@@ -107,10 +109,10 @@ async function search(
   });
 }
 
-/** `(& (a=1) (b=2) )`, as people type it and `ldapsearch` takes it. A value has no parenthesis as it is (RFC 4515 §3). */
+/** Accepts `(& (a=1) (b=2) )`, as `ldapsearch` does. Values cannot contain unescaped parentheses (RFC 4515 §3). */
 const withoutGaps = (filter: string): string => filter.trim().replace(/(\)|\([&|!])\s+(?=[()])/g, '$1');
 
-/** `Z\\c3\\bcrich` is `Zürich` (RFC 4515 §3): ldapts takes each of the two octets for a letter. */
+/** Decodes `Z\\c3\\bcrich` to `Zürich` (RFC 4515 §3), because ldapts would treat each byte as a character. */
 const readableFilter = (filter: string): string =>
   filter.replace(/(?:\\[89a-f][0-9a-f])+/gi, (run) => {
     const text = Buffer.from(run.replaceAll('\\', ''), 'hex');
@@ -122,18 +124,18 @@ interface GrowingEntry {
   readonly attributes: Record<string, Uint8Array[]>;
 }
 
-/** `member;range=0-1499`: the server has more values of `member`, and gives them when it is asked for those behind. */
+/** A ranged attribute such as `member;range=0-1499`. The remaining values need further requests. */
 interface Part {
   readonly attribute: string;
   readonly to: number;
   readonly count: number;
 }
 
-/** What was asked for and is not there comes as an empty list, perhaps under another spelling. */
+/** A requested attribute that does not exist comes back as an empty list, possibly spelled differently. */
 const isAbsent = (values: Entry[string] | undefined): boolean =>
   values === undefined || (Array.isArray(values) && values.length === 0);
 
-/** Adds the values of `found`; gives the attributes of which these are only a part. */
+/** Adds the values of `found`, and returns the attributes that have more. */
 function take({ attributes }: GrowingEntry, found: Entry): Part[] {
   const parts: Part[] = [];
   for (const title in found) {
@@ -141,7 +143,7 @@ function take({ attributes }: GrowingEntry, found: Entry): Part[] {
     if (title === 'dn' || isAbsent(some)) continue;
     const key = title.replace(/;.*/, '').toLowerCase();
     const values = (Array.isArray(some) ? some : [some]).map((one) => Buffer.from(one as string));
-    if (key === '__proto__') continue; // No attribute is called so (RFC 4512 §1.4).
+    if (key === '__proto__') continue; // Not a valid attribute name (RFC 4512 §1.4).
     attributes[key] = Object.hasOwn(attributes, key) ? attributes[key]!.concat(values) : values;
     const part = partOf(title);
     if (part) parts.push(part);
@@ -159,14 +161,14 @@ async function readRest(client: Client, entry: GrowingEntry, first: Part): Promi
     });
     const [title, more] =
       Object.entries(searchEntries[0] ?? {}).find(([title]) => /;range=/i.test(title)) ?? [];
-    // It was said that there is more: a list that ends here would be half a list.
+    // The server announced more values, so stopping here would truncate the list.
     if (title === undefined || more === undefined || isAbsent(more))
       throw new Error(`it gives only a part of ${part.attribute} of ${dn}`);
     [part] = take(entry, { dn, [title]: more });
   }
 }
 
-/** Null: all values are there, as behind `range=1500-*`. */
+/** Returns null if no more values follow, as after `range=1500-*`. */
 function partOf(title: string): Part | null {
   const [, attribute = '', from, to] = /^([^;]+)(?:;.*)?;range=(\d+)-(\d+)$/i.exec(title) ?? [];
   return to === undefined ? null : { attribute, to: Number(to), count: Number(to) - Number(from) + 1 };
@@ -186,7 +188,7 @@ export async function getFromDirectory(
   return { kind: 'ok', bytes, mediaType: '' };
 }
 
-/** RFC 4516 §2: `ldap://host:port/dn?attributes?scope?filter`. Null: nothing that could be asked for. */
+/** Parses `ldap://host:port/dn?attributes?scope?filter` (RFC 4516 §2). Returns null if it is invalid or names no attribute. */
 export function readDirectoryUrl(
   text: string,
 ): Pick<DirectorySearch, 'server' | 'base' | 'scope' | 'filter' | 'attributes'> | null {
@@ -207,6 +209,6 @@ export function readDirectoryUrl(
       attributes: names,
     };
   } catch {
-    return null; // A percent sign that stands for nothing.
+    return null; // Invalid percent-encoding.
   }
 }

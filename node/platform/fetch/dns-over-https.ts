@@ -1,4 +1,4 @@
-/** The addresses of a name by DNS over HTTPS (RFC 8484), for a gateway that reaches the Internet only through a proxy. */
+/** Resolves names by DNS over HTTPS (RFC 8484), for a gateway that reaches the Internet only through a proxy. */
 import type { IncomingMessage } from 'node:http';
 import { decode, encode, RECURSION_DESIRED } from 'dns-packet';
 
@@ -7,12 +7,12 @@ const MESSAGE_BYTES_MAX = 65_535; // §6
 
 type Post = (query: Buffer) => Promise<IncomingMessage>;
 
-/** Empty: the name has no address. Rejects if the resolver does not say. */
+/** Returns an empty list if the name has no address. Rejects if the lookup fails. */
 export async function addressesByHttps(name: string, post: Post): Promise<string[]> {
   try {
     return (await Promise.all([ask(name, 'A', post), ask(name, 'AAAA', post)])).flat();
   } catch (error) {
-    // Without its code: that would be about the resolver's host.
+    // Drop the error code, which would refer to the resolver's own host.
     throw new Error(`fetch.proxy.dnsOverHttps gives no answer for ${name}: ${(error as Error).message}`);
   }
 }

@@ -1,9 +1,9 @@
 /**
- * One question to a DNS resolver, and whether it has validated the answer (RFC 4035 §3.2.3; RFC 6840 §5.7: who sets AD in a
- * question wants to know).
+ * Sends one DNS query and reports whether the resolver validated the answer (the AD bit: RFC 4035 §3.2.3, RFC 6840
+ * §5.7).
  *
- * By TCP: keys in DNS are larger than a datagram, and a stranger cannot slip in an answer. The resolver's word counts as
- * much as the way to it: it belongs on this machine or in the own network.
+ * It uses TCP, because keys in DNS exceed a datagram and TCP resists spoofing. The AD bit is only as trustworthy as the
+ * path to the resolver, which should be on this machine or the internal network.
  */
 import { Resolver as SystemResolver } from 'node:dns/promises';
 import { once } from 'node:events';
@@ -21,7 +21,7 @@ export interface Resolver {
 export const TXT = 16;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
-/** Text by the system's resolver, for whoever does not need to know whether it was validated. */
+/** Looks up TXT records through the system resolver, without DNSSEC validation. */
 export function querySystemTxt({ name, timeoutMs }: { name: string; timeoutMs: number }): Promise<DnsResult> {
   const system = new SystemResolver({ timeout: Math.ceil(timeoutMs / 2), tries: 2 });
   return bounded(timeoutMs, async () => {

@@ -1,8 +1,8 @@
 /**
- * Records of other domains as Node gives them, for the checks of mail: answers are kept for a minute, and a resolver that
- * answers nothing any more is not waited for again and again.
+ * DNS lookups for checking incoming mail. Results are cached for a minute, and lookups fail fast while the resolver is
+ * down.
  *
- * By the resolver of the settings, else the system's. Nothing here is validated by DNSSEC (dns-query.ts does that).
+ * Uses the configured resolver, or else the system's. For DNSSEC validation, see dns-query.ts.
  */
 
 import { lookup, Resolver } from 'node:dns/promises';
@@ -16,16 +16,16 @@ interface Question {
   readonly name: string;
   readonly type: RecordType;
   readonly timeoutMs: number;
-  /** Not from memory. */
+  /** Bypasses the cache. */
   readonly fresh?: boolean | undefined;
 }
 
-const KEPT_MS = 60_000; // Shorter than most records live; a burst of mails of one domain asks once.
+const KEPT_MS = 60_000; // Shorter than most TTLs, yet a burst of mail from one domain needs only one lookup.
 const FAILED_KEPT_MS = 5_000;
 const KEPT_MAX = 10_000;
 const TRY_MS = 2_000;
 const TRIES = 3;
-/** So many questions without any answer: it is not the other domains' servers that are silent. */
+/** This many timeouts in a row indicate that the resolver itself is down. */
 const UNANSWERED_MAX = 8;
 const SILENT_MS = 20_000;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);

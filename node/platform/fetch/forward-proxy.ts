@@ -1,7 +1,7 @@
 /**
- * Speaks to a forward proxy: a tunnel by CONNECT for HTTPS (RFC 9110 §9.3.6), the absolute form for HTTP (RFC 9112 §3.2.2).
+ * Connects through a forward proxy: CONNECT for HTTPS (RFC 9110 §9.3.6), the absolute form for HTTP (RFC 9112 §3.2.2).
  *
- * Errors: whatever the proxy itself says or suffers is a `ProxyError`, so that it is never taken for the server's response.
+ * Every response or failure of the proxy itself is a `ProxyError`, so that it is never mistaken for the server's.
  */
 import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
@@ -16,7 +16,7 @@ import { type TlsTrust, tlsOptions } from './trust-options.ts';
 const AUTHENTICATION_REQUIRED = 407;
 
 export class ProxyError extends Error {
-  /** `ENOTFOUND`: the server's name does not exist. `EUNRESOLVED`: nobody can tell whether it does. */
+  /** `ENOTFOUND`: the server's name does not exist. `EUNRESOLVED`: it is unknown whether it does. */
   readonly code: 'EPROXY' | 'ENOTFOUND' | 'EUNRESOLVED';
   constructor(message: string, code: ProxyError['code'] = 'EPROXY') {
     super(message);
@@ -63,7 +63,7 @@ export async function connectToProxy({ proxy, trust, silenceMs, signal }: ProxyU
   }
 }
 
-/** Resolves with a connection to the server of `url`, on which TLS can begin. */
+/** Resolves with a tunnel to the server of `url`, ready for the TLS handshake. */
 export async function openTunnel(url: URL, use: ProxyUse): Promise<Socket> {
   const socket = await connectToProxy(use);
   const target = `${url.hostname}:${url.port || 443}`;

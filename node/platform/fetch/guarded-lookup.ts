@@ -1,9 +1,9 @@
-/** Where a connection may go: judged by the address that it is really made to, after the name was resolved. */
+/** Applies the address guard to a connection, after name resolution. */
 import { lookup } from 'node:dns';
 import { type BlockList, isIP, type LookupFunction } from 'node:net';
 import { mayConnect } from './address-guard.ts';
 
-/** It was never tried, and trying again does not help. */
+/** The guard blocked the connection. Retrying will not help. */
 export class Refused extends Error {}
 
 export type MayConnect = (address: string) => boolean;
@@ -14,7 +14,7 @@ export const refuseInside = (host: string, also: BlockList | null): void =>
 export const guardedLookup = (also: BlockList | null): LookupFunction =>
   lookupAmong((address) => mayConnect(address, also));
 
-/** For hosts that are given by number: these are never looked up. */
+/** For IP literals, which bypass the lookup function. */
 export function refuseUnless(host: string, may: MayConnect): void {
   const address = host.replace(/^\[|\]$/g, '');
   if (isIP(address) && !may(address)) throw new Refused(`address ${address}`);

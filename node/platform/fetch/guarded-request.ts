@@ -1,4 +1,4 @@
-/** The HTTP calls of the fetch port: one request by the client, with its body read up to a cap. */
+/** The HTTP calls of the fetch port. Each sends one request and reads the body up to a limit. */
 import type { IncomingMessage } from 'node:http';
 import type { BlockList } from 'node:net';
 import { mayConnect } from './address-guard.ts';
@@ -17,7 +17,7 @@ import { parseRetryAfter } from './retry-after.ts';
 
 const SILENCE_MS = 30_000;
 const NOT_MODIFIED = 304;
-/** What can be sent back in a header field. */
+/** Values that are safe to send back in a header. */
 const VALIDATOR = /^[\x20-\x7e]{1,1000}$/;
 
 export function guardedGet(

@@ -1,9 +1,8 @@
 /**
- * The one HTTP client for servers outside the gateway. Each request has a connection of its own, and every hop of a redirect
- * passes the address guard.
+ * The only HTTP client for external servers (docs/development/adr/0021-one-http-client.md). Each request has its own
+ * connection, and every redirect passes the address guard.
  *
- * Errors: rejects with `Refused` for an address that was not tried, with `Silence` or `ProxyError`, or with the error of the network or of TLS.
- * See:    docs/development/adr/0021-one-http-client.md
+ * Rejects with `Refused` for a blocked address, with `NoResponse` or `ProxyError`, or with a network or TLS error.
  */
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
@@ -19,8 +18,7 @@ import type { Redirects } from './port.ts';
 import { chooseProxy, type Names, systemNames } from './proxy-guard.ts';
 import { tlsOptions } from './trust-options.ts';
 
-/** Which request follows a redirect (RFC 9110 §15.4). Pure. */
-const REDIRECTS_MAX = 10; // As many as Go's client follows; a longer chain is a loop.
+const REDIRECTS_MAX = 10; // The same limit as Go's client.
 
 const REDIRECT_STATUSES = new Set([301, 302, 303, 307, 308]);
 const SEE_OTHER = 303;
@@ -37,10 +35,11 @@ export interface Hop {
 }
 
 /**
- * Null: this response is the final one. Throws for a redirect that `redirects` forbids.
+ * The request that follows a redirect (RFC 9110 §15.4), or null if this response is final. Throws if `redirects`
+ * forbids the redirect.
  *
- * Only 303 turns a POST into a GET. After 301 and 302 it stays a POST, as §15.4.2 allows: without its body, an OCSP or time stamp
- * request means nothing.
+ * Only 303 turns a POST into a GET. After 301 and 302 it stays a POST, as §15.4.2 allows, because an OCSP or timestamp
+ * request is useless without its body.
  */
 export function nextHop(
   hop: Hop,
@@ -49,7 +48,7 @@ export function nextHop(
   redirects: Redirects,
 ): Hop | null {
   if (redirects === 'none' || location === undefined || !REDIRECT_STATUSES.has(status)) return null;
-  // After a POST, these two lead to a sign-in page as often as to a result: its 200 would not confirm the delivery.
+  // After a POST, these often lead to a sign-in page, whose 200 would not confirm delivery.
   if (redirects.startsWith('moved') && (status === 302 || status === SEE_OTHER)) return null;
   const url = URL.parse(location, hop.url.href);
   if (url === null || !/^https?:$/.test(url.protocol)) throw new Error('redirect to an invalid address');
@@ -78,20 +77,20 @@ const USER_AGENT = { 'user-agent': `Sealgate/${VERSION}` };
 
 export interface HttpRequest extends Hop {
   readonly redirects: Redirects;
-  /** PEM: the CAs that the server's certificate must be from, instead of the built-in ones. */
+  /** PEM: the only CAs to trust, instead of the built-in ones. */
   readonly trust?: string | undefined;
-  /** PEM: without `trust`, CAs that count in addition to the built-in ones. */
+  /** PEM: CAs to trust in addition to the built-in ones. Ignored if `trust` is set. */
   readonly alsoTrust?: string | undefined;
-  /** How long the connection may carry nothing, also while the body is read. */
+  /** The idle timeout, which also applies while the body is read. */
   readonly silenceMs: number;
   readonly signal: AbortSignal;
 }
 
-/** As the section `fetch` of the settings has it. */
+/** From the `fetch` section of the settings. */
 export interface HttpSettings {
   readonly proxy?: ProxySettings | undefined;
   readonly tlsCaFile?: string | undefined;
-  /** What resolves names in front of a proxy. Absent: the system. */
+  /** Resolves names before a proxy is used. Defaults to the system resolver. */
   readonly names?: Names;
 }
 
@@ -99,12 +98,12 @@ interface HttpRoute extends HttpSettings {
   readonly may: MayConnect;
 }
 
-/** Resolves with the last response as soon as its header has arrived. The caller reads or destroys it. */
+/** Resolves with the final response once its headers have arrived. The caller must read or destroy it. */
 export async function sendHttp(request: HttpRequest, route: HttpRoute): Promise<IncomingMessage> {
   let hop: Hop = request;
   for (let count = 0; count <= REDIRECTS_MAX; count++) {
     const response = await sendOnce({ ...request, ...hop }, route).catch((error: NodeJS.ErrnoException) => {
-      // The host that the caller named exists.
+      // Do not report ENOTFOUND: the caller's own host exists.
       if (count > 0 && (error.code === 'ENOTFOUND' || error.code === 'EUNRESOLVED'))
         throw new Error(`redirect to unknown host ${hop.url.host}`);
       throw error;
@@ -154,7 +153,7 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
       throw Object.assign(error, { isProxied: true });
     });
   }
-  // A cache must check its copy with the server: a stale CRL would hide a revocation.
+  // Make caches revalidate, because a stale CRL would hide a revocation.
   const proxied = { ...request, headers: { ...request.headers, ...headers, 'cache-control': 'max-age=0' } };
   const response = await sendOn(await connectToProxy(use), proxied, url.origin);
   if (!isFromProxy(response)) return response;
@@ -180,7 +179,7 @@ function namesOf(route: HttpRoute, { silenceMs, signal }: HttpRequest): Names {
   return { ...names, outsideAddressesOf: (host) => addressesByHttps(host, post) };
 }
 
-/** `origin`: for a proxy, which needs the whole URL. */
+/** `origin` is for a proxy, which needs the absolute URL. */
 function sendOn(socket: Socket, wanted: HttpRequest, origin = ''): Promise<IncomingMessage> {
   const { url, method, headers, body, silenceMs, signal } = wanted;
   socket.on('error', () => {}); // The request reports it, once it has the socket.

@@ -1,23 +1,23 @@
-/** What a directory has refused, in words: servers often send a number alone (RFC 4511, appendix A). */
+/** Explanations of LDAP result codes, since servers often send only the number (RFC 4511, appendix A). */
 const WORDS: Readonly<Record<number, string>> = {
-  1: 'it wants a sign-in before it answers',
-  3: 'it took too long for the server',
-  4: 'it is more than the server gives to this user: raise the size limit there (OpenLDAP: size.prtotal=unlimited in olcLimits), or read less by base or filter',
-  8: 'the server takes a password by TLS only: use ldaps:// or StartTLS',
-  10: 'this place (base) is on another server',
-  11: 'it is more than the server allows',
-  13: 'the server answers by TLS only: use ldaps:// or StartTLS',
-  32: 'there is nothing in the directory at this place (base)',
-  34: 'this is no name in a directory (DN)',
+  1: 'the server requires a user name and password',
+  3: "the server's time limit was exceeded",
+  4: 'the size limit for this user was exceeded: raise it on the server (OpenLDAP: size.prtotal=unlimited in olcLimits), or narrow the base or filter',
+  8: 'the server accepts passwords only over TLS: use ldaps:// or StartTLS',
+  10: 'the search base is on another server',
+  11: 'an administrative limit of the server was exceeded',
+  13: 'the server requires TLS: use ldaps:// or StartTLS',
+  32: 'the search base does not exist',
+  34: 'invalid distinguished name (DN)',
   48: 'this sign-in is not allowed',
   49: 'wrong user or password',
-  50: 'this user may not do it',
+  50: 'this user has insufficient access rights',
   51: 'the server is busy',
-  52: 'the server does not answer questions now',
-  53: 'the server will not do this',
+  52: 'the server is unavailable',
+  53: 'the server is unwilling to perform this operation',
 };
 
-/** Why Active Directory lets nobody in: `data 52e` in its text is a number of Windows (winerror.h), in hexadecimal. */
+/** Active Directory's reasons for a failed bind. `data 52e` in its message is a Windows error code (winerror.h) in hexadecimal. */
 const SIGN_IN: Readonly<Record<string, string>> = {
   '525': 'the directory does not know this user',
   '52e': 'wrong user or password',
@@ -31,7 +31,7 @@ const SIGN_IN: Readonly<Record<string, string>> = {
   '775': 'this account is locked after too many wrong passwords',
 };
 
-/** An error with the server's own words behind ours, and its number; any other stays what it is. */
+/** Prefixes an LDAP error with its explanation and keeps its code. Other errors are returned unchanged. */
 export function describeLdapError(error: Error & { readonly code?: unknown }): Error {
   const { code, message } = error;
   const words = typeof code === 'number' ? WORDS[code] : undefined;
@@ -42,7 +42,7 @@ export function describeLdapError(error: Error & { readonly code?: unknown }): E
   return Object.assign(new Error(reason || (output === '' ? words : `${words} (${output})`)), { code });
 }
 
-/** Of a server that has not said a word of LDAP: a port for TLS hangs up on whoever speaks in clear, and the other way round. */
+/** Explains a connection that closed before any LDAP response, which usually means TLS on a plaintext port or the reverse. */
 export function withoutAnswer(error: Error & { readonly code?: unknown }, server: string): Error {
   const { code, message } = error;
   const errorOf = (words: string): Error => Object.assign(new Error(words), { code });

@@ -1,26 +1,27 @@
 /**
- * What other processes may ask of the `fetch` process: octets from an address that a stranger may have chosen.
+ * The interface of the `fetch` process, which retrieves data from untrusted addresses.
  *
- * Shape:  URL → body, undecoded and unverified; the caller checks every signature.
- * Units:  `timeoutMs` for the whole transfer, redirects included; `bytesMax` bytes of body, inclusive.
- * Errors: never rejects for the network's sake. `timeout` and `failed` mean that the server could not be asked, and may be tried
- *         again. `refused` (by the guard: scheme, private address) and `too-large` need an operator.
+ * Bodies are returned undecoded and unverified; the caller checks any signature. `timeoutMs` covers the whole transfer,
+ * including redirects, and `bytesMax` is inclusive.
+ *
+ * Network errors never reject. `timeout` and `failed` may be retried. `refused` (by the guard, for a scheme or private
+ * address) and `too-large` need an operator.
  */
 export interface FetchFailure {
   readonly kind: 'timeout' | 'failed' | 'refused' | 'too-large';
   readonly detail: string;
-  /** The host that the request names does not exist. */
+  /** The requested host does not exist. */
   readonly isNoName?: true;
   /**
-   * The system's or TLS's own word (`ECONNREFUSED`), or the number that a directory gave (RFC 4511, appendix A). Behind a proxy
-   * also `EPROXY`, and `EUNRESOLVED` for a host that may not exist or may be down.
+   * The system or TLS error code (`ECONNREFUSED`), or an LDAP result code (RFC 4511, appendix A). Behind a proxy, also
+   * `EPROXY`, or `EUNRESOLVED` for a host that is either unknown or down.
    */
   readonly code?: string;
   /** It happened inside a proxy's tunnel: an untrusted certificate may be the proxy's own. */
   readonly isProxied?: true;
   /** The HTTP status, if that is the failure. */
   readonly status?: number;
-  /** From `Retry-After`, unchecked: cap it. */
+  /** From `Retry-After`. Untrusted, so cap it. */
   readonly retryAtMs?: number;
 }
 
@@ -67,7 +68,7 @@ export type ExchangeResult =
       readonly status: number;
       readonly headers: Readonly<Record<string, readonly string[]>>;
       readonly bytes: Uint8Array;
-      /** From `Retry-After`, unchecked: cap it. */
+      /** From `Retry-After`. Untrusted, so cap it. */
       readonly retryAtMs?: number;
     }
   | FetchFailure;
@@ -75,23 +76,23 @@ export type ExchangeResult =
 interface Limits {
   /** At most an hour. */
   readonly timeoutMs: number;
-  /** How long the server may send nothing. Absent: 30 seconds for HTTP, no limit for LDAP. */
+  /** The idle timeout. Defaults to 30 seconds for HTTP and to none for LDAP. */
   readonly silenceMs?: number | undefined;
   readonly bytesMax: number;
 }
 
 interface UrlRequest extends Limits {
   readonly url: string;
-  /** Absent: `any` for `get`, `moved` for `post`, `no-downgrade` for `exchange`. */
+  /** Defaults to `any` for `get`, `moved` for `post`, and `no-downgrade` for `exchange`. */
   readonly redirects?: Redirects | undefined;
-  /** PEM: the CAs that an HTTPS server's certificate must be from, instead of the built-in ones. */
+  /** PEM: the only CAs to trust, instead of the built-in ones. */
   readonly trust?: string | undefined;
-  /** PEM: without `trust`, CAs that count in addition to the built-in ones. */
+  /** PEM: CAs to trust in addition to the built-in ones. Ignored if `trust` is set. */
   readonly alsoTrust?: string | undefined;
 }
 
 export interface GetRequest extends UrlRequest {
-  /** Of the copy that the caller has; LDAP ignores them. */
+  /** From the caller's cached copy. Ignored for LDAP. */
   readonly validators?: Validators | undefined;
 }
 
@@ -116,29 +117,29 @@ export interface DirectoryServer extends Limits {
   /** `ldap://host:port` or `ldaps://host:port`. */
   readonly server: string;
   readonly startTls?: boolean;
-  /** PEM; whom the server's certificate must be from, instead of the built-in authorities. */
+  /** PEM: the only CAs to trust, instead of the built-in ones. */
   readonly trust?: string | undefined;
-  /** Absent: anonymous. */
+  /** If absent, the connection is anonymous. */
   readonly user?: { readonly dn: string; readonly password: string } | undefined;
 }
 
 export interface DirectorySearch extends DirectoryServer {
   readonly base: string;
   readonly scope: 'base' | 'one' | 'sub';
-  /** RFC 4515; whoever puts a text into it escapes it. */
+  /** RFC 4515. The caller must escape values. */
   readonly filter: string;
   readonly attributes: readonly string[];
-  /** More is left out; of all pages together, refused. */
+  /** Further entries are omitted. A paged search fails instead. */
   readonly entriesMax: number;
-  /** Asked for page by page: what a directory gives at once is often some thousand entries. */
+  /** Use paged results, since servers limit a single response to about a thousand entries. */
   readonly inPages?: boolean;
-  /** `host` or `host:port` of other servers that are asked, too, where this one refers to them; they get the same sign-in. */
+  /** The `host` or `host:port` of servers whose referrals are followed, with the same credentials. */
   readonly follow?: readonly string[];
 }
 
 export interface DirectoryEntry {
   readonly dn: string;
-  /** By the name of the attribute in lower case, without options as `;binary`. */
+  /** By lower-case attribute name, without options such as `;binary`. */
   readonly attributes: Readonly<Record<string, readonly Uint8Array[]>>;
 }
 
@@ -146,12 +147,12 @@ export type DirectoryResult =
   | {
       readonly kind: 'ok';
       readonly entries: readonly DirectoryEntry[];
-      /** Other servers that it refers to for more, and that `follow` does not name. */
+      /** Referrals that were not followed. */
       readonly notAsked?: readonly string[];
     }
   | FetchFailure;
 
-/** Values that go and come; all others stay. */
+/** Values to add and remove. All others stay. */
 export interface DirectoryChange {
   readonly dn: string;
   readonly values: readonly {
@@ -166,16 +167,16 @@ export interface DirectoryChanges extends DirectoryServer {
 }
 
 export type DirectoryChangeResult =
-  /** `refused`: entries that the server did not let us change, and why; all others are changed. */
+  /** `refused` lists the entries that the server would not change. All others were changed. */
   | { readonly kind: 'ok'; readonly refused: readonly { readonly dn: string; readonly detail: string }[] }
   | FetchFailure;
 
 export type DnsResult =
   | {
       readonly kind: 'ok';
-      /** The resolver has validated the answer by DNSSEC, also one without records. */
+      /** Whether the resolver validated the answer with DNSSEC, even an empty one. */
       readonly validated: boolean;
-      /** RDATA of the records of the type that was asked for; of a TXT record its text. */
+      /** The RDATA of the matching records, or the text of TXT records. */
       readonly records: readonly Uint8Array[];
     }
   | FetchFailure;
@@ -183,44 +184,47 @@ export type DnsResult =
 export type RecordType = 'A' | 'AAAA' | 'MX' | 'TXT' | 'PTR' | 'CNAME';
 
 export type RecordsResult =
-  /** As `dns.resolve` of Node gives them for the type. */
+  /** In the format of `dns.resolve` for the type. */
   | { readonly kind: 'ok'; readonly records: readonly unknown[] }
-  /** There is no such name, or it has no record of this type. */
+  /** The name does not exist, or has no record of this type. */
   | { readonly kind: 'none'; readonly code: 'ENOTFOUND' | 'ENODATA' }
   | FetchFailure;
 
 export type SecureType = 'MX' | 'A' | 'AAAA' | 'TLSA' | 'CNAME' | 'TXT';
 
 export interface SecureAnswer {
-  /** As `node:dns` gives them; TLSA and CNAME as they stand in the packet. */
+  /** In the format of `node:dns`, except that TLSA and CNAME are as decoded from the packet. */
   readonly records: readonly unknown[];
-  /** Every record on the way is signed, also the word that there is none. */
+  /** Every record in the chain is signed, including a denial of existence. */
   readonly isSecure: boolean;
-  /** The name that the records belong to, behind all aliases. */
+  /** The records' owner name, after following aliases. */
   readonly owner: string;
 }
 
 export type SecureResult = ({ readonly kind: 'ok' } & SecureAnswer) | FetchFailure;
 
 export interface FetchPort {
-  /** By http, https, ldap and ldaps (RFC 4516: the first value of the first attribute that the address names). */
+  /** Supports http, https, ldap and ldaps. For LDAP it returns the first value of the URL's first attribute (RFC 4516). */
   get(request: GetRequest): Promise<FetchResult>;
   /** Delivers a body; any 2xx is `ok`. After 429 or 503, requests to this URL fail at once until `Retry-After`, an hour at most. */
   post(request: PostRequest): Promise<FetchResult>;
   /** For protocols on top of HTTP. */
   exchange(request: ExchangeRequest): Promise<ExchangeResult>;
   searchDirectory(request: DirectorySearch): Promise<DirectoryResult>;
-  /** By TLS only. */
+  /** Requires TLS. */
   changeDirectory(request: DirectoryChanges): Promise<DirectoryChangeResult>;
-  /** `type`: its number (RFC 1035 §3.2.2). Asks the resolver of the settings; where none is set, text alone, the system's. */
+  /**
+   * `type` is the numeric record type (RFC 1035 §3.2.2). Uses the configured resolver; without one, only TXT works,
+   * through the system resolver.
+   */
   askDns(request: { name: string; type: number; timeoutMs: number }): Promise<DnsResult>;
-  /** Whether or not the answer was validated; it may be a minute old, unless a fresh one is wanted. */
+  /** Not validated, and cached for up to a minute unless `fresh` is set. */
   dnsRecords(request: {
     name: string;
     type: RecordType;
     timeoutMs: number;
     fresh?: boolean;
   }): Promise<RecordsResult>;
-  /** As `send` looks things up for the way to a mail server; by the system's resolver, where none validates, nothing is secure. */
+  /** Resolves as `send` does for delivery. Without a validating resolver, no answer is secure. */
   secureRecords(request: { name: string; type: SecureType }): Promise<SecureResult>;
 }

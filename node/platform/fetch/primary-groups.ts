@@ -1,6 +1,6 @@
 /**
- * The primary group of accounts: it stands neither in their `memberOf` nor among its own members. Active Directory has its number in
- * `primaryGroupID`, accounts of Unix in `gidNumber` (RFC 2307).
+ * Resolves each account's primary group, which appears neither in `memberOf` nor in the group's member list. Active
+ * Directory has its number in `primaryGroupID`, and Unix accounts in `gidNumber` (RFC 2307).
  */
 import { filterText } from './filter-text.ts';
 import type { DirectoryEntry, DirectoryResult } from './port.ts';
@@ -8,14 +8,14 @@ import { securityId } from './security-id.ts';
 
 export const PRIMARY_GROUP_ATTRIBUTES = ['primaryGroupID', 'objectSid', 'gidNumber', 'uid'];
 
-const GROUPS_AT_ONCE = 40; // A filter with more is longer than `fetch` takes.
+const GROUPS_AT_ONCE = 40; // A longer filter would exceed the limit of `fetch`.
 const NO_SUCH_OBJECT = '32';
-const NUMBERS_MAX = 1000; // With more, each account has a group of its own: one question for all groups is less.
+const NUMBERS_MAX = 1000; // More suggests a private group per account, and one search for all groups is cheaper.
 
-/** For groups in the same directory. */
+/** Searches for groups in the same directory. */
 type Search = (filter: string, attributes: readonly string[]) => Promise<DirectoryResult>;
 
-/** Adds it to `memberof`. */
+/** Adds the primary group to `memberof`. */
 export async function withPrimaryGroups(
   entries: readonly DirectoryEntry[],
   search: Search,
@@ -59,7 +59,7 @@ async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search
   for (let at = 0; at < some.length; at += GROUPS_AT_ONCE) {
     const request = some.slice(at, at + GROUPS_AT_ONCE).map((number) => `(gidNumber=${number})`);
     const end = await search(`(&(objectClass=posixGroup)(|${request.join('')}))`, ['gidNumber']);
-    if (end.kind === 'failed' && end.code === NO_SUCH_OBJECT) break; // This user sees people alone.
+    if (end.kind === 'failed' && end.code === NO_SUCH_OBJECT) break; // The bind user cannot see groups.
     if (end.kind !== 'ok') return end;
     found = found.concat(end.entries);
   }
@@ -67,7 +67,7 @@ async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search
   return {
     kind: 'ok',
     entries: entries.map((entry) => {
-      // The group that only has the name of the account says nothing.
+      // Skip the user's private group.
       const own = (groups.get(numberOf(entry)) ?? []).filter(
         ({ dn }) => !dn.startsWith(`cn=${textOf(entry, 'uid')},`),
       );
@@ -89,7 +89,7 @@ const inGroups = ({ dn, attributes }: DirectoryEntry, names: readonly Uint8Array
   attributes: { ...attributes, memberof: [...(attributes.memberof ?? []), ...names] },
 });
 
-/** In the domain of the account: only the last number is another one. */
+/** The group's SID is the account's with the last number replaced. */
 function primaryGroup({ attributes }: DirectoryEntry): string | null {
   const [number] = attributes.primarygroupid ?? [];
   const own = securityId(attributes.objectsid?.[0] ?? new Uint8Array());

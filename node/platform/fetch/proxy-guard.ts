@@ -1,8 +1,8 @@
 /**
- * The address guard in front of a forward proxy, and the choice between the proxy and a direct connection.
+ * Applies the address guard before a forward proxy is used, and chooses between the proxy and a direct connection.
  *
- * The proxy picks the address, so all addresses of a name must pass. A name that this machine cannot resolve is looked up through the
- * proxy where a resolver is set for that; otherwise it is judged by its form.
+ * The proxy picks the address, so all addresses of a name must pass. A name that this machine cannot resolve is looked
+ * up through the proxy if a resolver is configured for that; otherwise only its form is checked.
  */
 import { lookup, resolveNs } from 'node:dns/promises';
 import { isIP } from 'node:net';
@@ -19,7 +19,7 @@ const LOOKUP_MS = 2000; // Behind a firewall that drops DNS, the system resolver
 export interface Names {
   addressesOf(host: string): Promise<readonly string[]>;
   nameServersOf(domain: string): Promise<readonly string[]>;
-  /** Empty: the name has no address. */
+  /** Returns an empty list if the name has no address. */
   outsideAddressesOf?(host: string): Promise<readonly string[]>;
 }
 
@@ -34,7 +34,7 @@ export interface ProxyChoice {
   readonly unresolved?: 'absent' | 'unknown';
 }
 
-/** `host`: without brackets; an address has passed `may` already. Throws `Refused`. */
+/** `host` has no brackets, and an IP literal must already have passed the guard. Throws `Refused`. */
 export async function chooseProxy(
   host: string,
   except: readonly string[],
@@ -49,7 +49,7 @@ export async function chooseProxy(
   if (typeof found === 'string' && names.outsideAddressesOf) found = await names.outsideAddressesOf(name);
   if (found.length === 0) throw Object.assign(new Error(`there is no host ${host}`), { code: 'ENOTFOUND' });
   if (typeof found === 'string') {
-    // A resolver that is cut off from the Internet denies every name, also that of the top-level domain.
+    // A resolver without Internet access denies every name, even that of the top-level domain.
     const top = name.slice(name.lastIndexOf('.') + 1);
     const isAbsent = found === 'ENOTFOUND' && typeof (await briefly(names.nameServersOf(top))) !== 'string';
     return { isDirect: false, unresolved: isAbsent ? 'absent' : 'unknown' };

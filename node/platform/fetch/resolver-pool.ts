@@ -1,15 +1,15 @@
 /**
- * Many questions to one resolver at once, on few connections (RFC 7766 §6.2.1): a new one for each would use up the file
- * descriptors here, and the few that resolvers keep for TCP there.
+ * Pipelines DNS queries over a few TCP connections (RFC 7766 §6.2.1). One connection per query would exhaust file
+ * descriptors here and TCP slots on the resolver.
  *
- * A resolver closes a connection that is idle, also while a question is on its way: that question is asked once more.
+ * A resolver may close an idle connection just as a query is sent, so a failed query is retried once.
  */
 import { connect, type Socket } from 'node:net';
 import { type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-packet';
 import type { Resolver } from './dns-query.ts';
 
 const LINES_MAX = 4;
-const BUSY = 30; // Unbound works on 32 questions of a connection at once.
+const BUSY = 30; // Unbound handles 32 concurrent queries per connection.
 const IDLE_MS = 5_000;
 const LENGTH_BYTES = 2;
 const IDS = 65_536;
@@ -17,7 +17,7 @@ const IDS = 65_536;
 interface Question {
   readonly name: string;
   readonly type: string;
-  /** Beside that recursion is desired. */
+  /** In addition to RD. */
   readonly flags: number;
 }
 
@@ -31,7 +31,7 @@ interface Line {
   readonly waiting: Map<number, Waiting>;
 }
 
-/** Rejects when there is no answer in time. */
+/** Rejects on timeout. */
 export type QueryResolver = (query: Question, timeoutMs: number) => Promise<Packet>;
 
 export function resolverPool(resolver: Resolver): QueryResolver {
@@ -69,7 +69,7 @@ export function resolverPool(resolver: Resolver): QueryResolver {
     return line;
   }
 
-  /** The one with least to do; another one when all are busy. */
+  /** The least busy connection, or a new one if all are busy. */
   function lineFor(): Line {
     const [best] = [...lines].sort((a, b) => a.waiting.size - b.waiting.size);
     return best && (best.waiting.size < BUSY || lines.size >= LINES_MAX) ? best : open();

@@ -34,7 +34,7 @@ export function retryHolds(nowMs: () => number): RetryHolds {
   };
 }
 
-/** When to contact a server again after a failed request. */
+/** The default delay after a failed request. */
 const USUAL_MS = 60_000;
 const MIN_MS = 1000;
 const MAX_MS = 3_600_000; // A wrong header must not switch a server off for days.
@@ -44,9 +44,11 @@ export function retryTime(nowMs: number, retryAtMs?: number): number {
   if (retryAtMs === undefined) return nowMs + USUAL_MS;
   return Math.min(Math.max(retryAtMs, nowMs + MIN_MS), nowMs + MAX_MS);
 }
-/** When a server wants to be asked again (RFC 9110 §10.2.3). Pure. */
 
-/** `field`: seconds, or a date. Null: absent or unreadable. The time may be in the past, or years ahead. */
+/**
+ * Parses seconds or a date (RFC 9110 §10.2.3). Returns null if the field is absent or invalid. The result may be in the
+ * past, or years ahead.
+ */
 export function parseRetryAfter(field: string | undefined, nowMs: number): number | null {
   if (field === undefined) return null;
   if (/^\d{1,9}$/.test(field)) return nowMs + Number(field) * 1000;

@@ -1,8 +1,9 @@
 /**
- * DNS as a resolver sees it that validates by DNSSEC: what there is, and whether the whole way to it is signed
- * (RFC 7672 §2.1). Its word counts as much as the way to it: it belongs on this machine or in the own network.
+ * DNS lookups through a DNSSEC-validating resolver: the records, and whether the whole chain is signed (RFC 7672 §2.1).
+ * The result is only as trustworthy as the path to the resolver, which should be on this machine or the internal
+ * network.
  *
- * Errors: `DnsFault`; a name or a record that is not there is an answer, not a fault.
+ * Failures reject with `DnsFault`. A missing name or record is an answer, not a failure.
  */
 import { resolve } from 'node:dns/promises';
 import { AUTHENTIC_DATA, CHECKING_DISABLED, type Packet } from 'dns-packet';
@@ -12,14 +13,14 @@ import type { Resolver } from './dns-query.ts';
 import type { SecureAnswer, SecureType } from './port.ts';
 import { resolverPool } from './resolver-pool.ts';
 
-const ANSWER_MS_MAX = 20_000; // A resolver that starts cold asks a dozen servers; the mail waits for it.
+const ANSWER_MS_MAX = 20_000; // A resolver with a cold cache queries a dozen servers.
 const ALIASES_MAX = 10;
 
 export type SecureDns = (name: string, type: SecureType) => Promise<SecureAnswer>;
 
 export class DnsFault extends Error {
   readonly code = 'EDNSSEC';
-  /** The message, which others may wrap. */
+  /** The original message, since callers may wrap the error. */
   readonly detail: string;
   constructor(detail: string) {
     super(detail);
@@ -29,14 +30,14 @@ export class DnsFault extends Error {
 
 const DNS_PORT = 53;
 
-/** Null: DANE is not wanted, or no resolver is named that validates. */
+/** Returns null if DANE is disabled or no validating resolver is configured. */
 export function secureDnsOf({ send, fetch }: Settings): SecureDns | null {
   const named = send.resolver ?? fetch.resolver ?? 'none';
   const resolver = named === 'none' ? null : writtenHost(named);
   return resolver && secureDns({ host: resolver.host, port: resolver.port ?? DNS_PORT });
 }
 
-/** By the system's resolver: nothing counts as signed. */
+/** Uses the system resolver, so no answer is secure. */
 export const insecureDns: SecureDns = async (name, type) => {
   const end = await resolve(name, type).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOTFOUND' || error.code === 'ENODATA') return [];
@@ -59,7 +60,7 @@ export function secureDns(resolver: Resolver): SecureDns {
     }
     const rcode = rcodeOf(packet);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') {
-      // What the resolver gives only to those who do not want it checked is there, and wrongly signed.
+      // If the query succeeds with checking disabled, the records exist but their signatures are bogus.
       const unchecked = await ask(name, type, CHECKING_DISABLED).catch(() => null);
       const isBogus = unchecked !== null && ['NOERROR', 'NXDOMAIN'].includes(rcodeOf(unchecked));
       throw new DnsFault(

@@ -1,10 +1,10 @@
-/** Security identifiers of Windows, as Active Directory keeps them (`objectSid`; MS-DTYP). Pure. */
+/** Parses Windows security identifiers as Active Directory stores them (`objectSid`; MS-DTYP). */
 
 const AUTHORITY_AT = 2;
 const PARTS_AT = 8;
 const PART_BYTES = 4;
 
-/** `S-1-5-21-…-513`; null: these octets are none. */
+/** Returns `S-1-5-21-…-513`, or null if the bytes are not a SID. */
 export function securityId(data: Uint8Array): string | null {
   const bytes = Buffer.from(data);
   const [revision, count = 0] = bytes;
@@ -14,6 +14,6 @@ export function securityId(data: Uint8Array): string | null {
   return ['S-1', authority, ...parts].join('-');
 }
 
-/** Of somebody in another forest, who is in a group here: `CN=S-1-5-21-…,CN=ForeignSecurityPrincipals,DC=…`. */
+/** The SID of a group member from another forest: `CN=S-1-5-21-…,CN=ForeignSecurityPrincipals,DC=…`. */
 export const foreignId = (dn: string): string | null =>
   /^CN=(S-1-5-21-[\d-]+),\s*CN=ForeignSecurityPrincipals,/i.exec(dn)?.[1] ?? null;

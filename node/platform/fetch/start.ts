@@ -1,6 +1,4 @@
-/**
- * The `fetch` process: the only one that opens connections to addresses which strangers chose. It holds nothing.
- */
+/** The `fetch` process, the only one that connects to untrusted addresses. It holds no keys. */
 import { z } from 'zod';
 import { writtenHost } from '#node/platform/config/written-settings.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
@@ -16,11 +14,11 @@ import { retryHolds } from './retry-after.ts';
 import { insecureDns, secureDnsOf } from './secure-dns.ts';
 
 const DNS_PORT = 53;
-const TRANSFER_MS_MAX = 3_600_000; // A CRL of 50 MB at 14 kB/s.
-const BODY_BYTES_MAX = 65_536; // Orders, and requests for certificates.
-const ENTRIES_MAX = 200_000; // Everybody in a large company, for a list of people.
+const TRANSFER_MS_MAX = 3_600_000; // A 50 MB CRL at 14 kB/s.
+const BODY_BYTES_MAX = 65_536; // Enough for ACME orders and certificate requests.
+const ENTRIES_MAX = 200_000; // All users of a large company.
 
-const CHANGES_MAX = 1000; // Entries that are changed by one request.
+const CHANGES_MAX = 1000; // Entries changed per request.
 
 const limits = z.strictObject({
   timeoutMs: z.number().int().positive().max(TRANSFER_MS_MAX),
@@ -31,7 +29,7 @@ const limits = z.strictObject({
     .positive()
     .max(64 * 1024 * 1024), // The largest public CRLs are below 50 MB.
 });
-const url = z.string().max(2048); // Longer ones are not found in real certificates.
+const url = z.string().max(2048); // Real certificates contain no longer URLs.
 const pem = z
   .string()
   .max(1024 * 1024)
@@ -155,7 +153,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
         const request = dnsRequest.parse(params);
         if (resolver) return queryDns(request, { host: resolver.host, port: resolver.port ?? DNS_PORT });
         if (request.type === TXT) return querySystemTxt(request);
-        return { kind: 'refused', detail: 'no resolver that validates is set (fetch.resolver)' };
+        return { kind: 'refused', detail: 'no validating resolver is configured (fetch.resolver)' };
       },
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'fetch fault'),

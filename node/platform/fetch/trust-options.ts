@@ -1,4 +1,4 @@
-/** How TLS checks a server whose CA an operator has named. */
+/** TLS options for verifying a server against CAs that an operator has configured. */
 
 import { isIP } from 'node:net';
 import {
@@ -12,20 +12,23 @@ import { LRUCache } from 'lru-cache';
 
 const CONTEXTS_MAX = 20;
 
-/** `trust`: PEM; absent: the built-in authorities. It counts also without the root above it: companies hand out the issuing one. */
+/**
+ * `trust` is PEM, and defaults to the built-in CAs. An intermediate CA is accepted without its root, because companies
+ * often distribute only that.
+ */
 export const trustOptions = (trust: string | undefined): SecureContextOptions =>
   trust === undefined ? {} : { ca: trust, allowPartialTrustChain: true };
 
-/** All PEM. */
+/** All values are PEM. */
 export interface TlsTrust {
-  /** The only CAs that count. */
+  /** The only CAs to trust. */
   readonly only?: string | undefined;
-  /** Without `only`: CAs that count in addition to the built-in ones. */
+  /** CAs to trust in addition to the built-in ones. Ignored if `only` is set. */
   readonly also: readonly string[];
   readonly identity?: { readonly certificate: string; readonly key: string } | undefined;
 }
 
-/** Reading the built-in CAs takes some 30 ms. */
+/** Cached, because loading the built-in CAs takes about 30 ms. */
 const contexts = new LRUCache<string, SecureContext>({ max: CONTEXTS_MAX });
 
 export function tlsOptions(host: string, { only, also, identity }: TlsTrust): ConnectionOptions {
@@ -40,9 +43,9 @@ export function tlsOptions(host: string, { only, also, identity }: TlsTrust): Co
   return { ...server, secureContext };
 }
 
-/** Whether an error code of TLS says that no trusted CA issued the server's certificate. */
+/** Whether a TLS error code means that the issuer is not trusted. */
 export const isUnknownCa = (code: string | undefined): boolean =>
   /SELF_SIGNED|UNABLE_TO_(?:GET_ISSUER|VERIFY)/.test(code ?? '');
 
-/** Node goes on about an option of its own, which no operator can give. */
+/** Removes Node.js's advice about a command-line option that operators cannot set. */
 export const withoutNodeAdvice = (message: string): string => message.replace(/; if the root CA is .*/s, '');

@@ -1,13 +1,13 @@
 /**
- * A file in which `protect` tells something of the log (node/mail/protect/receive-config/published-file.ts).
+ * Reads a snapshot file that `protect` publishes from the event log.
  *
- * Looked at again at most every CHECK_MS, unless the caller allows less. One that is not there or cannot be read is no answer: the last one stands, null
- * before the first.
+ * The file is checked at most every CHECK_MS, unless the caller needs a fresher value. If it is missing or unreadable,
+ * the last value is kept; before the first read, the value is null.
  */
 import { readFileSync, statSync } from 'node:fs';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const CHECK_MS = 250; // A change counts within a second of its command, writing and applying included.
+const CHECK_MS = 250; // A change takes effect within a second of its command.
 
 export function publishedFile<T>(
   path: string,
@@ -29,7 +29,7 @@ export function publishedFile<T>(
       version = found;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
-        log.error({ path, error: (error as Error).message }, 'not read');
+        log.error({ path, error: (error as Error).message }, 'cannot read file');
       }
     }
     return current;

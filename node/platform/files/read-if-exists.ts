@@ -1,8 +1,8 @@
-/** Files that may not be there yet. */
+/** Reads files that may not exist. */
 import { readFileSync } from 'node:fs';
 import type { z } from 'zod';
 
-/** Null when it is not there. Other errors are thrown. */
+/** Returns null if the file does not exist, and throws other errors. */
 export function readIfExists(path: string): Buffer | null {
   try {
     return readFileSync(path);
@@ -12,12 +12,11 @@ export function readIfExists(path: string): Buffer | null {
   }
 }
 
-/** The same as text. */
 export function readTextIfExists(path: string): string | null {
   return readIfExists(path)?.toString('utf8') ?? null;
 }
 
-/** Null when it is not there, damaged, or of another form. Errors of the file system are thrown. */
+/** Returns null if the file is missing, corrupt, or does not match the schema. Throws other file system errors. */
 export function readSaved<T>(path: string, schema: z.ZodType<T>): T | null {
   const text = readTextIfExists(path);
   try {

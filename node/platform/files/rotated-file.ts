@@ -1,21 +1,22 @@
 /**
- * A file of lines that only grows, kept to a bounded size by putting it aside.
+ * An append-only file of lines, with size-based rotation.
  *
- * Shape:  `<folder>/<name>.jsonl` is written; at `fileBytesMax` it becomes `<name>.1.jsonl`, that one `<name>.2.jsonl`
- *         and so on; of the old ones `oldFilesMax` are kept. A reader that finds another inode starts it from its head.
- * Loss:   never synced. A line that was cut by a crash is ended before the next one.
- * Errors: throws what the file system throws; the next append tries again.
+ * At `fileBytesMax`, `<name>.jsonl` becomes `<name>.1.jsonl`, that one `<name>.2.jsonl`, and so on up to `oldFilesMax`.
+ * A reader that sees a new inode starts from the beginning.
+ *
+ * The file is never synced. A line truncated by a crash is terminated before the next append. File system errors are
+ * thrown, and the next append tries again.
  */
 
 import { closeSync, fstatSync, mkdirSync, openSync, readSync, renameSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { FILE_MODE, FOLDER_MODE } from './modes.ts';
 
-const FILE_BYTES_MAX = 32 * 1024 * 1024; // About 80,000 mails a file.
-const OLD_FILES_MAX = 7; // With the current one a quarter of a gigabyte a process.
+const FILE_BYTES_MAX = 32 * 1024 * 1024; // About 80,000 messages per file.
+const OLD_FILES_MAX = 7; // 256 MB per process, including the current file.
 
 export interface RotatedFile {
-  /** Complete lines. */
+  /** `bytes` must consist of complete lines. */
   append(bytes: Uint8Array): void;
   close(): void;
 }
@@ -40,7 +41,7 @@ export function rotatedFile(folder: string, name: string, options: RotatedFileOp
       fd = openSync(pathOf(0), 'a+', FILE_MODE);
     }
     sizeBytes = fstatSync(fd).size;
-    if (sizeBytes > 0 && lastByteOf(fd, sizeBytes) !== 0x0a) sizeBytes += writeSync(fd, '\n'); // Cut by a crash.
+    if (sizeBytes > 0 && lastByteOf(fd, sizeBytes) !== 0x0a) sizeBytes += writeSync(fd, '\n'); // Truncated by a crash.
   }
 
   function rotate(): void {

@@ -1,4 +1,4 @@
-/** Makes names durable: what was made, renamed or removed in a folder is so after a power cut, too. */
+/** Syncs a folder, so that files created, renamed or removed in it stay so after a power failure. */
 import { closeSync, fsyncSync, openSync } from 'node:fs';
 
 export function syncFolder(folder: string): void {

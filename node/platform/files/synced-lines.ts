@@ -1,9 +1,8 @@
 /**
- * A file of JSON lines that only grows and is durable line by line: one fdatasync for all who wait.
+ * A durable, append-only JSON Lines file with group commit: concurrent appends share one fdatasync.
  *
- * A torn last line was never promised to anyone and is cut off at the next start.
- * Errors: an append rejects with the error of the system; the next one tries again, as when a full disk has room. Only
- *         after a failed sync all later ones reject, too: nothing that succeeds then proves anything.
+ * A torn last line was never acknowledged and is ignored. After a failed write, as on a full disk, the next append
+ * tries again. After a failed sync all later appends reject, because a later successful sync would prove nothing.
  */
 
 import { readFileSync } from 'node:fs';
@@ -24,7 +23,7 @@ export class SyncedLines {
     this.#path = path;
   }
 
-  /** The complete lines, parsed; a damaged one is left out. */
+  /** Parses the complete lines, skipping corrupt ones. */
   read(): unknown[] {
     let text: string;
     try {
@@ -62,7 +61,7 @@ export class SyncedLines {
     try {
       await file.appendFile(`${lines.join('\n')}\n`);
     } catch (error) {
-      this.#file = null; // Half a line may be there: opened again, it is ended.
+      this.#file = null; // Part of a line may have been written. Reopening terminates it.
       await file.close();
       throw error;
     }
@@ -74,7 +73,7 @@ export class SyncedLines {
     }
   }
 
-  /** A line that was cut off by a crash must not swallow the next one. */
+  /** Terminates a line truncated by a crash, so that it does not swallow the next one. */
   async #open(): Promise<FileHandle> {
     const file = await open(this.#path, 'a+', FILE_MODE);
     const { size } = await file.stat();
@@ -87,7 +86,7 @@ export class SyncedLines {
     return file;
   }
 
-  /** Puts these lines in the place of all others. Nothing may be appended meanwhile. */
+  /** Replaces the file's contents. Nothing may be appended in the meantime. */
   async rewrite(values: readonly unknown[]): Promise<void> {
     await this.close();
     if (values.length === 0) {

@@ -1,13 +1,13 @@
 /**
- * What was read of a folder, kept while no name in it comes, goes or is replaced: a look at thousands of files that lie still costs
- * one `stat`. For folders whose files are renamed into place, never written there.
+ * Caches the result of reading a folder until an entry is added, removed or replaced, so that polling thousands of
+ * unchanged files costs one `stat`. Only for folders whose files are renamed into place.
  *
- * File systems count time in steps, and two changes in one step leave the same time. So a reading is kept only when the folder had
- * been seen with that time for longer than any step.
+ * Two changes within the file system's timestamp resolution leave the same time, so a result is cached only after the
+ * timestamp has been stable for longer than that.
  */
 import { statSync } from 'node:fs';
 
-const STEP_MS_MAX = 2_500; // The coarsest file systems count two seconds.
+const STEP_MS_MAX = 2_500; // The coarsest file systems have a resolution of two seconds.
 
 interface Seen<T> {
   readonly stamp: string;
@@ -15,7 +15,7 @@ interface Seen<T> {
   kept?: { readonly found: T };
 }
 
-/** `isWhole`: false for a reading that is to be tried again. A folder that is not there is read each time. */
+/** `isComplete` returns false for a result that must not be cached. A missing folder is read every time. */
 export function whileUnchanged<T>(
   read: (folder: string) => T,
   isWhole: (found: T) => boolean = () => true,

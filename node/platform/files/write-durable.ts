@@ -1,4 +1,4 @@
-/** Small files that must be there as a whole or not at all: written beside, synced, renamed, folder synced. */
+/** Writes a small file atomically and durably: write a temporary file, sync, rename, sync the folder. */
 
 import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -13,11 +13,11 @@ export function writeDurable(path: string, content: string | Uint8Array, mode = 
   syncFolder(folder);
 }
 
-/** Its octets are on stable storage then, its name is not. Throws when not all of them are, as on a disk that is nearly full. */
+/** Syncs the contents but not the folder entry. Throws on a partial write, as on a nearly full disk. */
 export function writeSynced(path: string, content: string | Uint8Array, mode = FILE_MODE): void {
   const fd = openSync(path, 'w', mode);
   try {
-    writeFileSync(fd, content); // `writeSync` may write a part, and says so by its result alone.
+    writeFileSync(fd, content); // Not `writeSync`, which reports a partial write only through its return value.
     fsyncSync(fd);
   } finally {
     closeSync(fd);

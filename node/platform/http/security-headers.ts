@@ -1,12 +1,10 @@
-/**
- * Headers of every answer of the management: nothing from outside is loaded, nothing inline is run, nobody frames it.
- */
+/** Security headers for HTTP responses: no external resources, no inline scripts, no framing. */
 import { randomBytes } from 'node:crypto';
 
 const NONCE_BYTES = 16;
 const HSTS_SECONDS = 365 * 86_400;
 
-/** For the page's own style elements (its component library makes some); scripts are files of ours only. */
+/** For the style elements that the UI's component library creates. Scripts are always our own files. */
 export function styleNonce(): string {
   return randomBytes(NONCE_BYTES).toString('base64url');
 }

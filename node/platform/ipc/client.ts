@@ -1,14 +1,14 @@
 /**
- * Client of another process of this gateway, over its Unix socket.
+ * The client for calls to another process of this gateway, over its Unix socket.
  *
- * Calls are answered in any order. The connection is made at the first call and again after a loss; a call that was
- * under way when it broke rejects with `IpcError('disconnected')` and is never sent again by itself.
+ * Responses may arrive in any order. It connects on the first call and reconnects after a loss. A call in progress when
+ * the connection breaks rejects with `IpcError('disconnected')` and is never resent.
  */
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { encodeFrame, frameReader } from './frame.ts';
 
-/** What the other process answered instead of a result; `code` is one of its documented words. */
+/** An error returned by the other process. `code` is one of its documented codes. */
 export class IpcError extends Error {
   readonly code: string;
   constructor(code: string, message: string) {
@@ -19,9 +19,9 @@ export class IpcError extends Error {
 }
 
 export interface IpcClient {
-  /** Calls `method`. Rejects with IpcError. Uint8Array and bigint travel as they are. */
+  /** Rejects with IpcError. Parameters and results may contain Uint8Array and bigint. */
   call<T>(method: string, params: unknown): Promise<T>;
-  /** Starts a stream of items. The next item is sent only after `onItem` of the one before has resolved. */
+  /** Starts a stream. The next item is sent only after `onItem` has resolved for the previous one. */
   stream<T>(method: string, params: unknown, onItem: (item: T) => Promise<void> | void): IpcStream;
   close(): void;
 }
@@ -38,10 +38,10 @@ interface Pending {
   item?(value: unknown): Promise<void> | void;
 }
 
-/** All clients of a thread read into it. Otherwise Node gets as much memory from the system for each answer, and gives it back. */
+/** Shared by all clients of a thread. Otherwise Node.js allocates and frees a buffer of this size for each response. */
 const arriving = Buffer.allocUnsafeSlow(64 * 1024);
 
-/** `tokenFile` holds the server's access token: who may not read that file may not call (see server.ts). */
+/** `tokenFile` holds the server's access token, so only those who can read it can call (see server.ts). */
 export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
   let socket: Socket | null = null;
   let nextId = 1;
@@ -85,7 +85,7 @@ export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
     if (socket) return socket;
     const read = frameReader(receive);
     const take = (count: number): boolean => {
-      const chunk = Buffer.allocUnsafeSlow(count); // Of its own: answers keep parts of it, and some are secrets.
+      const chunk = Buffer.allocUnsafeSlow(count); // Not pooled: responses keep slices of it, and some are secrets.
       arriving.copy(chunk, 0, 0, count);
       arriving.fill(0, 0, count);
       try {
@@ -113,7 +113,7 @@ export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
       const s = open();
       pending.set(id, entry);
       if (s.writableCorked === 0) {
-        s.cork(); // The calls of mails that take a step together are one write.
+        s.cork(); // Batch the calls of one tick into one write.
         process.nextTick(() => s.uncork());
       }
       s.write(encodeFrame({ id, method, params }));

@@ -1,11 +1,11 @@
 /**
- * Frames between processes of one gateway, over Unix sockets.
+ * The wire format between the processes of one gateway.
  *
- * A frame is `u32 length | u32 jsonLength | json | blobs`, big endian. The JSON carries the message with every
- * Uint8Array replaced by `{"$b":[offset,length]}` into the blobs and every bigint by `{"$n":"…"}`. JSON, not V8
- * serialization: the process behind `keys` must never deserialise what a process that reads hostile bytes wrote.
+ * A frame is `u32 length | u32 jsonLength | json | blobs`, big-endian. In the JSON, each Uint8Array is replaced by
+ * `{"$b":[offset,length]}`, pointing into the blobs, and each bigint by `{"$n":"…"}`. V8 serialisation is not used,
+ * because `keys` must never deserialise the output of a process that handles untrusted input.
  */
-export const FRAME_BYTES_MAX = 64 * 1024 * 1024; // An imported PKCS#12 or a log segment fits; a runaway peer does not.
+export const FRAME_BYTES_MAX = 64 * 1024 * 1024; // Fits an imported PKCS #12 file or a log segment.
 
 export function encodeFrame(message: unknown): Buffer {
   const blobs: Uint8Array[] = [];
@@ -18,8 +18,8 @@ export function encodeFrame(message: unknown): Buffer {
 }
 
 /**
- * The message with its octets moved into `blobs`. Not by a replacer of JSON.stringify: that sees a Buffer only after its
- * toJSON has turned it into an array of numbers.
+ * Moves the message's byte arrays into `blobs`. A JSON.stringify replacer would see a Buffer only after toJSON has
+ * turned it into an array of numbers.
  */
 function withoutOctets(value: unknown, blobs: Uint8Array[], at: { offset: number }): unknown {
   if (typeof value === 'bigint') return { $n: value.toString() };
@@ -36,7 +36,7 @@ function withoutOctets(value: unknown, blobs: Uint8Array[], at: { offset: number
   return out;
 }
 
-/** Decodes the inside of a frame (after the length). Throws on anything malformed. */
+/** Decodes a frame after its length field. Throws if it is malformed. */
 function decodeFrame(inside: Buffer): unknown {
   const jsonLength = inside.readUInt32BE(0);
   const blobs = inside.subarray(4 + jsonLength);
@@ -52,7 +52,7 @@ function decodeFrame(inside: Buffer): unknown {
   });
 }
 
-/** Collects socket chunks and hands out whole messages. Throws when a frame is too large or malformed. */
+/** Reassembles messages from socket chunks. Throws if a frame is too large or malformed. */
 export function frameReader(
   onMessage: (message: unknown) => void,
   bytesMax: () => number = () => FRAME_BYTES_MAX,
@@ -66,7 +66,7 @@ export function frameReader(
     while (have >= need) {
       const all = pending.length === 1 ? (pending[0] as Buffer) : Buffer.concat(pending);
       const length = all.readUInt32BE(0);
-      if (length > bytesMax() || length < 4) throw new Error(`frame: ${length} octets`);
+      if (length > bytesMax() || length < 4) throw new Error(`frame: ${length} bytes`);
       if (all.length < 4 + length) {
         pending = [all];
         need = 4 + length;

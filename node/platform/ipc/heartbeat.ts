@@ -1,15 +1,15 @@
 /**
- * The sign of life of a process that takes no calls: whoever is connected to its socket gets an octet each second, as long as its event
- * loop turns. That a connection comes about says less, for the kernel accepts it for a process that hangs, too.
+ * A heartbeat for processes that take no calls: each client receives one byte per second while the event loop is
+ * running. A successful connection alone proves little, because the kernel also accepts it for a hung process.
  *
- * The process reads nothing from this socket, so it needs no token.
+ * The process ignores input on this socket, so no token is needed.
  */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type OwnSocket, ownSocket } from './own-socket.ts';
 
 const BEAT_MS = 1000;
-const DEAD_AFTER_MS = 10_000; // Ten missed beats: not a long garbage collection or a busy disk.
+const DEAD_AFTER_MS = 10_000; // Ten missed beats, more than a long garbage collection or a busy disk can cause.
 const CATCH_UP_MS = 20;
 
 export function serveHeartbeat(path: string, onLoss: (error: Error) => void): Promise<OwnSocket> {
@@ -18,7 +18,7 @@ export function serveHeartbeat(path: string, onLoss: (error: Error) => void): Pr
 
 function beatOn(socket: Socket): void {
   const timer = setInterval(() => socket.writableLength === 0 && socket.write('.'), BEAT_MS);
-  socket.on('error', () => {}); // The close follows.
+  socket.on('error', () => {}); // `close` follows.
   socket.on('close', () => clearInterval(timer));
   socket.resume();
 }
@@ -28,15 +28,15 @@ interface Pulse {
   heardMs: number;
 }
 
-/** By path. A connection stays from the first question on, and keeps no process from ending. */
+/** By path. A connection stays open after the first check, and does not keep the process alive. */
 const followed = new Map<string, Pulse>();
 
-/** False: nobody serves there, or he has been silent for `deadAfterMs`, counted from the first question at the earliest. */
+/** False if nobody is listening, or there has been no beat for `deadAfterMs` since the first check. */
 export async function isAlive(path: string, deadAfterMs: number = DEAD_AFTER_MS): Promise<boolean> {
   const pulse = followed.get(path) ?? follow(path);
   const isHeard = (): boolean => performance.now() - pulse.heardMs < deadAfterMs;
   if (!(await pulse.connected)) return false;
-  // It may be this process that has stood still, with the beats unread.
+  // This process may have stalled itself, leaving beats unread.
   if (!isHeard()) await wait(CATCH_UP_MS);
   return isHeard();
 }

@@ -1,11 +1,11 @@
-/** Whether anybody listens there: a process of this machine that takes longer than a second is not well. */
+/** Checks whether a local socket or port accepts connections within a second. */
 import { connect } from 'node:net';
 
 const ANSWER_MS = 1000;
 
 type Listening = { readonly path: string } | { readonly host: string | undefined; readonly port: number };
 
-/** Without a host: of this machine. */
+/** The host defaults to loopback. */
 export function isListening(target: Listening): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = 'path' in target ? connect(target.path) : connect(target.port, target.host ?? '127.0.0.1');

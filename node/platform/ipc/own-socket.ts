@@ -1,9 +1,9 @@
 /**
- * A Unix socket that stays this process's own.
+ * Listens on a Unix socket and keeps its path.
  *
- * A live socket is never taken: `SocketInUse`. A stale one is replaced. One that was lost (its file removed or put over)
- * is there again within POLL_MS, and connections under way go on. The socket is bound under a draft name and renamed,
- * because Node removes the name that it has bound when it closes, whoever's file that is by then.
+ * A stale socket is replaced; a live one causes `SocketInUse`. If the file is removed or overwritten, it is recreated
+ * within POLL_MS without affecting open connections. The socket is bound under a temporary name and then renamed,
+ * because on closing Node.js unlinks the path that it bound, even if another process owns it by then.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -30,17 +30,17 @@ const PATH_BYTES_MAX = 108; // sun_path, unix(7).
 export class SocketInUse extends Error {}
 
 export interface OwnSocket {
-  /** Ends the connections, too. */
+  /** Also closes open connections. */
   close(): Promise<void>;
 }
 
 export interface SocketOwner {
   onConnection(socket: Socket): void;
-  /** It was lost and is there again, or cannot be made again (told once). */
+  /** The socket was lost and recreated, or cannot be recreated. Each error is reported once. */
   onLoss(error: Error): void;
-  /** Of the socket and the file beside it; absent: this user's alone. */
+  /** The mode of the socket and its companion file. By default, only this user has access. */
   readonly mode?: number | undefined;
-  /** A file beside the socket that belongs to it. */
+  /** A companion file, such as the token. */
   readonly beside?: { readonly path: string; readonly text: string };
 }
 
@@ -68,11 +68,11 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
       next.listen(draft, resolve);
     });
     const { mode = FILE_MODE } = owner;
-    // In a folder of its own, who may come in may look whether it is served; the token decides the rest.
+    // In a folder of its own, anyone who can enter may probe the socket. The token controls access.
     chmodSync(draft, path !== named && owner.beside ? OPEN_MODE : mode);
     if (owner.beside) {
       writeFileSync(owner.beside.path, owner.beside.text, { mode });
-      chmodSync(owner.beside.path, mode); // Whatever the umask of the service is.
+      chmodSync(owner.beside.path, mode); // Overrides the service's umask.
     }
     inode = statSync(draft, { bigint: true }).ino;
     renameSync(draft, path);
@@ -103,7 +103,7 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
         () => {
           lost.close();
           lastError = '';
-          owner.onLoss(new Error(`${path} was lost and is made anew`));
+          owner.onLoss(new Error(`${path} was lost and has been recreated`));
         },
         (error: Error) => {
           if (lastError !== error.message) owner.onLoss(error);
@@ -127,13 +127,16 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
   };
 }
 
-/** Where each process has a user of its own, a link leads to a folder for this socket alone (node/host/systemd/rights-table.ts). */
+/**
+ * When each process has its own user, the path is a link into a folder for this socket alone
+ * (node/host/systemd/rights-table.ts).
+ */
 function placeOf(path: string): string {
   const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink();
   return isLink ? join(dirname(path), readlinkSync(path)) : path;
 }
 
-/** Whoever does not answer at once is busy, not dead: only a refusal, or no socket there at all, says that. */
+/** Only a refused connection or a missing socket means dead. A server that is slow to accept is merely busy. */
 function isLive(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);

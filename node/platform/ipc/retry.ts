@@ -1,9 +1,9 @@
-/** Asks again while what is in the way passes by itself: a log that is opened anew, an election, a process that restarts. */
+/** Retries through transient conditions, such as an election or a process restart. */
 import { setTimeout as wait } from 'node:timers/promises';
 
 const EVERY_MS = 1000;
 
-/** Rejects with the first error that does not pass, or with the last one after `forMs`. */
+/** Rejects with the first error that is not transient, or with the last error after `forMs`. */
 export async function retryFor<T>(
   ask: () => Promise<T>,
   forMs: number,

@@ -1,7 +1,4 @@
-/**
- * Calls of a process of this gateway that outlast its restart: one that breaks is made again, for `waitMs` at most. Only for calls
- * that may be made twice.
- */
+/** An IPC client that survives a restart of the server by retrying for up to `waitMs`. Only for idempotent calls. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { IpcError, ipcClient } from './client.ts';
 import { tokenFileOf } from './server.ts';
@@ -13,7 +10,7 @@ export interface RetryingClient<Method extends string> {
   close(): void;
 }
 
-/** Rejects with what `unavailable` makes of the last problem when the time is over. */
+/** After the time limit, calls reject with the error that `unavailable` creates. */
 export function retryingClient<Method extends string>(
   socketPath: string,
   waitMs: number,

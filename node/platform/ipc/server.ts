@@ -1,21 +1,22 @@
 /**
- * Server of one process for the other processes of this gateway, on a Unix socket.
+ * Serves calls from the other processes of this gateway on a Unix socket.
  *
- * Access: the first frame of a connection must carry the token in `<socket>.token`, a file made anew at each start.
- * A process that may not read that file (by its user, or by the permission model it runs under) has no way in.
- * Errors: an exception with a string `code` is told to the caller as it is; anything else becomes `internal`
- * without its text, and goes to `onFault`.
+ * The first frame of a connection must carry the token in `<socket>.token`, which is regenerated at each start. A
+ * process that cannot read that file, because of its user or its sandbox, cannot call.
+ *
+ * An exception with a string `code` is passed to the caller. Any other is reported to `onFault`, and the caller sees
+ * only `internal`.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { encodeFrame, FRAME_BYTES_MAX, frameReader } from './frame.ts';
 import { ownSocket } from './own-socket.ts';
 
-const TOKEN_FRAME_BYTES_MAX = 1024; // Who has no token must not make this process hold more.
+const TOKEN_FRAME_BYTES_MAX = 1024; // Limits the memory that an unauthenticated client can use.
 
-/** Answers one call. Throw an error with a documented `code` to refuse. */
+/** Handles one call. To refuse it, throw an error with a documented `code`. */
 type IpcMethod = (params: never) => Promise<unknown> | unknown;
-/** Feeds a stream: `push` resolves when the client asks for more, rejects when it has gone. */
+/** Produces a stream. `push` resolves when the client asks for more, and rejects when it has gone. */
 type IpcStreamMethod = (
   params: never,
   push: (item: unknown) => Promise<void>,
@@ -34,12 +35,12 @@ export function tokenFileOf(socketPath: string): string {
 export interface IpcService {
   readonly calls: Readonly<Record<string, IpcMethod>>;
   readonly streams?: Readonly<Record<string, IpcStreamMethod>>;
-  /** Of socket and token; absent: this user's alone. */
+  /** The mode of the socket and the token. By default, only this user has access. */
   readonly mode?: number;
   readonly onFault: (error: unknown, method: string) => void;
 }
 
-/** Rejects with `SocketInUse` when another process serves there (own-socket.ts). */
+/** Rejects with `SocketInUse` if another process is listening there (own-socket.ts). */
 export async function ipcServer(socketPath: string, service: IpcService): Promise<IpcServer> {
   const token = randomBytes(32).toString('base64url');
   const { close } = await ownSocket(socketPath, {
@@ -54,7 +55,7 @@ export async function ipcServer(socketPath: string, service: IpcService): Promis
 function serveConnection(socket: Socket, token: Buffer, service: IpcService): void {
   let allowed = false;
   const streams = new Map<number, { more: () => void; abort: AbortController }>();
-  socket.on('error', () => {}); // The close that follows ends what was under way.
+  socket.on('error', () => {}); // `close` follows and aborts any streams.
   socket.on('close', () => {
     for (const s of streams.values()) s.abort.abort();
   });

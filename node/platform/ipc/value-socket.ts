@@ -1,7 +1,8 @@
 /**
- * A socket that tells each who connects one short text, and ends the connection: for what changes too often to be a file.
+ * A socket that sends each client one short string and closes the connection, for values that change too often for a
+ * file.
  *
- * The process reads nothing from it, so it needs no token, and a caller that was taken over cannot say anything to it.
+ * The process ignores input, so no token is needed and a compromised client cannot influence it.
  */
 import { connect } from 'node:net';
 import { type OwnSocket, ownSocket } from './own-socket.ts';
@@ -15,7 +16,7 @@ export function serveValue(
 ): Promise<OwnSocket> {
   return ownSocket(path, {
     onConnection(socket) {
-      socket.on('error', () => {}); // The close follows.
+      socket.on('error', () => {}); // `close` follows.
       Promise.resolve(word()).then(
         (text) => socket.end(text, () => socket.destroy()),
         () => socket.destroy(),
@@ -25,7 +26,7 @@ export function serveValue(
   });
 }
 
-/** Null: nobody has told it in time. */
+/** Returns null on error or timeout. */
 export function readValue(path: string): Promise<string | null> {
   return new Promise((resolve) => {
     let word = '';
@@ -35,7 +36,7 @@ export function readValue(path: string): Promise<string | null> {
       word += chunk;
     });
     socket.on('end', () => resolve(word));
-    socket.on('error', () => {}); // The close follows.
+    socket.on('error', () => {}); // `close` follows.
     socket.on('close', () => resolve(null));
   });
 }

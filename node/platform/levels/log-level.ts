@@ -1,4 +1,4 @@
-/** Another log level for a while: a file that `web` writes. Each process goes back by itself, also when `web` is gone. */
+/** A temporary log level, in a file that `web` writes. Each process reverts by itself when it expires, even if `web` is down. */
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -19,18 +19,18 @@ const parse = (text: string): SetLogLevel => schema.parse(JSON.parse(text));
 const holding = (set: SetLogLevel | null, nowMs: number): SetLogLevel | null =>
   set !== null && nowMs < set.untilMs ? set : null;
 
-/** Null: the usual level again. */
+/** Null restores the default level. */
 export function writeLogLevel(layout: Layout, set: SetLogLevel | null): void {
   writeDurable(fileOf(layout), JSON.stringify(set ?? { level: 'info', untilMs: 0 }));
 }
 
-/** Null: the usual level holds. */
+/** Returns null if the default level applies. */
 export function readLogLevel(layout: Layout, nowMs: number): SetLogLevel | null {
   const text = readTextIfExists(fileOf(layout));
   return holding(text === null ? null : parse(text), nowMs);
 }
 
-/** For as long as the process runs. */
+/** Applies changes for the life of the process. */
 export function followLogLevel({ layout, log }: Pick<ProcessContext, 'layout' | 'log'>): void {
   if (process.permission?.has('fs.read', fileOf(layout)) === false) return;
   const usual = log.level;

@@ -1,4 +1,7 @@
-/** The run level of this gateway: a file that `web` writes and that `receive`, `protect` and `send` obey. Without it mail runs. */
+/**
+ * This gateway's run level, in a file that `web` writes and that `receive`, `protect` and `send` follow. The default is
+ * `running`.
+ */
 import { join } from 'node:path';
 import { z } from 'zod';
 import { RUN_LEVELS, type RunLevel } from '#domain/admin/system/machine-events.ts';
@@ -22,17 +25,17 @@ const parse = (text: string): SetRunLevel => schema.parse(JSON.parse(text));
 export const writeRunLevel = (layout: Layout, set: SetRunLevel): void =>
   writeDurable(fileOf(layout), JSON.stringify(set));
 
-/** Null: it was never set. */
+/** Returns null if it was never set. */
 export function readRunLevel(layout: Layout): SetRunLevel | null {
   const text = readTextIfExists(fileOf(layout));
   return text === null ? null : parse(text);
 }
 
-/** Cheap enough to be asked for each mail; a change counts within a second. */
+/** The result is cheap enough to call for each message. A change takes effect within a second. */
 export function followRunLevel(layout: Layout, log: Log): () => RunLevel {
   const path = fileOf(layout);
   if (process.permission?.has('fs.read', path) === false) {
-    log.warn({ path }, 'this unit may not read the run level, and does not obey it: add --allow-fs-read');
+    log.warn({ path }, 'this unit cannot read the run level and will ignore it: add --allow-fs-read');
     return () => 'running';
   }
   const published = publishedFile(path, parse, log);

@@ -1,11 +1,11 @@
 /**
- * Work that is handed on once for each turn of the event loop, not piece by piece.
+ * Batches work per iteration of the event loop.
  *
- * A mail passes more code than a core's cache holds, so each step finds its code gone when mails come one by one. Several
- * mails that take each step together cost far less each. A mail that is alone waits for nothing but the end of the turn.
+ * A message runs through more code than fits in a CPU cache, so messages that take each step together cost far less
+ * each. A single message waits only for the end of the iteration.
  */
 
-/** The result takes one item; `take` gets all of a turn, in their order. */
+/** Returns a function that accepts one item. `flush` receives all items of an iteration, in order. */
 export function batchPerTick<T>(take: (items: T[]) => void): (item: T) => void {
   let items: T[] = [];
   const end = (): void => {
@@ -20,7 +20,7 @@ export function batchPerTick<T>(take: (items: T[]) => void): (item: T) => void {
 
 let turn: Promise<void> | null = null;
 
-/** All who wait for it go on together, step by step. */
+/** All callers resume together, and then proceed in lockstep. */
 export function endOfTick(): Promise<void> {
   turn ??= new Promise((resolve) =>
     setImmediate(() => {

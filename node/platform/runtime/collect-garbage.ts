@@ -1,23 +1,23 @@
-/** Collections that are asked for: V8 lets its garbage lie until new work needs the room, which in a process that rests is never. */
+/** Explicit garbage collection. V8 collects only when new work needs the space, which never happens in an idle process. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 
-/** For the moment after a large piece of work that is done once. After the replay of 100,000 events it frees a hundred megabytes. */
+/** Call after a large one-off task. After replaying 100,000 events it frees 100 MB. */
 export function collectGarbage(): void {
   collector()?.();
 }
 
-/** Takes twice as long, but also packs the old space, shrinks the young one and gives the free pages to the system. */
+/** Takes twice as long, but also compacts the old generation, shrinks the young one and returns free pages to the system. */
 export function shrinkHeap(): void {
   collector()?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
 }
 
-/** V8's options are those of the whole process, so a worker thread leaves them alone: it needs `--expose-gc` from the start. */
+/** V8 flags are process-wide, so a worker thread does not change them and needs `--expose-gc` from the start. */
 function collector(): NodeJS.GCFunction | undefined {
   if (globalThis.gc || !isMainThread) return globalThis.gc;
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as NodeJS.GCFunction;
-  setFlagsFromString('--no-expose-gc'); // Under other options V8 refuses compiled code (node/built-main.ts).
+  setFlagsFromString('--no-expose-gc'); // With different flags, V8 rejects the cached compiled code (node/built-main.ts).
   return collect;
 }

@@ -1,4 +1,4 @@
-/** Work that takes much memory or many cores for a moment: so many at once, the others in order behind them. */
+/** Limits how many tasks run at once. The others wait in order. */
 export function concurrencyLimit(most: number): <T>(work: () => Promise<T>) => Promise<T> {
   let running = 0;
   const waiting: (() => void)[] = [];
@@ -8,7 +8,7 @@ export function concurrencyLimit(most: number): <T>(work: () => Promise<T>) => P
     try {
       return await work();
     } finally {
-      // The place goes to the next one; nobody who comes now gets in between.
+      // Hand the slot directly to the next task, so that a newcomer cannot overtake it.
       const next = waiting.shift();
       if (next) next();
       else running -= 1;

@@ -1,24 +1,24 @@
 /**
- * A thread that has come to rest gives back the memory that its start, or its last work, has left.
+ * Returns memory to the system when a thread is idle.
  *
- * V8 collects when new work needs the room, and keeps the young space as large as the busiest moment has made it. Giving back
- * stops the thread for some 50 ms and costs it optimised code, so it happens after the start and seldom later.
+ * V8 collects only when new work needs the space, and keeps the young generation at its peak size. Shrinking the heap
+ * pauses the thread for about 50 ms and discards optimised code, so it is done after start-up and rarely afterwards.
  */
 import { flushCompileCache } from 'node:module';
 import { getHeapStatistics } from 'node:v8';
 import { shrinkHeap } from './collect-garbage.ts';
 
-/** Two looks, since the chores of a start may fill the first. No code is optimised yet. */
+/** Two checks, because start-up work may fill the first interval. No code is optimised yet. */
 export const AFTER_START_MS = [2000, 2000];
-const POLL_MS = 30_000; // A shorter lull is part of the work.
-const PAUSE_MS = 300_000; // A trickle of mails looks like rest; this keeps the cost below a thousandth of the time.
-const RESTING_SHARE_MAX = 0.02; // Of a core. The timers of `web` take 0.007.
-/** Less is not worth it; and a large heap takes long. */
+const POLL_MS = 30_000; // A shorter lull does not count as idle.
+const PAUSE_MS = 300_000; // A trickle of messages looks idle. This keeps the cost below 0.1% of the time.
+const RESTING_SHARE_MAX = 0.02; // Share of one core. The timers of `web` use 0.007.
+/** Less is not worth the pause, which grows with the heap. */
 const GROWN_BYTES_MIN = 2_000_000;
 const GROWN_SHARE_MIN = 0.1;
 
 export interface IdleThread {
-  /** Processor time so far. */
+  /** CPU time used so far. */
   usedMs(): number;
   heldBytes(): number;
   giveBack(): void;
@@ -34,12 +34,12 @@ const THIS_THREAD: IdleThread = {
     return heap.total_physical_size + heap.external_memory;
   },
   giveBack() {
-    flushCompileCache(); // Node holds what it has read of that cache until it has written it.
+    flushCompileCache(); // Node.js keeps the cache in memory until it is flushed.
     shrinkHeap();
   },
 };
 
-/** For as long as the thread runs. `earlyMs`: shorter looks, before the usual ones. */
+/** Runs for the life of the thread. `earlyMs` are shorter intervals for the first checks. */
 export function releaseMemoryWhenIdle(earlyMs: readonly number[], thread: IdleThread = THIS_THREAD): void {
   let keptBytes = 0;
   const hasGrown = (): boolean =>

@@ -1,8 +1,8 @@
 /**
- * A function whose code is loaded at its first call: for what is large, and never called on many gateways.
+ * Loads a function's module on its first call, for large code that many gateways never use.
  *
- * Errors: `unavailable` when the code cannot be read, as while a new version is put in the place of this one. A mail waits
- *         for that (node/mail/protect/workers/fault.ts). The next call tries again.
+ * If the module cannot be read, as during an upgrade, the call rejects with the code `unavailable` and the next call
+ * tries again. A message waits in that case (node/mail/protect/workers/fault.ts).
  */
 export function lazy<Params extends unknown[], Result>(
   load: () => Promise<(...params: Params) => Result>,

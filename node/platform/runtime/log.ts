@@ -1,21 +1,21 @@
 /**
- * The operators' log of one process: JSON lines on standard error; for the journal of systemd each with its priority in front.
+ * A process's log: JSON lines on standard error, prefixed with their priority under systemd.
  *
- * Never given: bodies, subjects, passwords, keys, PINs. Addresses only where a line is useless without them.
+ * Never log bodies, subjects, passwords, keys or PINs. Log addresses only where the line is useless without them.
  */
 import { fstatSync } from 'node:fs';
 import pino, { type Logger } from 'pino';
 
 export type Log = Logger;
 
-/** Of syslog (RFC 5424 §6.2.1), by the tens of pino's level: trace, debug, info, warn, error, fatal. */
+/** Syslog severities (RFC 5424 §6.2.1) for pino's levels: trace, debug, info, warn, error, fatal. */
 const SEVERITIES = [7, 7, 6, 4, 3, 2];
 const ERROR = 3;
 
 let stderr: { readonly stream: pino.DestinationStream; readonly isJournal: boolean } | undefined;
 let copy: ((line: string) => void) | undefined;
 
-/** What is no line of the log comes from a process that crashes. */
+/** A line that is not JSON comes from a crashing process, so it counts as an error. */
 export function severityOf(line: string): number {
   return SEVERITIES[Number(/^\{"level":(\d)0,/.exec(line)?.[1]) - 1] ?? ERROR;
 }
@@ -27,17 +27,17 @@ function isJournal(): boolean {
   return process.env.JOURNAL_STREAM === `${dev}:${ino}`;
 }
 
-/** With its line end. */
+/** `line` includes its line break. */
 export function writeLogLine(line: string): void {
   stderr ??= { stream: pino.destination({ dest: 2, sync: true }), isJournal: isJournal() };
   stderr.stream.write(stderr.isJournal ? `<${severityOf(line)}>${line}` : line);
   copy?.(line);
 }
 
-/** A line that the journal has from its own process. */
+/** Forwards a line that its own process has already written to the journal. */
 export const copyLogLine = (line: string): void => copy?.(line);
 
-/** Every line of this process goes there, too. */
+/** Also sends every line of this process to `to`. */
 export function copyLogLines(to: (line: string) => void): void {
   copy = to;
 }

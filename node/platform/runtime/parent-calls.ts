@@ -1,6 +1,6 @@
 /**
- * Calls of a child process to the process that started it, over the channel between the two. What a child may ask is what its parent
- * serves for it, and nobody else is on the line.
+ * Calls from a child process to its parent, over their private IPC channel. A child can call only what its parent
+ * serves for it.
  */
 import type { ChildProcess } from 'node:child_process';
 
@@ -20,7 +20,7 @@ interface Answer {
   readonly error?: string;
 }
 
-/** `onFault`: a call that failed; the child learns only that it did. */
+/** `onFault` receives the error of a failed call. The child learns only that it failed. */
 export function serveChild(
   child: ChildProcess,
   calls: Calls,
@@ -40,17 +40,17 @@ export function serveChild(
     const query = message as Partial<Question>;
     if (typeof query.id !== 'number' || typeof query.method !== 'string') return;
     void response(query as Question).then((output) => {
-      if (child.connected) child.send(output, () => {}); // Gone meanwhile: nobody waits for it.
+      if (child.connected) child.send(output, () => {}); // Fails only if the child has exited.
     });
   });
 }
 
 export interface ParentCalls {
-  /** Rejects with ParentError when the parent could not do it. */
+  /** Rejects with ParentError if the call failed in the parent. */
   call<T>(method: string, params: unknown): Promise<T>;
 }
 
-/** In the child. */
+/** Call this in the child. */
 export function parentCalls(): ParentCalls {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
   let last = 0;
@@ -66,7 +66,7 @@ export function parentCalls(): ParentCalls {
       new Promise<T>((resolve, reject) => {
         last += 1;
         waiting.set(last, { resolve: resolve as (value: unknown) => void, reject });
-        // A parent that is gone takes its child along (`disconnect`): nothing to say about it.
+        // Ignore errors: the child exits on `disconnect` if the parent is gone.
         process.send?.({ id: last, method, params } satisfies Question, () => {});
       }),
   };

@@ -1,8 +1,7 @@
 /**
- * Does one after the other, also those behind one that fails, so that nothing is held up by what does not concern it. Rejects at the end
- * with the first error.
+ * Runs the tasks in order, continuing after failures, and then rejects with the first error.
  *
- * `concernsAll`: the next ones would fail in the same way, perhaps each after a long wait; then they are left for another time.
+ * `isFatal` stops early for an error that the remaining tasks would also hit, possibly each after a long wait.
  */
 export async function runAll(
   acts: Iterable<() => Promise<unknown>>,

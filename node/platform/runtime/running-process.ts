@@ -1,6 +1,4 @@
-/**
- * What each process of the gateway is to `main.ts`: a start that resolves when it is ready, and a clean stop.
- */
+/** The interface between `main.ts` and each process. */
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from './log.ts';
@@ -12,9 +10,9 @@ export interface ProcessContext {
 }
 
 export interface RunningProcess {
-  /** Finishes what is under way, syncs, closes. Resolves within some seconds. */
+  /** Finishes work in progress, syncs and closes. Resolves within a few seconds. */
   stop(): Promise<void>;
 }
 
-/** Every `node/<process>/start.ts` exports one of these as `start`. Resolves once the process serves. */
+/** Each process's `start.ts` exports one as `start`. Resolves once the process is ready. */
 export type StartProcess = (context: ProcessContext) => Promise<RunningProcess>;

@@ -1,34 +1,34 @@
-/** Who has started this process: that decides whether `sealgate keys` is a process of the gateway or a command. */
+/** Detects what started this process, which decides whether `sealgate keys` runs the process or the command. */
 import { fstatSync, readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { isStartedBySocket } from './unit.ts';
 
-/** Names the supervisor to its processes; their own children inherit it, and have another parent. */
+/** The supervisor's process id. Grandchildren inherit it, but have a different parent. */
 export const SUPERVISOR_VARIABLE = 'SEALGATE_SUPERVISOR';
 
-export const STOP_WAIT_MS = 20_000; // Sessions and deliveries under way finish in this time; then SIGKILL, the spool is safe.
+export const STOP_WAIT_MS = 20_000; // Time to finish sessions and deliveries before SIGKILL. The spool is safe either way.
 
 export function isSupervised(): boolean {
   return process.env[SUPERVISOR_VARIABLE] === String(process.ppid) || isStartedBySocket();
 }
 
-/** Its supervisor ended before it came up: it must not take what the next one is about to use. */
+/** The supervisor exited before this process came up, so it must not take resources that its successor needs. */
 export function isAbandoned(): boolean {
   return process.channel !== undefined && SUPERVISOR_VARIABLE in process.env && !isSupervised();
 }
 
-/** What starts services and waits for their end, beside the first process of the machine or container. */
+/** Service managers, in addition to process 1. */
 const MANAGERS =
   'systemd runsv s6-supervise supervise supervisord tini dumb-init docker-init catatonit'.split(' ');
 
-/** As a service, directly or by the launcher; never from a terminal. */
+/** Whether this process was started as a service, directly or through the launcher. */
 export function isUnit(): boolean {
   if (isatty(0)) return false;
   const isLaunched = process.env.SEALGATE_LAUNCHER === String(process.ppid); // deploy/sealgate.mjs
   const started = isLaunched ? process.ppid : process.pid;
   const by = isLaunched ? Number(/^PPid:\s*(\d+)/m.exec(procFile(started, 'status'))?.[1]) : process.ppid;
   return (
-    // systemd.exec(5): SYSTEMD_EXEC_PID is whom systemd has started, from version 248 on.
+    // systemd 248 and later set SYSTEMD_EXEC_PID to the process they started (systemd.exec(5)).
     [1, Number(process.env.SYSTEMD_EXEC_PID)].includes(started) ||
     by === 1 ||
     MANAGERS.includes(procFile(by, 'comm').trim()) ||
@@ -36,7 +36,10 @@ export function isUnit(): boolean {
   );
 }
 
-/** A service behind a shell script; one that lists keys keeps what it reads. systemd.exec(5): JOURNAL_STREAM. */
+/**
+ * Detects a service started through a shell script, by JOURNAL_STREAM (systemd.exec(5)). A script that lists keys
+ * captures the output instead.
+ */
 function writesToJournal(): boolean {
   const { dev, ino } = fstatSync(1);
   return process.env.JOURNAL_STREAM === `${dev}:${ino}`;
@@ -46,6 +49,6 @@ function procFile(pid: number, name: string): string {
   try {
     return readFileSync(`/proc/${pid}/${name}`, 'utf8');
   } catch {
-    return ''; // It has ended, or belongs to somebody else.
+    return ''; // It has exited, or belongs to another user.
   }
 }

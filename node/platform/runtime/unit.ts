@@ -1,11 +1,12 @@
 /**
- * In the Debian package each process is a service of systemd with a user of its own (docs/adr/0019). Nobody needs the right to start
- * services: who may connect to the socket of one starts it, and the service lasts as long as that connection.
+ * In the Debian package, each process is a systemd service with its own user
+ * (docs/development/adr/0019-a-service-for-each-process.md). No privilege is needed to start one: connecting to its
+ * socket activates it, and it runs as long as that connection lasts.
  */
 import { chmodSync, existsSync, renameSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 
-/** Names the process in each of these services. */
+/** Set in each service to the name of its process. */
 export const UNIT_VARIABLE = 'SEALGATE_UNIT';
 export const UNIT_SOCKETS = '/run/sealgate-units';
 export const PACKAGE_DATA = '/var/lib/sealgate';
@@ -14,36 +15,36 @@ const FIRST_PASSED_FD = 3; // sd_listen_fds(3).
 
 export const isPackaged = (): boolean => UNIT_VARIABLE in process.env;
 
-/** What a person types to start the gateway of this data folder. */
+/** The command that an administrator uses to start the gateway of this data folder. */
 export const startCommandOf = (data: string, otherwise = 'sealgate start'): string =>
   data === PACKAGE_DATA && existsSync(UNIT_SOCKETS) ? 'systemctl start sealgate' : otherwise;
 
-/** Of the service and of its user. */
+/** The name of the service and of its user. */
 export const unitNameOf = (name: string): string => `sealgate-${name}`;
 
-/** Each side ends its own half: the end of what the service writes is the end of its process. */
+/** Half-open, so that the end of the service's output marks the end of its process. */
 export const connectToUnit = (name: string): Socket =>
   connect({ path: `${UNIT_SOCKETS}/${name}.sock`, allowHalfOpen: true });
 
-/** What a service runs next: variables and a command as for env(1), one word in each line. */
+/** Writes the variables and command for a service's next run, in the form of env(1), one argument per line. */
 export function writeUnitVariables(path: string, words: readonly string[]): void {
   const broken = words.find((word) => word.includes('\n'));
   if (broken !== undefined) throw new Error(`a line break cannot be part of ${JSON.stringify(broken)}`);
   writeFileSync(`${path}.new`, words.map((word) => `${word}\n`).join(''));
-  chmodSync(`${path}.new`, 0o644); // For the user of the service, whatever the umask.
+  chmodSync(`${path}.new`, 0o644); // Readable by the service's user, whatever the umask.
   renameSync(`${path}.new`, path);
 }
 
-/** Whether this very process was started by a connection; its children inherit the variables. */
+/** Whether this process itself was socket-activated. Its children inherit the variables. */
 export const isStartedBySocket = (): boolean =>
   isPackaged() && process.env.LISTEN_PID === String(process.pid);
 
-/** The first `count` connections to this service. Later ones wait until it has ended, and systemd closes them. */
+/** Accepts the first `count` connections. Later ones wait until the service exits, and systemd closes them. */
 export function unitCallers(count: number): Promise<Socket[]> {
   return new Promise((resolve, reject) => {
     const callers: Socket[] = [];
     const server = createServer({ allowHalfOpen: true }, (socket) => {
-      socket.on('error', () => {}); // The close follows.
+      socket.on('error', () => {}); // `close` follows.
       if (callers.push(socket) < count) return;
       server.close();
       resolve(callers);

@@ -1,12 +1,12 @@
-/** The version of this gateway, as package.json says. */
+/** This gateway's version, from package.json. */
 import { readFileSync } from 'node:fs';
 
 const { version, debianVersion } = JSON.parse(
   readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'),
 ) as { version: string; debianVersion?: string };
 
-/** Three numbers, as `0.1.0`: the only form that a cluster takes from a gateway that joins. */
+/** For example `0.1.0`, the only form that a cluster accepts from a joining gateway. */
 export const RELEASE = version;
 
-/** In a Debian package the version of that package, as `0.1.0+1306.g2e1bbb69`; elsewhere the release. */
+/** The Debian package's version, such as `0.1.0+1306.g2e1bbb69`, or else the release. */
 export const VERSION = debianVersion ?? version;

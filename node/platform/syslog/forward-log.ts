@@ -1,6 +1,6 @@
 /**
- * The supervisor copies its own log lines and those of its processes to the syslog server of the settings. No other process connects
- * to that server for its log, or has to read a file for it.
+ * The supervisor forwards its own log lines and those of its processes to the syslog server, so no other process needs
+ * network or file access for logging.
  */
 
 import { rmSync, writeFileSync } from 'node:fs';
@@ -15,17 +15,17 @@ import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { openSyslog } from './syslog-link.ts';
 import { type SyslogSender, syslogSender } from './syslog-sender.ts';
 
-const LINE_CHARS_MAX = 65_536; // A process that never ends its line must not fill the supervisor.
+const LINE_CHARS_MAX = 65_536; // Keeps an unterminated line from exhausting the supervisor's memory.
 
-/** One for the process, as its standard error is. */
+/** One per process, like standard error. */
 let forwarding: { readonly of: string; readonly sender: SyslogSender | null } | null = null;
 
 const problemFile = (layout: Layout): string => join(layout.root, 'syslog-problem');
 
-/** For the alarm; null: the server takes the lines. */
+/** The current forwarding problem, for the alert, or null. */
 export const syslogProblem = (layout: Layout): string | null => readTextIfExists(problemFile(layout));
 
-/** Follows these settings from now on. True: the lines of a process that starts now have to come through `passLines`. */
+/** Applies these settings. Returns true if newly started processes must send their lines through `passLines`. */
 export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
   const of = JSON.stringify([settings.logs, settings.hostname]);
   if (forwarding?.of === of) return forwarding.sender !== null;
@@ -36,13 +36,13 @@ export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
       if (problem === null) rmSync(problemFile(layout), { force: true });
       else writeFileSync(problemFile(layout), problem, { mode: SHOWN_MODE });
     } catch (error) {
-      log.error({ error: (error as Error).message }, 'state of syslog not written');
+      log.error({ error: (error as Error).message }, 'cannot record the syslog status');
     }
   };
   const onState = (problem: string | null): void => {
     if (forwarding?.of !== of) return;
     note(problem);
-    if (problem !== null) log.warn({ problem }, 'the syslog server takes no lines');
+    if (problem !== null) log.warn({ problem }, 'cannot send to the syslog server');
   };
   note(null);
   const sender = address && syslogSender(() => openSyslog(address, settings), onState);
@@ -53,7 +53,7 @@ export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
   return sender !== null;
 }
 
-/** What a process writes goes on as if the supervisor had written it. */
+/** Logs a child's output as if the supervisor had written it. */
 export function passLines(stderr: Readable): void {
   let rest = '';
   stderr.setEncoding('utf8').on('data', (chunk: string) => {
@@ -64,7 +64,7 @@ export function passLines(stderr: Readable): void {
   stderr.on('end', () => rest !== '' && writeLogLine(`${rest}\n`));
 }
 
-/** Of a process that is a service, and writes to the journal itself. */
+/** Forwards a line from a service, which writes to the journal itself. */
 export function passLine(line: string): void {
   copyLogLine(line.replaceAll(/\n(?!$)/g, ' '));
 }

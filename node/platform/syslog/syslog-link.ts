@@ -1,8 +1,10 @@
 /**
- * One connection to a syslog server. Messages are those of RFC 5424, sent by UDP (RFC 5426), or with their length in front by TCP
- * (RFC 6587 §3.4.1) and TLS (RFC 5425). The local socket takes datagrams, which Node cannot send: `logger` of util-linux does it.
+ * One connection to a syslog server. RFC 5424 messages are sent over UDP (RFC 5426), or with octet counting over TCP
+ * (RFC 6587 §3.4.1) and TLS (RFC 5425). Node.js cannot send to the local datagram socket, so that goes through
+ * util-linux's `logger`.
  *
- * Errors: all three functions reject with the system's words. Syslog has no receipts: "sent" means that the system has taken it.
+ * Calls reject with system errors. Syslog has no acknowledgements, so "sent" means that the kernel has accepted the
+ * data.
  */
 import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
@@ -15,8 +17,8 @@ import { promisify } from 'node:util';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { SyslogAddress } from '#node/platform/config/syslog-address.ts';
 
-const WAIT_MS = 10_000; // A server that takes nothing for so long counts as away.
-const TEXT_BYTES_MAX = 7_600; // With its header within the 8,096 octets that rsyslog takes.
+const WAIT_MS = 10_000; // A server that accepts nothing for this long is considered down.
+const TEXT_BYTES_MAX = 7_600; // With the header, this fits rsyslog's limit of 8,096 bytes.
 const APP = 'sealgate';
 
 export interface SyslogMessage {
@@ -31,7 +33,7 @@ export interface SyslogMessage {
 
 export interface SyslogLink {
   send(messages: readonly SyslogMessage[]): Promise<void>;
-  /** After all was sent. */
+  /** Flushes and closes. */
   end(): Promise<void>;
   destroy(): void;
 }
@@ -44,7 +46,7 @@ const facilityOf = ({ logs: { facility } }: Sender): number =>
 const priorityOf = (sender: Sender, { severity }: SyslogMessage): string =>
   `<${facilityOf(sender) * 8 + severity}>`;
 
-/** Cut between two characters. */
+/** Truncates at a character boundary. */
 function cut(text: string): string {
   const { read } = new TextEncoder().encodeInto(
     text,
@@ -53,7 +55,7 @@ function cut(text: string): string {
   return text.slice(0, read);
 }
 
-/** Without the byte order mark, which RFC 5424 §6.4 leaves to the sender: readers of JSON stumble over it. */
+/** Omits the optional byte order mark (RFC 5424 §6.4), which breaks JSON parsers. */
 function octetsOf(sender: Sender, message: SyslogMessage): Buffer {
   const host = sender.hostname.replace(/[^\x21-\x7e]/g, '').slice(0, 255) || '-';
   const head = `${priorityOf(sender, message)}1 ${new Date(message.atMs).toISOString()} ${host} ${APP}`;
@@ -69,7 +71,7 @@ export async function openSyslog(address: SyslogAddress, sender: Sender): Promis
     const bytes = octetsOf(sender, message);
     return [Buffer.from(`${bytes.length} `), bytes];
   });
-  socket.resume(); // A server says nothing; its end is seen only by reading.
+  socket.resume(); // The server sends nothing, but only reading detects that it has closed the connection.
   await inTime(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
   socket.setKeepAlive(true, 60_000);
   return link;
@@ -88,7 +90,7 @@ async function secureSocket(host: string, port: number, { logs }: Sender): Promi
 }
 
 async function inTime(stream: Writable, work: Promise<unknown>): Promise<void> {
-  const timer = setTimeout(() => stream.destroy(new Error('the server takes nothing')), WAIT_MS);
+  const timer = setTimeout(() => stream.destroy(new Error('the server is not accepting data')), WAIT_MS);
   await work.finally(() => clearTimeout(timer));
 }
 
@@ -120,7 +122,7 @@ async function byDatagrams(host: string, port: number, sender: Sender): Promise<
   const { address, family } = await lookup(host);
   const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
   let failure: Error | null = null;
-  // Connected, so that "port unreachable" comes back.
+  // The socket is connected, so that "port unreachable" is reported.
   socket.on('error', (error) => {
     failure = error;
   });
@@ -131,7 +133,7 @@ async function byDatagrams(host: string, port: number, sender: Sender): Promise<
   });
   const send = promisify<Buffer, number>(socket.send.bind(socket));
   const check = async (): Promise<void> => {
-    await new Promise((resolve) => setTimeout(resolve)); // The word comes back with the next turn, from nearby.
+    await new Promise((resolve) => setTimeout(resolve)); // From a nearby host, the ICMP error arrives within one tick.
     if (failure) throw failure;
   };
   return {
@@ -160,7 +162,7 @@ async function byLogger(path: string, sender: Sender): Promise<SyslogLink> {
   const link = overStream(child.stdin, (message) => [
     Buffer.from(`${priorityOf(sender, message)}${cut(message.text)}\n`),
   ]);
-  // It complains and goes on, so its first line ends it.
+  // `logger` keeps running after an error, so stop it at its first message.
   let complaint = '';
   child.stderr.on('data', (chunk: Buffer) => {
     complaint += chunk.toString('utf8');
@@ -170,7 +172,7 @@ async function byLogger(path: string, sender: Sender): Promise<SyslogLink> {
   const ended = new Promise((resolve) => child.once('close', resolve));
   const explain = async (error: Error): Promise<never> => {
     child.kill('SIGKILL');
-    await ended; // Its complaint may come after its pipe has broken.
+    await ended; // The message may arrive after the pipe has broken.
     throw complaint === '' ? error : new Error(complaint.split('\n')[0]);
   };
   return {

@@ -1,16 +1,16 @@
 /**
- * Sends log lines to a syslog server without ever making their writer wait: while the server is slow or away they wait in memory, and
- * beyond WAITING_CHARS_MAX new ones are dropped and counted.
+ * Sends log lines to a syslog server without blocking the writer. While the server is slow or down, lines are buffered;
+ * beyond WAITING_CHARS_MAX, new ones are dropped and counted.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { SyslogLink, SyslogMessage } from './syslog-link.ts';
 
-const WAITING_CHARS_MAX = 4 * 1024 * 1024; // Some 15,000 lines.
+const WAITING_CHARS_MAX = 4 * 1024 * 1024; // About 15,000 lines.
 const AT_ONCE = 200;
 const AGAIN_MS_MIN = 250;
 const AGAIN_MS_MAX = 30_000;
-const STEADY_MS = 1_000; // Only a connection that lasts so long ends a failure: UDP and `logger` tell theirs late.
-const LAST_LINES_MS = 1_000; // A gateway that stops waits no longer for its log server.
+const STEADY_MS = 1_000; // A connection must last this long to count as recovered, because UDP and `logger` report errors late.
+const LAST_LINES_MS = 1_000; // How long shutdown waits for the last lines to be sent.
 const WARNING = 4;
 
 export interface SyslogSender {
@@ -18,7 +18,7 @@ export interface SyslogSender {
   close(): Promise<void>;
 }
 
-/** `onState`: what is wrong, whenever that changes; null: it works again. */
+/** `onState` is called with the problem when sending starts to fail, and with null when it recovers. */
 export function syslogSender(
   open: () => Promise<SyslogLink>,
   onState: (problem: string | null) => void,
