@@ -10,7 +10,7 @@
 
 import { parseArgs } from 'node:util';
 import { ExtensionError } from '#node/formats/extensions/extension-error.ts';
-import { claimProcess, OwnedError } from '#node/host/supervisor/claim-data-folder.ts';
+import { claimProcess, DataFolderInUseError } from '#node/host/supervisor/claim-data-folder.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { type SupervisorLink, supervisorLink } from '#node/host/supervisor/supervisor-link.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -125,7 +125,7 @@ async function runProcess(name: ProcessName, args: string[], link: SupervisorLin
     throw problem === null ? error : new SettingsError(problem);
   });
   stop = stopOnSignals(running, context);
-  void link?.tell('ready');
+  void link?.report('ready');
   releaseMemoryWhenIdle(AFTER_START_MS);
 }
 
@@ -165,10 +165,10 @@ async function main(): Promise<void> {
       process.exitCode = await commandLine([word, ...args]);
     }
   } catch (error) {
-    if (error instanceof SettingsError || error instanceof OwnedError) {
+    if (error instanceof SettingsError || error instanceof DataFolderInUseError) {
       for (const line of error.message.split('\n')) writeLogLine(`${line}\n`); // As an error, in the journal.
-      await link?.tell({ problem: error.message });
-      process.exit(error instanceof OwnedError ? 1 : 2);
+      await link?.report({ problem: error.message });
+      process.exit(error instanceof DataFolderInUseError ? 1 : 2);
     }
     throw error;
   }

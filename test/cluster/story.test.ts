@@ -134,7 +134,7 @@ describe('a cluster of three', () => {
 
   it('restarts from another gateway the very process that carries the request', async () => {
     await cluster.first.admin.change('system.restart', { gateway: 'gw-2', process: 'peer', reason: 'test' });
-    assert.match(cluster.gateways[1]!.output(), /"processes":\["peer"\],"msg":"restart on request"/);
+    assert.match(cluster.gateways[1]!.output(), /"processes":\["peer"\],"msg":"restart requested"/);
   });
 
   it('erases a person on all gateways, also on one that was away', async () => {

@@ -2,7 +2,7 @@
  * Changes the network from a console. It writes the same files as the admin page does, but needs no gateway and makes no trial:
  * the console stays, whatever becomes of the network.
  */
-import { applyPlan, planChange, tookEffect } from '#node/host/network/apply-network.ts';
+import { applyPlan, planChange, waitUntilApplied } from '#node/host/network/apply-network.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { RESOLVED_FILE } from '#node/host/network/network-files.ts';
 import { readNetwork, runProgram } from '#node/host/network/read-network.ts';
@@ -14,7 +14,7 @@ async function apply(change: NetworkChange): Promise<void> {
   const { forth } = await planChange('/', change);
   const files = { [RESOLVED_FILE]: null, ...forth.files };
   await applyPlan('/', { ...forth, files, services: ['systemd-networkd', 'systemd-resolved'] });
-  await tookEffect('/', change);
+  await waitUntilApplied('/', change);
 }
 
 /** False: it has failed, and has said why. Rejects when the questions are broken off. */

@@ -31,7 +31,7 @@ function leftOut(layout: Layout): ReadonlySet<string> {
     // Of the processes that run now, and of this machine.
     ...[join(root, 'run'), join(root, 'lost+found'), layout.owners, layout.unpacked, layout.restored],
     ...[layout.sendFence, layout.receivePolicyUntil],
-    layout.queueQuestions,
+    layout.queueRequests,
     layout.levels,
     // The log comes from `ledger`, at one position. An old copy of the engine could undo changes.
     ...['log', 'head', 'open', 'snapshots', 'rebuilt'].map((name) => join(ledger, name)),

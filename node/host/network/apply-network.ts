@@ -12,7 +12,7 @@ import { linkFile, networkFiles, RESOLV_CONF } from './network-files.ts';
 import { ipLinks, type LinkState, networkFileOf, readNetwork, runProgram } from './read-network.ts';
 
 const POLL_MS = 200;
-const LOOKS_MAX = 150; // systemd-networkd assigns an address within a second, or up to 30 seconds on a very busy machine.
+const POLLS_MAX = 150; // systemd-networkd assigns an address within a second, or up to 30 seconds on a very busy machine.
 
 /** The desired state of the machine. */
 export interface NetworkPlan {
@@ -31,7 +31,7 @@ export class NetworkRefusal extends Error {
 
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 4 ? 'ipv4' : 'ipv6');
 
-function refuseLink({ name, dhcp, addresses, routes }: LinkSettings, known: LinkState | undefined): void {
+function validateLink({ name, dhcp, addresses, routes }: LinkSettings, known: LinkState | undefined): void {
   if (!known) throw new NetworkRefusal(`This machine has no interface ${name}.`);
   if (known.fixedBy === 'unmanaged')
     throw new NetworkRefusal(
@@ -41,12 +41,13 @@ function refuseLink({ name, dhcp, addresses, routes }: LinkSettings, known: Link
     throw new NetworkRefusal(
       `${name} has settings that would be lost (a VLAN, a bond, special routes). Change it on the machine.`,
     );
-  const near = new BlockList();
-  near.addSubnet('fe80::', 10, 'ipv6');
+  const onLink = new BlockList();
+  onLink.addSubnet('fe80::', 10, 'ipv6');
   for (const [host = '', bits] of addresses.map((one) => one.split('/')))
-    near.addSubnet(host, Number(bits), familyOf(host));
-  const far = routes.find(({ via }) => !near.check(via, familyOf(via)));
-  if (far && !dhcp) throw new NetworkRefusal(`The router ${far.via} is not on any network of ${name}.`);
+    onLink.addSubnet(host, Number(bits), familyOf(host));
+  const unreachable = routes.find(({ via }) => !onLink.check(via, familyOf(via)));
+  if (unreachable && !dhcp)
+    throw new NetworkRefusal(`The router ${unreachable.via} is not on any network of ${name}.`);
 }
 
 /** The target of /etc/resolv.conf, or null if it is not a symbolic link. */
@@ -63,7 +64,7 @@ export async function planChange(
   const { interfaces } = await readNetwork(root);
   const links = change.interfaces ?? [];
   for (const link of links)
-    refuseLink(
+    validateLink(
       link,
       interfaces.find(({ name }) => name === link.name),
     );
@@ -84,17 +85,21 @@ export async function planChange(
     await runProgram(root, 'systemctl', 'is-active', service).catch(() => {
       throw new NetworkRefusal(`This change needs ${service}, which does not run on this machine.`);
     });
-  const now = (path: string): string | null => readTextIfExists(join(root, path));
+  const readCurrent = (path: string): string | null => readTextIfExists(join(root, path));
   const texts = (await ipLinks(root)).map(({ ifname, ifindex }): [string, string] => {
     const file = networkFileOf(root, ifindex);
-    return [ifname, (file && now(file)) ?? ''];
+    return [ifname, (file && readCurrent(file)) ?? ''];
   });
-  const files = networkFiles(change, { hosts: now('etc/hosts') ?? '', usesResolved, links: new Map(texts) });
+  const files = networkFiles(change, {
+    hosts: readCurrent('etc/hosts') ?? '',
+    usesResolved,
+    links: new Map(texts),
+  });
   const names = links.map(({ name }) => name);
   return {
     forth: { files, hostname: change.hostname ?? null, services, links: names },
     back: {
-      files: Object.fromEntries(Object.keys(files).map((path) => [path, now(path)])),
+      files: Object.fromEntries(Object.keys(files).map((path) => [path, readCurrent(path)])),
       hostname: change.hostname ? hostname() : null,
       services,
       links: names,
@@ -138,19 +143,19 @@ function canonical(range: string): string {
 }
 
 /** Resolves once the interfaces have exactly their new static addresses. A confirmation proves nothing before that. */
-export async function tookEffect(root: string, { interfaces = [] }: NetworkChange): Promise<void> {
+export async function waitUntilApplied(root: string, { interfaces = [] }: NetworkChange): Promise<void> {
   const sorted = (addresses: readonly string[]): string =>
     [...new Set(addresses.map(canonical))].sort().join();
-  for (let looks = 1; ; looks += 1) {
+  for (let polls = 1; ; polls += 1) {
     const [state, links] = await Promise.all([readNetwork(root), ipLinks(root)]);
-    const behind = interfaces.find(({ name, addresses }) => {
+    const pending = interfaces.find(({ name, addresses }) => {
       const index = links.find(({ ifname }) => ifname === name)?.ifindex ?? 0;
       const has = state.interfaces.find((link) => link.name === name)?.addresses ?? [];
       return networkFileOf(root, index) !== `/${linkFile(name)}` || sorted(has) !== sorted(addresses);
     });
-    if (!behind) return;
-    if (looks === LOOKS_MAX)
-      throw new Error(`${behind.name} did not get its addresses; see journalctl -u systemd-networkd`);
+    if (!pending) return;
+    if (polls === POLLS_MAX)
+      throw new Error(`${pending.name} did not get its addresses; see journalctl -u systemd-networkd`);
     await wait(POLL_MS);
   }
 }

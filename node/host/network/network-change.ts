@@ -24,7 +24,7 @@ function isRange(text: string): boolean {
   return isAddress(host) && Number(bits) <= (isIP(host) === 4 ? 32 : 128);
 }
 /** Loopback, multicast and unspecified addresses. */
-const NOT_OWN = /^(?:0\.|127\.|2(?:2[4-9]|[3-5]\d)\.|ff[0-9a-f]{2}:|[0:]+1?\/)|\/0$/i;
+const NOT_ASSIGNABLE = /^(?:0\.|127\.|2(?:2[4-9]|[3-5]\d)\.|ff[0-9a-f]{2}:|[0:]+1?\/)|\/0$/i;
 
 const route = z
   .strictObject({
@@ -49,7 +49,7 @@ const link = z
         z
           .string()
           .refine(
-            (text) => isRange(text) && !NOT_OWN.test(text),
+            (text) => isRange(text) && !NOT_ASSIGNABLE.test(text),
             'an address with its prefix, as 192.0.2.10/24',
           ),
       )

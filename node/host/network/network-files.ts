@@ -1,7 +1,7 @@
 /** Generates the system files that make a network change persist across reboots. Pure. */
 import type { LinkSettings, NetworkChange } from './network-change.ts';
 
-const HEAD =
+const HEADER =
   '# Written by Sealgate (sealgate network). The next change on its admin page replaces this file.';
 
 export const RESOLV_CONF = 'etc/resolv.conf';
@@ -9,7 +9,7 @@ export const RESOLVED_FILE = 'etc/systemd/resolved.conf.d/90-sealgate.conf';
 /** systemd.network(5) applies the first file that matches an interface. */
 export const linkFile = (name: string): string => `etc/systemd/network/00-sealgate-${name}.network`;
 
-const text = (...lines: string[]): string => `${[HEAD, ...lines].join('\n')}\n`;
+const text = (...lines: string[]): string => `${[HEADER, ...lines].join('\n')}\n`;
 
 /** Settings kept from the interface's previous file, which an address change should not discard. */
 const CARRIED_OVER = /^(?:DNS|Domains|NTP|IPv6AcceptRA|LinkLocalAddressing) *=[^\\\n]*$/gm;
@@ -35,7 +35,7 @@ function hostsWith(hosts: string, hostname: string): string {
   return own.test(hosts) ? hosts.replace(own, () => line) : `${hosts.replace(/\n*$/, '\n')}${line}\n`;
 }
 
-interface FilesNow {
+interface CurrentFiles {
   readonly hosts: string;
   /** Whether systemd-resolved is the machine's resolver. */
   readonly usesResolved: boolean;
@@ -46,7 +46,7 @@ interface FilesNow {
 /** Returns file contents by path, relative to the root. */
 export function networkFiles(
   { hostname, interfaces = [], dns, timeServers }: NetworkChange,
-  { hosts, usesResolved, links }: FilesNow,
+  { hosts, usesResolved, links }: CurrentFiles,
 ): Record<string, string> {
   const files = Object.fromEntries(
     interfaces.map((link) => [linkFile(link.name), linkText(link, links.get(link.name))]),

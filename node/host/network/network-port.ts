@@ -32,7 +32,7 @@ export interface Trials {
   readonly last: EndedTrial | null;
 }
 
-export interface NetworkKeeper {
+export interface NetworkDaemon {
   state(): Promise<NetworkState>;
   trials(): Promise<Trials>;
   /** Resolves before anything changes, so that the response can still be delivered. Only one trial runs at a time. */
@@ -42,8 +42,8 @@ export interface NetworkKeeper {
   undo(request: { id: string }): Promise<void>;
 }
 
-export function networkKeeper(socket: string): NetworkKeeper {
-  async function call<T>(method: keyof NetworkKeeper, params: unknown = null): Promise<T> {
+export function networkClient(socket: string): NetworkDaemon {
+  async function call<T>(method: keyof NetworkDaemon, params: unknown = null): Promise<T> {
     const client = ipcClient(socket, tokenFileOf(socket));
     try {
       return await client.call<T>(method, params);

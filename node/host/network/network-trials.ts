@@ -8,67 +8,73 @@ import { join } from 'node:path';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { applyPlan, type NetworkPlan, NetworkRefusal, planChange, tookEffect } from './apply-network.ts';
+import {
+  applyPlan,
+  type NetworkPlan,
+  NetworkRefusal,
+  planChange,
+  waitUntilApplied,
+} from './apply-network.ts';
 import type { NetworkChange } from './network-change.ts';
-import type { EndedTrial, NetworkKeeper, Trial } from './network-port.ts';
+import type { EndedTrial, NetworkDaemon, Trial } from './network-port.ts';
 
-const ANSWER_LEAVES_MS = 1000; // Lets the gateway record the action and respond to the browser.
-const UNDO_AGAIN_MS = 15_000; // systemd refuses to start a service more than five times in ten seconds.
+const RESPONSE_GRACE_MS = 1000; // Lets the gateway record the action and respond to the browser.
+const UNDO_RETRY_MS = 15_000; // systemd refuses to start a service more than five times in ten seconds.
 
-interface Kept {
+interface SavedState {
   readonly open: { readonly id: string; readonly change: NetworkChange; readonly back: NetworkPlan } | null;
   readonly last: EndedTrial | null;
 }
 
-export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
+export class NetworkTrials implements Omit<NetworkDaemon, 'state'> {
   readonly #root: string;
   readonly #file: string;
   readonly #log: Log;
-  #kept: Kept;
+  #state: SavedState;
   #stage: Trial['stage'] = 'undoing';
   #untilMs = 0;
   #timer: NodeJS.Timeout | undefined;
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
 
   constructor(root: string, log: Log) {
     this.#root = root;
     this.#file = join(root, 'var/lib/sealgate-network/trial.json');
     this.#log = log;
-    this.#kept = JSON.parse(readTextIfExists(this.#file) ?? '{"open":null,"last":null}') as Kept;
+    this.#state = JSON.parse(readTextIfExists(this.#file) ?? '{"open":null,"last":null}') as SavedState;
   }
 
-  async trials(): ReturnType<NetworkKeeper['trials']> {
-    const { open, last } = this.#kept;
+  async trials(): ReturnType<NetworkDaemon['trials']> {
+    const { open, last } = this.#state;
     const leftMs = Math.max(0, Math.round(this.#untilMs - performance.now()));
     return { trial: open && { id: open.id, change: open.change, stage: this.#stage, leftMs }, last };
   }
 
-  begin({ id, change, seconds }: Parameters<NetworkKeeper['begin']>[0]): Promise<void> {
-    return this.#inTurn(async () => {
-      if (this.#kept.open)
+  begin({ id, change, seconds }: Parameters<NetworkDaemon['begin']>[0]): Promise<void> {
+    return this.#serialise(async () => {
+      if (this.#state.open)
         throw new NetworkRefusal('Another change is awaiting confirmation. Keep it or revert it first.');
       const { forth, back } = await planChange(this.#root, change);
-      this.#save({ ...this.#kept, open: { id, change, back } });
+      this.#save({ ...this.#state, open: { id, change, back } });
       this.#log.warn({ trial: id, change }, 'applying a network change on trial');
       this.#stage = 'applying';
       this.#untilMs = performance.now() + seconds * 1000;
-      this.#later(ANSWER_LEAVES_MS, async () => {
+      this.#schedule(RESPONSE_GRACE_MS, async () => {
         try {
           await applyPlan(this.#root, forth);
-          await tookEffect(this.#root, change);
+          await waitUntilApplied(this.#root, change);
         } catch (error) {
           return this.#undo('failed', (error as Error).message);
         }
         this.#stage = 'waits';
         this.#untilMs = performance.now() + seconds * 1000;
-        this.#later(seconds * 1000, () => this.#undo('not-confirmed'));
+        this.#schedule(seconds * 1000, () => this.#undo('not-confirmed'));
       });
     });
   }
 
   keep({ id }: { id: string }): Promise<void> {
-    return this.#inTurn(async () => {
-      this.#refuseOther(id);
+    return this.#serialise(async () => {
+      this.#requireOpenTrial(id);
       if (this.#stage !== 'waits')
         throw new NetworkRefusal('The change is not in effect yet. Wait a moment.');
       this.#end('kept', '');
@@ -76,27 +82,27 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
   }
 
   undo({ id }: { id: string }): Promise<void> {
-    return this.#inTurn(async () => {
-      this.#refuseOther(id);
+    return this.#serialise(async () => {
+      this.#requireOpenTrial(id);
       this.#stage = 'undoing';
-      this.#later(ANSWER_LEAVES_MS, () => this.#undo('asked'));
+      this.#schedule(RESPONSE_GRACE_MS, () => this.#undo('asked'));
     });
   }
 
   /** Rolls back an open trial. Called at start-up and shutdown, because nothing else supervises it. */
   interrupt(): Promise<void> {
-    return this.#inTurn(() => this.#undo('interrupted'));
+    return this.#serialise(() => this.#undo('interrupted'));
   }
 
-  #refuseOther(id: string): void {
-    if (this.#kept.open?.id !== id || this.#stage === 'undoing')
+  #requireOpenTrial(id: string): void {
+    if (this.#state.open?.id !== id || this.#stage === 'undoing')
       throw new NetworkRefusal(
         'This change is no longer awaiting confirmation. Check the current network settings.',
       );
   }
 
   async #undo(end: EndedTrial['end'], problem = ''): Promise<void> {
-    const { open } = this.#kept;
+    const { open } = this.#state;
     if (!open) return;
     this.#stage = 'undoing';
     try {
@@ -107,12 +113,12 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
         { trial: open.id, error: (error as Error).message },
         'network rollback failed; will retry',
       );
-      this.#later(UNDO_AGAIN_MS, () => this.#undo(end, problem));
+      this.#schedule(UNDO_RETRY_MS, () => this.#undo(end, problem));
     }
   }
 
   #end(end: EndedTrial['end'], problem: string): void {
-    const id = this.#kept.open?.id ?? '';
+    const id = this.#state.open?.id ?? '';
     this.#save({ open: null, last: { id, end, problem, atMs: Date.now() } });
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -122,24 +128,24 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
     );
   }
 
-  #save(kept: Kept): void {
-    writeDurable(this.#file, JSON.stringify(kept));
-    this.#kept = kept;
+  #save(state: SavedState): void {
+    writeDurable(this.#file, JSON.stringify(state));
+    this.#state = state;
   }
 
   /** Replaces any scheduled step, even one whose timer has already fired. */
-  #later(waitMs: number, work: () => Promise<void>): void {
+  #schedule(waitMs: number, work: () => Promise<void>): void {
     clearTimeout(this.#timer);
     const timer = setTimeout(
-      () => void this.#inTurn(async () => (this.#timer === timer ? work() : undefined)),
+      () => void this.#serialise(async () => (this.#timer === timer ? work() : undefined)),
       waitMs,
     );
     this.#timer = timer;
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(work);
-    this.#turn = done.catch(() => {}); // The caller receives the error.
+  #serialise(work: () => Promise<void>): Promise<void> {
+    const done = this.#queue.then(work);
+    this.#queue = done.catch(() => {}); // The caller receives the error.
     return done;
   }
 }

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { LinkSettings } from './network-change.ts';
 
-const PROGRAM_MS = 30_000; // A system service restarts within seconds.
+const PROGRAM_TIMEOUT_MS = 30_000; // A system service restarts within seconds.
 
 export interface LinkState extends LinkSettings {
   readonly mac: string;
@@ -55,9 +55,9 @@ interface IpRoute {
 export async function runProgram(
   root: string,
   name: 'ip' | 'systemctl' | 'hostname',
-  ...words: string[]
+  ...args: string[]
 ): Promise<string> {
-  return (await promisify(execFile)(join(root, 'bin', name), words, { timeout: PROGRAM_MS })).stdout;
+  return (await promisify(execFile)(join(root, 'bin', name), args, { timeout: PROGRAM_TIMEOUT_MS })).stdout;
 }
 
 /** Settings that would be lost if the interface's file were replaced. */
@@ -72,18 +72,18 @@ export function networkFileOf(root: string, index: number): string | null {
 
 function linkOf(root: string, link: IpLink, allRoutes: readonly IpRoute[]): LinkState {
   const addresses = link.addr_info.filter(({ scope }) => scope === 'global');
-  const written = (isGiven: boolean): string[] =>
+  const written = (isDynamic: boolean): string[] =>
     addresses
-      .filter(({ dynamic = false }) => dynamic === isGiven)
+      .filter(({ dynamic = false }) => dynamic === isDynamic)
       .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
   const own = allRoutes.filter(({ dev }) => dev === link.ifname);
-  const isSet = ({ protocol = 'boot' }: IpRoute): boolean => protocol === 'static' || protocol === 'boot';
+  const isStatic = ({ protocol = 'boot' }: IpRoute): boolean => protocol === 'static' || protocol === 'boot';
   const rangeOf = (dst: string): string =>
     dst === 'default' || dst.includes('/') ? dst : `${dst}/${dst.includes(':') ? 128 : 32}`;
   const file = networkFileOf(root, link.ifindex);
-  const text = file === null ? '' : readable(join(root, file));
+  const text = file === null ? '' : readOrEmpty(join(root, file));
   const isSpecial =
-    link.master !== undefined || SPECIAL.test(text) || own.some((one) => isSet(one) && !one.gateway);
+    link.master !== undefined || SPECIAL.test(text) || own.some((one) => isStatic(one) && !one.gateway);
   return {
     name: link.ifname,
     mac: link.address ?? '',
@@ -93,18 +93,18 @@ function linkOf(root: string, link: IpLink, allRoutes: readonly IpRoute[]): Link
       addresses.some(({ family, dynamic }) => family === 'inet' && dynamic),
     addresses: written(false),
     routes: own.flatMap((one) =>
-      isSet(one) && one.gateway ? [{ to: rangeOf(one.dst), via: one.gateway }] : [],
+      isStatic(one) && one.gateway ? [{ to: rangeOf(one.dst), via: one.gateway }] : [],
     ),
     given: [
       ...written(true),
-      ...own.flatMap((one) => (!isSet(one) && one.gateway ? [`${one.dst} via ${one.gateway}`] : [])),
+      ...own.flatMap((one) => (!isStatic(one) && one.gateway ? [`${one.dst} via ${one.gateway}`] : [])),
     ],
     fixedBy: isSpecial ? 'special' : file === null && addresses.length > 0 ? 'unmanaged' : null,
   };
 }
 
 /** Returns an empty string if the file is missing or readable only by root. */
-function readable(path: string): string {
+function readOrEmpty(path: string): string {
   try {
     return readTextIfExists(path) ?? '';
   } catch {
@@ -132,31 +132,31 @@ async function interfacesOf(root: string): Promise<LinkState[]> {
     .map((link) => linkOf(root, link, routes.flat()));
 }
 
-const wordsBehind = (text: string, key: RegExp): string[][] =>
-  [...text.matchAll(key)].map(([, words = '']) =>
-    words.split(/\s+/).filter((word) => word !== '' && word !== '.'),
+const valuesAfter = (text: string, key: RegExp): string[][] =>
+  [...text.matchAll(key)].map(([, args = '']) =>
+    args.split(/\s+/).filter((word) => word !== '' && word !== '.'),
   );
 
 export async function readNetwork(root: string): Promise<NetworkState> {
   // The first file lists the real servers, whereas /etc/resolv.conf lists the stub (systemd-resolved(8)).
   const resolver =
-    readable(join(root, 'run/systemd/resolve/resolv.conf')) || readable(join(root, 'etc/resolv.conf'));
+    readOrEmpty(join(root, 'run/systemd/resolve/resolv.conf')) || readOrEmpty(join(root, 'etc/resolv.conf'));
   const timeFiles = [
     'etc/systemd/timesyncd.conf',
     ...globSync('etc/systemd/timesyncd.conf.d/*.conf', { cwd: root }).sort(),
   ];
-  const timeLines = wordsBehind(
-    timeFiles.map((file) => readable(join(root, file))).join('\n'),
+  const timeLines = valuesAfter(
+    timeFiles.map((file) => readOrEmpty(join(root, file))).join('\n'),
     /^NTP=(.*)$/gm,
   );
   return {
     hostname: hostname(),
     interfaces: await interfacesOf(root),
     dns: {
-      servers: wordsBehind(resolver, /^nameserver[ \t](.*)$/gm).flat(),
-      search: wordsBehind(resolver, /^search[ \t](.*)$/gm).at(-1) ?? [],
+      servers: valuesAfter(resolver, /^nameserver[ \t](.*)$/gm).flat(),
+      search: valuesAfter(resolver, /^search[ \t](.*)$/gm).at(-1) ?? [],
     },
     // An empty assignment resets the list.
-    timeServers: timeLines.slice(timeLines.findLastIndex((words) => words.length === 0) + 1).flat(),
+    timeServers: timeLines.slice(timeLines.findLastIndex((args) => args.length === 0) + 1).flat(),
   };
 }

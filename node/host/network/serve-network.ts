@@ -15,15 +15,15 @@ import { networkChange, TRIAL_SECONDS_MAX } from './network-change.ts';
 import { NetworkTrials } from './network-trials.ts';
 import { readNetwork } from './read-network.ts';
 
-const GROUP_MAY_CALL = 0o660;
+const SOCKET_MODE = 0o660;
 
-const named = z.strictObject({ id: z.uuid() });
-const beginning = named.extend({
+const idSchema = z.strictObject({ id: z.uuid() });
+const beginSchema = idSchema.extend({
   change: networkChange,
   seconds: z.number().int().min(1).max(TRIAL_SECONDS_MAX),
 });
 
-function checked<T>(schema: z.ZodType<T>, params: unknown): T {
+function parseParams<T>(schema: z.ZodType<T>, params: unknown): T {
   const read = schema.safeParse(params);
   if (read.success) return read.data;
   throw new NetworkRefusal(
@@ -42,13 +42,13 @@ export async function serveNetwork(args: string[]): Promise<void> {
   const log = processLog('network');
   const trials = new NetworkTrials(root, log);
   const server = await ipcServer(socket, {
-    mode: GROUP_MAY_CALL,
+    mode: SOCKET_MODE,
     calls: {
       state: () => readNetwork(root),
       trials: () => trials.trials(),
-      begin: (params: unknown) => trials.begin(checked(beginning, params)),
-      keep: (params: unknown) => trials.keep(checked(named, params)),
-      undo: (params: unknown) => trials.undo(checked(named, params)),
+      begin: (params: unknown) => trials.begin(parseParams(beginSchema, params)),
+      keep: (params: unknown) => trials.keep(parseParams(idSchema, params)),
+      undo: (params: unknown) => trials.undo(parseParams(idSchema, params)),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
   });

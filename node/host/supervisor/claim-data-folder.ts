@@ -11,21 +11,21 @@ const START = 'start';
 const POLL_MS = 50;
 
 /** Another process owns the data folder; the message names it. */
-export class OwnedError extends Error {}
+export class DataFolderInUseError extends Error {}
 
 /** For `sealgate start`. `names` are the processes that it will start. */
 export async function claimDataFolder({ layout }: ProcessContext, names: readonly string[]): Promise<void> {
   const { root } = layout;
   refuseCopy(root, START);
-  if (!takeLock(root, START, false)) throw runsAlready(root, 'Sealgate', START);
+  if (!takeLock(root, START, false)) throw alreadyRunningError(root, 'Sealgate', START);
   for (const name of names) {
     // Orphans of a killed supervisor exit by themselves, and their successors wait for them.
     if (isLocked(root, name) && !lastHolder(root, name)?.supervised)
-      throw runsAlready(root, `The process ${name}`, name);
+      throw alreadyRunningError(root, `The process ${name}`, name);
   }
   // Detects a running version that predates these locks.
   if (!isLocked(root, 'ledger') && (await isListening({ path: layout.ledgerSocket })))
-    throw new OwnedError(
+    throw new DataFolderInUseError(
       `Another Sealgate runs on the data folder ${root}, of an earlier version. Stop it first.`,
     );
 }
@@ -39,7 +39,7 @@ export async function claimProcess(
   const { root } = layout;
   if (!supervised) refuseCopy(root, name);
   for (let isLogged = false; !takeLock(root, name, supervised); isLogged = true) {
-    if (!supervised) throw runsAlready(root, `The process ${name}`, name);
+    if (!supervised) throw alreadyRunningError(root, `The process ${name}`, name);
     if (!isLogged) log.warn({ pid: lastHolder(root, name)?.pid }, 'waiting for the previous process to exit');
     await wait(POLL_MS);
   }
@@ -51,18 +51,18 @@ function refuseCopy(root: string, name: string): void {
   if (last === null || last.root === root || !isLocked(last.root, name)) return;
   const first = lastHolder(last.root, name);
   if (first?.folderId !== last.folderId) return;
-  throw new OwnedError(
-    `One of the data folders ${root} and ${last.root} is a copy of the other, whose gateway runs (${personOf(first)}). Stop that one first.`,
+  throw new DataFolderInUseError(
+    `One of the data folders ${root} and ${last.root} is a copy of the other, whose gateway runs (${describeHolder(first)}). Stop that one first.`,
   );
 }
 
-function runsAlready(root: string, what: string, name: string): OwnedError {
+function alreadyRunningError(root: string, what: string, name: string): DataFolderInUseError {
   const holder = lastHolder(root, name);
-  return new OwnedError(
-    `${what} already runs on the data folder ${root}${holder ? ` (${personOf(holder)})` : ''}. It was left as it is.`,
+  return new DataFolderInUseError(
+    `${what} already runs on the data folder ${root}${holder ? ` (${describeHolder(holder)})` : ''}. It was left as it is.`,
   );
 }
 
-function personOf({ pid, sinceMs }: Holder): string {
+function describeHolder({ pid, sinceMs }: Holder): string {
   return `process ${pid}, since ${new Date(sinceMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
 }

@@ -14,22 +14,22 @@ import {
 } from './supervisor-link.ts';
 
 /** The runtime directory of `sealgate.service`, readable by every process. */
-const WORDS_FOLDER = '/run/sealgate';
-const NEWS_BYTES_MAX = 256 * 1024;
+const RUNTIME_DIR = '/run/sealgate';
+const MESSAGE_BYTES_MAX = 256 * 1024;
 /** systemd closes a connection that arrives before it has noticed the end of the previous run. */
-const EARLY_AGAIN_MS = 50;
-const EARLY_TRIES = 3;
+const CONNECT_RETRY_MS = 50;
+const CONNECT_RETRIES = 3;
 
 export interface LaunchRequest {
   readonly name: string;
   /** Arguments for Node.js. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Whether its log lines must pass through the supervisor. */
   readonly forwards: boolean;
   /** If null, the process reads the file itself. */
   readonly settings: Settings | null;
-  onNews(notification: StartResult): void;
+  onStartResult(notification: StartResult): void;
   onFault(error: Error): void;
   /** Called once, and never before the launch function has returned. */
   onEnd(how: Readonly<Record<string, unknown>>): void;
@@ -41,11 +41,11 @@ export interface Launched {
 }
 
 export function launchChild({
-  words,
+  args: words,
   environment,
   forwards,
   settings,
-  onNews,
+  onStartResult: onNews,
   onFault,
   onEnd,
 }: LaunchRequest): Launched {
@@ -72,11 +72,11 @@ export function launchChild({
 
 export function launchUnit({
   name,
-  words,
+  args: words,
   environment,
   forwards,
   settings,
-  onNews,
+  onStartResult: onNews,
   onFault,
   onEnd,
 }: LaunchRequest): Launched {
@@ -89,7 +89,7 @@ export function launchUnit({
   function call(triesLeft: number): void {
     const own = connectToUnit(name);
     socket = own;
-    const read = frameReader(take, () => NEWS_BYTES_MAX);
+    const read = frameReader(onMessage, () => MESSAGE_BYTES_MAX);
     own.write(encodeFrame({ forwards, settings } satisfies UnitRequest));
     own.on('data', (chunk) => {
       try {
@@ -103,12 +103,12 @@ export function launchUnit({
     own.on('end', () => own.destroy());
     own.on('close', () => {
       if (pid === null && triesLeft > 0)
-        setTimeout(() => (isStopped ? ended() : call(triesLeft - 1)), EARLY_AGAIN_MS);
+        setTimeout(() => (isStopped ? ended() : call(triesLeft - 1)), CONNECT_RETRY_MS);
       else ended();
     });
   }
 
-  function take(message: unknown): void {
+  function onMessage(message: unknown): void {
     const report = message as UnitMessage;
     if ('pid' in report) pid ??= Number(report.pid);
     else if ('line' in report) passLine(String(report.line));
@@ -131,8 +131,8 @@ export function launchUnit({
     const variables = Object.entries(environment).flatMap(([key, value]) =>
       value ? [`${key}=${value}`] : [],
     );
-    writeUnitVariables(`${WORDS_FOLDER}/${name}.words`, [...variables, process.execPath, ...words]);
-    call(EARLY_TRIES);
+    writeUnitVariables(`${RUNTIME_DIR}/${name}.words`, [...variables, process.execPath, ...words]);
+    call(CONNECT_RETRIES);
   } catch (error) {
     onFault(error as Error);
     setImmediate(ended);

@@ -13,9 +13,9 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
-const WITHOUT_RECORD = ['ENOSPC', 'EPERM', 'EACCES', 'EEXIST', 'ERR_ACCESS_DENIED'];
+const IGNORED_WRITE_ERRORS = ['ENOSPC', 'EPERM', 'EACCES', 'EEXIST', 'ERR_ACCESS_DENIED'];
 const SQLITE_BUSY = 5;
-const LOOKED_AT_MS = 200; // `isLocked` in another process holds the lock for about a millisecond.
+const BUSY_TIMEOUT_MS = 200; // `isLocked` in another process holds the lock for about a millisecond.
 
 export interface Holder {
   readonly pid: number;
@@ -38,20 +38,20 @@ export function takeLock(root: string, name: string, supervised: boolean): boole
   // Under the permission model the folder already exists and cannot be created
   // (node/platform/config/permission-arguments.ts).
   if (process.permission === undefined) mkdirSync(ownersOf(root), { recursive: true, mode: FOLDER_MODE });
-  const lock = new DatabaseSync(lockFileOf(root, name), { timeout: LOOKED_AT_MS });
+  const lock = new DatabaseSync(lockFileOf(root, name), { timeout: BUSY_TIMEOUT_MS });
   // Nothing is written, so no journal file is needed.
-  if (!isDone(lock, 'PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE')) return false;
+  if (!tryExec(lock, 'PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE')) return false;
   locks.push(lock);
   const before = lastHolder(root, name);
   const folderId = before?.folderId ?? randomUUID();
   const holder: Holder = { pid: process.pid, sinceMs: Date.now(), supervised, root, folderId };
   writeRecord(recordOf(root, name), holder);
-  if (before !== null && before.root !== root) tellCopied(before.root, name, holder);
+  if (before !== null && before.root !== root) updateOtherCopy(before.root, name, holder);
   return true;
 }
 
 /** Records the new holder in the other copy of this folder. */
-function tellCopied(root: string, name: string, holder: Holder): void {
+function updateOtherCopy(root: string, name: string, holder: Holder): void {
   if (lastHolder(root, name)?.folderId !== holder.folderId) return;
   try {
     writeRecord(recordOf(root, name), holder);
@@ -69,7 +69,7 @@ function writeRecord(path: string, holder: Holder): void {
   } catch (error) {
     // The lock works without the record. Writing it can fail on a full disk, if another user has taken the name, or in
     // a unit whose permissions were written for an earlier version.
-    if (!WITHOUT_RECORD.includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    if (!IGNORED_WRITE_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   }
 }
 
@@ -77,7 +77,7 @@ function writeRecord(path: string, holder: Holder): void {
 export function isLocked(root: string, name: string): boolean {
   if (!existsSync(lockFileOf(root, name))) return false;
   const lock = new DatabaseSync(lockFileOf(root, name), { readOnly: true });
-  const isFree = isDone(lock, 'SELECT 1 FROM sqlite_schema');
+  const isFree = tryExec(lock, 'SELECT 1 FROM sqlite_schema');
   if (isFree) lock.close();
   return !isFree;
 }
@@ -95,7 +95,7 @@ const lockFileOf = (root: string, name: string): string => join(ownersOf(root), 
 const recordOf = (root: string, name: string): string => join(ownersOf(root), `${name}.json`);
 
 /** Returns false, and closes the database, if another process has the lock. */
-function isDone(lock: DatabaseSync, statement: string): boolean {
+function tryExec(lock: DatabaseSync, statement: string): boolean {
   try {
     lock.exec(statement);
     return true;

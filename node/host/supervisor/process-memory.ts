@@ -16,7 +16,7 @@ const OLD_MB: Partial<Record<ProcessName, number>> = { protect: 80, receive: 64,
  * idle. Parallel scavenging costs more than it saves on such short collections. Worker threads need `--expose-gc` to
  * release memory when idle (node/platform/runtime/collect-garbage.ts).
  */
-export function heapOf(name: ProcessName): string[] {
+export function heapOptionsOf(name: ProcessName): string[] {
   const oldMb = OLD_MB[name];
   return [
     `--max-semi-space-size=${oldMb === undefined ? 4 : 16}`,
@@ -27,16 +27,16 @@ export function heapOf(name: ProcessName): string[] {
 }
 
 /** These handle no messages, so they can use slower allocator settings that save 5 MB when idle. */
-const BESIDE_MAIL: readonly ProcessName[] = ['web', 'fetch', 'validate'];
+const OFF_MAIL_PATH: readonly ProcessName[] = ['web', 'fetch', 'validate'];
 
 /**
  * Blocks of this size are returned to the system at once instead of fragmenting the heap (mallopt(3)). In `protect`
  * that covers the chunks of large messages and saves 70 MB at the peak. Elsewhere the threshold must stay above a 64 KB
  * socket read.
  */
-function largePieceBytesOf(name: ProcessName): string | undefined {
+function mmapThresholdOf(name: ProcessName): string | undefined {
   if (name === 'protect') return '65536';
-  return BESIDE_MAIL.includes(name) ? '73728' : undefined;
+  return OFF_MAIL_PATH.includes(name) ? '73728' : undefined;
 }
 
 /**
@@ -53,8 +53,8 @@ export function environmentOf(
     NODE_COMPILE_CACHE: confined ? undefined : join(layout.root, 'cache', name),
     UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '16',
     // Otherwise each pool thread keeps freed chunks of large messages in its own arena, 25 MB more at the peak.
-    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (BESIDE_MAIL.includes(name) ? '1' : '2'),
-    MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? largePieceBytesOf(name),
+    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (OFF_MAIL_PATH.includes(name) ? '1' : '2'),
+    MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? mmapThresholdOf(name),
     NODE_NO_WARNINGS: '1',
   };
 }

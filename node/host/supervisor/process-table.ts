@@ -64,13 +64,13 @@ const TABLE = {
     need: 'deliver',
     isWanted: always,
     permissions: sendPermissions,
-    answers: (_, l) => isAlive(l.sendPulseSocket),
+    answers: (_, l) => isAlive(l.sendHeartbeatSocket),
   },
   protect: {
     need: 'accept',
     isWanted: always,
     permissions: null,
-    answers: (_, l) => isAlive(l.protectPulseSocket),
+    answers: (_, l) => isAlive(l.protectHeartbeatSocket),
   },
   fetch: {
     need: 'beside',

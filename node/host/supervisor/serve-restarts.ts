@@ -10,13 +10,13 @@ import { isWanted, PROCESS_NAMES, type ProcessName } from './process-table.ts';
 import type { SupervisedProcess } from './supervised-process.ts';
 import type { FailedStart, RestartReport, RestartResponse, Rollback } from './supervisor-client.ts';
 
-const ANSWER_LEAVES_MS = 1000; // Lets `web` record the action and respond to the browser before it is stopped.
+const RESPONSE_GRACE_MS = 1000; // Lets `web` record the action and respond to the browser before it is stopped.
 
 /**
  * The only settings read by processes that are costly to restart (a cluster vote, a typed PIN). All other processes are
  * restarted on any change.
  */
-const READS_ONLY: Partial<Record<ProcessName, readonly (keyof Settings)[]>> = {
+const SETTINGS_READ_BY: Partial<Record<ProcessName, readonly (keyof Settings)[]>> = {
   ledger: ['node', 'cluster', 'hsm'],
   hsm: ['hsm'],
   keys: ['node', 'hsm', 'statusKeyFile'],
@@ -31,11 +31,11 @@ interface Supervised {
   useSettings(settings: Settings): void;
 }
 
-function concerns(name: ProcessName, before: Settings, after: Settings): boolean {
+function isAffected(name: ProcessName, before: Settings, after: Settings): boolean {
   // Log forwarding to syslog needs a restart, which for `hsm` is not worth typing the PIN again.
   if (name !== 'hsm' && !before.logs.syslog && after.logs.syslog) return true;
   const all = Object.keys({ ...before, ...after }) as (keyof Settings)[];
-  const read = READS_ONLY[name] ?? all.filter((key) => key !== 'ignored');
+  const read = SETTINGS_READ_BY[name] ?? all.filter((key) => key !== 'ignored');
   return read.some((key) => !isDeepStrictEqual(before[key], after[key]));
 }
 
@@ -46,8 +46,8 @@ function restarter(
   isClosed: () => boolean,
 ) {
   const { processes } = supervised;
-  const runsBy = new Map(PROCESS_NAMES.map((name) => [name, first]));
-  const isKept = (name: ProcessName): boolean => processes.get(name)?.isKept() === true;
+  const runningSettings = new Map(PROCESS_NAMES.map((name) => [name, first]));
+  const isKept = (name: ProcessName): boolean => processes.get(name)?.isSupervised() === true;
   return {
     /** Throws with a message for the operator. */
     read(): Settings {
@@ -60,7 +60,7 @@ function restarter(
     outdated: (settings: Settings): ProcessName[] =>
       PROCESS_NAMES.filter((name) =>
         isWanted(name, settings, layout)
-          ? !isKept(name) || concerns(name, runsBy.get(name) ?? first, settings)
+          ? !isKept(name) || isAffected(name, runningSettings.get(name) ?? first, settings)
           : isKept(name),
       ),
     /** Stops all before starting any, because one may take over another's port. */
@@ -68,7 +68,7 @@ function restarter(
       for (const name of [...names].reverse()) if (!isClosed()) await processes.get(name)?.stop();
       const starts = names.map(async (name) => {
         if (isClosed() || !isWanted(name, settings, layout)) return [];
-        runsBy.set(name, settings);
+        runningSettings.set(name, settings);
         const problem = await processes.get(name)?.start(false);
         return problem ? [{ name, problem }] : [];
       });
@@ -84,13 +84,13 @@ export async function serveRestarts(
   const { layout, log } = context;
   let closed = false;
   let last: RestartReport | null = null;
-  let turn: Promise<unknown> = supervised.started;
+  let queue: Promise<unknown> = supervised.started;
   const { read, outdated, renew } = restarter(context, supervised, () => closed);
 
-  type Tell = (response: RestartResponse) => void;
-  async function carryOut(
+  type Respond = (response: RestartResponse) => void;
+  async function restart(
     chosen: (settings: Settings) => ProcessName[],
-    notify: Tell,
+    notify: Respond,
     wayBack?: Rollback,
   ): Promise<void> {
     const settings = read();
@@ -111,24 +111,24 @@ export async function serveRestarts(
     );
     if (names.includes('web') && (failed.length === 0 || !wayBack)) {
       report(failed, false, true);
-      await wait(ANSWER_LEAVES_MS);
+      await wait(RESPONSE_GRACE_MS);
       failed.push(...(await renew(['web'], settings)));
     }
     if (failed.length === 0 || !wayBack || closed) return report(failed, false, false);
     log.error({ failed }, 'the new settings failed; restoring the previous ones');
     if (wayBack.text === null) rmSync(wayBack.path, { force: true });
     else writeFileSync(wayBack.path, wayBack.text, { flush: true });
-    const former = read();
-    report([...failed, ...(await renew(outdated(former), former))], true, false);
+    const previous = read();
+    report([...failed, ...(await renew(outdated(previous), previous))], true, false);
   }
 
-  const inTurn = (
+  const enqueue = (
     chosen: (settings: Settings) => ProcessName[],
     wayBack?: Rollback,
   ): Promise<RestartResponse> =>
     new Promise((notify) => {
-      turn = turn
-        .then(() => carryOut(chosen, notify, wayBack))
+      queue = queue
+        .then(() => restart(chosen, notify, wayBack))
         .catch((error: Error) => {
           log.error({ error: error.message }, 'restart failed');
           notify({ kind: 'refused', problem: error.message });
@@ -138,11 +138,11 @@ export async function serveRestarts(
   const server = await ipcServer(layout.supervisorSocket, {
     calls: {
       restart: ({ name }: { name: ProcessName }) =>
-        inTurn((settings) => {
+        enqueue((settings) => {
           if (PROCESS_NAMES.includes(name) && isWanted(name, settings, layout)) return [name];
           throw new Error(`This gateway has no process ${name}.`);
         }),
-      reload: ({ wayBack }: { wayBack?: Rollback }) => inTurn(outdated, wayBack ?? undefined),
+      reload: ({ wayBack }: { wayBack?: Rollback }) => enqueue(outdated, wayBack ?? undefined),
       last: () => last,
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),

@@ -11,7 +11,7 @@ import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import { isPackaged } from '#node/platform/runtime/unit.ts';
 import { forwardLog } from '#node/platform/syslog/forward-log.ts';
 import { type Launched, launchChild, launchUnit } from './launch.ts';
-import { environmentOf, heapOf } from './process-memory.ts';
+import { environmentOf, heapOptionsOf } from './process-memory.ts';
 import { type ProcessName, permissionsOf } from './process-table.ts';
 import type { StartResult } from './supervisor-link.ts';
 
@@ -22,7 +22,7 @@ const READY_WAIT_MS = 60_000; // Allows for replaying a large log. After that, t
 
 export interface SupervisedProcess {
   /** Whether it is running or waiting to be restarted. */
-  isKept(): boolean;
+  isSupervised(): boolean;
   /** Resolves the first time it is ready, however long that takes. */
   readonly served: Promise<void>;
   /**
@@ -43,7 +43,7 @@ export function supervisedProcess(
   const { log } = current();
   let run: (Launched & { readonly gone: Promise<void> }) | null = null;
   let timer: NodeJS.Timeout | undefined;
-  let kept = false;
+  let isSupervised = false;
   let backoffMs = BACKOFF_MIN_MS;
   let notify: (notification: StartResult) => void = () => {};
   const served = Promise.withResolvers<void>();
@@ -52,14 +52,14 @@ export function supervisedProcess(
     const context = current();
     const startedAtMs = performance.now();
     const options = permissionsOf(name, context.settings, context.layout);
-    const { promise: gone, resolve: isGone } = Promise.withResolvers<void>();
+    const { promise: gone, resolve: onExit } = Promise.withResolvers<void>();
     const launched = (isPackaged() ? launchUnit : launchChild)({
       name,
-      words: [...heapOf(name), ...options, main, name, ...args],
+      args: [...heapOptionsOf(name), ...options, main, name, ...args],
       environment: environmentOf(name, context, options.length > 0),
       forwards: forwardLog(context),
       settings,
-      onNews(notification) {
+      onStartResult(notification) {
         // `systemctl status sealgate` shows only the supervisor's lines.
         if (notification === 'ready') served.resolve();
         else if (isPackaged())
@@ -72,8 +72,8 @@ export function supervisedProcess(
     run = { ...launched, gone };
     function ended(how: object): void {
       run = null;
-      isGone();
-      if (!kept) return;
+      onExit();
+      if (!isSupervised) return;
       if (performance.now() - startedAtMs > STEADY_MS) backoffMs = BACKOFF_MIN_MS;
       log.warn({ process: name, ...how, againInMs: backoffMs }, 'process ended, starting it again');
       // A process that timed out waiting for another one succeeds on the next attempt.
@@ -83,24 +83,24 @@ export function supervisedProcess(
   }
 
   return {
-    isKept: () => kept,
+    isSupervised: () => isSupervised,
     served: served.promise,
     start(keepRetrying, justRead) {
-      kept = true;
+      isSupervised = true;
       backoffMs = BACKOFF_MIN_MS;
       const { promise, resolve } = Promise.withResolvers<string | null>();
       let problem = 'It is not ready after a minute. The log says why.';
-      const given = setTimeout(() => resolve(problem), READY_WAIT_MS);
+      const timeout = setTimeout(() => resolve(problem), READY_WAIT_MS);
       notify = (notification) => {
         if (notification === 'ready') return resolve(null);
         problem = String(notification.problem);
         if (!keepRetrying) resolve(problem);
       };
       launch(justRead ?? null);
-      return promise.finally(() => clearTimeout(given));
+      return promise.finally(() => clearTimeout(timeout));
     },
     async stop() {
-      kept = false;
+      isSupervised = false;
       clearTimeout(timer);
       notify({ problem: 'It was stopped before it was ready.' });
       const running = run;

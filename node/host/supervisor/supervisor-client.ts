@@ -46,13 +46,13 @@ export interface Rollback {
 
 export interface SupervisorClient {
   /** False if a service manager runs each process separately. */
-  isThere(): boolean;
+  isAvailable(): boolean;
   restart(name: ProcessName): Promise<RestartResponse>;
   /**
    * Rereads the settings and restarts, starts or stops the affected processes. With a rollback, the previous file and
    * settings are restored if any process fails to start, including `web`.
    */
-  reload(wayBack?: Rollback): Promise<RestartResponse>;
+  reload(rollback?: Rollback): Promise<RestartResponse>;
   /** Null if there has been none since the supervisor started. */
   lastRestart(): Promise<RestartReport | null>;
 }
@@ -69,9 +69,9 @@ export function supervisorClient(layout: Layout): SupervisorClient {
     }
   }
 
-  async function ask(method: string, params: unknown, instead: string): Promise<RestartResponse> {
+  async function request(method: string, params: unknown, advice: string): Promise<RestartResponse> {
     if (!exists())
-      return { kind: 'units', problem: `Each process of this gateway is a service of its own. ${instead}` };
+      return { kind: 'units', problem: `Each process of this gateway is a service of its own. ${advice}` };
     return call<RestartResponse>(method, params).catch((error: Error) => ({
       kind: 'refused',
       problem: `The supervisor does not answer (${error.message}). Restart the gateway on its machine: systemctl restart sealgate`,
@@ -79,11 +79,19 @@ export function supervisorClient(layout: Layout): SupervisorClient {
   }
 
   return {
-    isThere: exists,
+    isAvailable: exists,
     restart: (name) =>
-      ask('restart', { name }, `Restart the one that runs "sealgate run ${name}" with your service manager.`),
-    reload: (wayBack) =>
-      ask('reload', { wayBack }, 'Restart those that run "sealgate run …" with your service manager.'),
+      request(
+        'restart',
+        { name },
+        `Restart the one that runs "sealgate run ${name}" with your service manager.`,
+      ),
+    reload: (rollback) =>
+      request(
+        'reload',
+        { wayBack: rollback },
+        'Restart those that run "sealgate run …" with your service manager.',
+      ),
     lastRestart: () => call<RestartReport | null>('last', null).catch(() => null),
   };
 }

@@ -27,7 +27,7 @@ export type UnitMessage =
 export interface SupervisorLink {
   /** The settings that the supervisor has just read, or null if the process must read the file itself. */
   readonly settings: Promise<Settings | null>;
-  tell(notification: StartResult): Promise<unknown>;
+  report(notification: StartResult): Promise<unknown>;
   /** Resolves when the supervisor has died or wants the service to stop. */
   readonly lost: Promise<unknown>;
 }
@@ -37,12 +37,12 @@ export async function supervisorLink(): Promise<SupervisorLink | null> {
   if (isStartedBySocket()) return unitLink();
   if (!process.channel) return null;
   return {
-    settings: new Promise((given) => {
+    settings: new Promise((resolve) => {
       if (process.env[SETTINGS_FOLLOW_VARIABLE])
-        process.once('message', (message) => given(message as Settings));
-      else given(null);
+        process.once('message', (message) => resolve(message as Settings));
+      else resolve(null);
     }),
-    tell: (notification) => new Promise((sent) => process.send?.(notification, sent)),
+    report: (notification) => new Promise((sent) => process.send?.(notification, sent)),
     lost: new Promise((lost) => process.once('disconnect', lost)),
   };
 }
@@ -53,16 +53,16 @@ async function unitLink(): Promise<SupervisorLink> {
     new Promise((sent) => socket.write(encodeFrame(notification), sent));
   const lost = new Promise((resolve) => socket.once('end', resolve).once('close', resolve));
   void send({ pid: process.pid });
-  const ordered = new Promise<unknown>((resolve) => socket.on('data', frameReader(resolve)));
-  const order = (await Promise.race([ordered, lost])) as UnitRequest | undefined;
-  if (order?.forwards) {
+  const requested = new Promise<unknown>((resolve) => socket.on('data', frameReader(resolve)));
+  const request = (await Promise.race([requested, lost])) as UnitRequest | undefined;
+  if (request?.forwards) {
     copyLogLines((line) => {
       if (socket.writableLength < UNREAD_BYTES_MAX) void send({ line: line.slice(0, LINE_CHARS_MAX) });
     });
   }
   return {
-    settings: Promise.resolve(order?.settings ?? null),
-    tell: (notification) => send({ news: notification }),
+    settings: Promise.resolve(request?.settings ?? null),
+    report: (notification) => send({ news: notification }),
     lost,
   };
 }

@@ -31,7 +31,7 @@ export async function superviseGateway(
 ): Promise<RunningProcess> {
   const { layout } = context;
   let { settings } = context;
-  if (isPackaged()) refuseOtherPlaces(context);
+  if (isPackaged()) requirePackagePaths(context);
   mkdirSync(layout.root, { recursive: true, mode: FOLDER_MODE });
   // A standalone webmail server may share the data folder of a demo gateway.
   await claimDataFolder(
@@ -49,11 +49,11 @@ export async function superviseGateway(
     if (!isWanted('peer', settings, layout)) return;
     clearInterval(watching);
     const peer = processes.get('peer');
-    if (peer && !peer.isKept()) void peer.start(true);
+    if (peer && !peer.isSupervised()) void peer.start(true);
   }, MEMBER_POLL_MS).unref();
 
   // Start in parallel: each process waits for the sockets and files that it needs.
-  const started = Promise.all(wanted.map(([, kept]) => kept.start(true, settings)));
+  const started = Promise.all(wanted.map(([, child]) => child.start(true, settings)));
   const restarts = await serveRestarts(context, {
     processes,
     started,
@@ -68,7 +68,7 @@ export async function superviseGateway(
   // Keep going: the other processes work, and the admin UI may be the way to fix it.
   if (late.length > 0)
     console.log(['Sealgate is running, but these processes are not ready yet:', ...late].join('\n'));
-  void Promise.all(wanted.map(([, kept]) => kept.served)).then(() => announce(context));
+  void Promise.all(wanted.map(([, child]) => child.served)).then(() => announce(context));
   // Node.js cannot write to this kind of socket (sd_notify(3)).
   if (process.env.NOTIFY_SOCKET)
     spawn('systemd-notify', ['--ready'], { stdio: 'ignore' }).on('error', () => {});
@@ -76,13 +76,13 @@ export async function superviseGateway(
     async stop() {
       clearInterval(watching);
       await restarts.close();
-      for (const kept of [...processes.values()].reverse()) await kept.stop();
+      for (const child of [...processes.values()].reverse()) await child.stop();
       await endForwarding();
     },
   };
 }
 
-function refuseOtherPlaces({ settings, layout }: ProcessContext): void {
+function requirePackagePaths({ settings, layout }: ProcessContext): void {
   if (settings.file === undefined)
     throw new SettingsError(`${PACKAGE_SETTINGS} is missing. Recreate it, or restore a backup.`);
   if (layout.root !== PACKAGE_DATA)

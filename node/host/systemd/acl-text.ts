@@ -1,24 +1,24 @@
 /** Formats rows of the rights table as input for `setfacl --restore` (setfacl(1), acl(5)). */
-import type { FolderRights, Who } from './rights-table.ts';
+import type { FolderRights, Principal } from './rights-table.ts';
 
 export interface Ids {
   readonly uid: number;
   readonly gid: number;
 }
 
-export type Users = Readonly<Record<Who, Ids>>;
+export type Users = Readonly<Record<Principal, Ids>>;
 
 export const ROOT_IDS: Ids = { uid: 0, gid: 0 };
 
-type Grants = readonly (readonly [readonly Who[] | undefined, string])[];
+type Grants = readonly (readonly [readonly Principal[] | undefined, string])[];
 
 /** Merges the grants into one entry per user. */
 function entriesOf(grants: Grants, users: Users, { isFolder }: { isFolder: boolean }): string[] {
-  const given = new Map<Who, string>();
+  const permissions = new Map<Principal, string>();
   for (const [names = [], letters] of grants)
-    for (const name of names) given.set(name, (given.get(name) ?? '') + letters);
+    for (const name of names) permissions.set(name, (permissions.get(name) ?? '') + letters);
   const all = isFolder ? 'rwx' : 'rw-';
-  const named = [...given].map(([name, letters]) => {
+  const named = [...permissions].map(([name, letters]) => {
     return `user:${users[name].uid}:${[...all].map((letter) => (letters.includes(letter) ? letter : '-')).join('')}`;
   });
   return [`user::${all}`, ...named, 'group::---', `mask::${all}`];
@@ -38,8 +38,8 @@ function inherited(row: FolderRights, users: Users): string[] {
 }
 
 function blockOf(path: string, { uid, gid }: Ids, lines: readonly string[]): string {
-  const name = path.replace(/[\\\s]/g, (sign) =>
-    [...Buffer.from(sign)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join(''),
+  const name = path.replace(/[\\\s]/g, (character) =>
+    [...Buffer.from(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join(''),
   );
   return [`# file: ${name}`, `# owner: ${uid}`, `# group: ${gid}`, ...lines, '\n'].join('\n');
 }

@@ -11,23 +11,24 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { unitNameOf } from '#node/platform/runtime/unit.ts';
 
 /** `start` is the supervisor. etcd runs as the user of `ledger`, which administers it. */
-export type Who = ProcessName | 'start' | 'backup';
+export type Principal = ProcessName | 'start' | 'backup';
 
-export const ALL_PROCESSES: readonly Who[] = ['start', ...PROCESS_NAMES, 'backup'];
+export const ALL_PROCESSES: readonly Principal[] = ['start', ...PROCESS_NAMES, 'backup'];
 
-export const userOf = (who: Who): string => (who === 'start' ? 'sealgate' : unitNameOf(who));
+export const userOf = (principal: Principal): string =>
+  principal === 'start' ? 'sealgate' : unitNameOf(principal);
 
 export interface FolderRights {
   readonly path: string;
   /** The first is the owner. If empty, root owns the folder and the sticky bit is set. */
-  readonly write: readonly Who[];
-  readonly read?: readonly Who[];
+  readonly write: readonly Principal[];
+  readonly read?: readonly Principal[];
   /** May create files, but can open only their own and those matched by `shown`. */
-  readonly guests?: readonly Who[];
+  readonly guests?: readonly Principal[];
   /** May traverse the folder, to reach their own subfolder or a `shown` file. */
-  readonly pass?: readonly Who[];
+  readonly pass?: readonly Principal[];
   /** May use its files but not enter it: the files move to another folder, or are sockets with a known name. */
-  readonly use?: readonly Who[];
+  readonly use?: readonly Principal[];
   /** Matches the names of files created with SHOWN_MODE. */
   readonly shown?: RegExp;
   /** Excluded from backups. */
@@ -39,7 +40,7 @@ export const TLS_SERVERS = ['receive', 'web', 'portal', 'publish', 'webmail'] as
 type SocketName = Extract<keyof Layout, `${string}Socket`>;
 
 /** Each socket's server, followed by its clients. */
-const SOCKETS: Readonly<Record<SocketName, readonly [Who, ...Who[]]>> = {
+const SOCKETS: Readonly<Record<SocketName, readonly [Principal, ...Principal[]]>> = {
   supervisorSocket: ['start', 'web'],
   ledgerSocket: ['ledger', 'keys', 'peer', 'protect', 'validate', 'web', 'backup'],
   keysSocket: ['keys', 'ledger', 'protect', 'web'],
@@ -52,8 +53,8 @@ const SOCKETS: Readonly<Record<SocketName, readonly [Who, ...Who[]]>> = {
   validateSocket: ['validate', 'protect', 'web'],
   ocspSocket: ['validate', 'publish'],
   renderSocket: ['render', 'protect'],
-  protectPulseSocket: ['protect', 'web'],
-  sendPulseSocket: ['send', 'web'],
+  protectHeartbeatSocket: ['protect', 'web'],
+  sendHeartbeatSocket: ['send', 'web'],
   policyUntilSocket: ['protect', 'receive'],
   heldSocket: ['protect', 'web'],
   portalSocket: ['protect', 'portal'],
@@ -71,7 +72,7 @@ export const runFolderOf = ({ ledgerSocket }: Layout): string => dirname(ledgerS
 /** Each socket is in a folder of its own, so that no other process can replace it. The path in the layout is a link to it. */
 export function socketPlaces(
   layout: Layout,
-): { path: string; folder: string; users: readonly [Who, ...Who[]] }[] {
+): { path: string; folder: string; users: readonly [Principal, ...Principal[]] }[] {
   return (Object.keys(SOCKETS) as SocketName[]).map((name) => {
     const path = layout[name];
     const folder = dirname(path) === runFolderOf(layout) ? path.replace(/\.sock$/, '.d') : dirname(path);
@@ -106,7 +107,7 @@ function commonRights(layout: Layout): FolderRights[] {
 function ownRights(layout: Layout): FolderRights[] {
   const certificates = /^(public|certificate)\.pem$/;
   /** The server generates its key, and `protect` adds the certificate. */
-  const tls = (path: string, server: Who): FolderRights[] => [
+  const tls = (path: string, server: Principal): FolderRights[] => [
     { path: dirname(path), write: [server], pass: ['protect', 'web'] },
     { path, write: [server], guests: ['protect'], pass: ['web'], shown: certificates },
   ];
@@ -148,7 +149,7 @@ function ownRights(layout: Layout): FolderRights[] {
 
 /** A message file keeps its original ACL as it moves through these folders, and `receive` finally reuses it for another message. */
 function spoolRights(layout: Layout): FolderRights[] {
-  const inner: readonly Who[] = ['protect', 'peer', 'web'];
+  const inner: readonly Principal[] = ['protect', 'peer', 'web'];
   const behind = [
     layout.spoolHold,
     layout.spoolKept,
@@ -176,7 +177,7 @@ function spoolRights(layout: Layout): FolderRights[] {
 }
 
 function queueRights(layout: Layout): FolderRights[] {
-  const write: readonly Who[] = ['protect', 'send', 'peer', 'web'];
+  const write: readonly Principal[] = ['protect', 'send', 'peer', 'web'];
   const { queueIncoming, queueReady, queueSpare, queueReports, queueCommands, webmailPosts } = layout;
   return [
     { path: dirname(queueReady), write: ['protect', 'send'], read: ['web'], pass: ['receive', 'peer'] },
@@ -185,6 +186,6 @@ function queueRights(layout: Layout): FolderRights[] {
       write,
     })),
     { path: layout.queueState, write: ['send', 'protect'], read: ['peer', 'web'] },
-    { path: layout.queueQuestions, write: ['send', 'receive'] },
+    { path: layout.queueRequests, write: ['send', 'receive'] },
   ];
 }

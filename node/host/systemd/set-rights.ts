@@ -16,14 +16,14 @@ import { contentAcl, folderAcl, type Ids, ROOT_IDS, type Users } from './acl-tex
 import {
   type FolderRights,
   folderRights,
+  type Principal,
   runFolderOf,
   socketPlaces,
   TLS_SERVERS,
-  type Who,
 } from './rights-table.ts';
 import { RightsError, setfacl } from './setfacl.ts';
 
-const BLOCKS_AT_ONCE = 10_000;
+const BATCH_SIZE = 10_000;
 
 export function setRights(layout: Layout, users: Users): void {
   const rows = [...folderRights(layout), ...asideRights(layout)].sort(
@@ -40,29 +40,29 @@ export function setRights(layout: Layout, users: Users): void {
 
   const stamp = join(runFolderOf(layout), 'rights');
   // A copy has different inodes and may have lost its ACLs.
-  const now = createHash('sha256')
+  const fingerprint = createHash('sha256')
     .update(`${statSync(layout.keys).ino} ${folders}`)
     .digest('hex');
-  const isKnown = readTextIfExists(stamp) === now;
+  const isUnchanged = readTextIfExists(stamp) === fingerprint;
   const named = new Set([stamp, join(layout.root, 'lost+found'), ...rows.map(({ path }) => path)]);
   const blocks: string[] = [];
   for (const row of rows) {
-    const makers = new Set(
+    const creators = new Set(
       [...row.write, ...(row.guests ?? []), ...(row.use ?? [])].map((who) => users[who].uid),
     );
     for (const { path, isFolder, uid, mode } of contentOf(row.path, named)) {
       const owner = ownerOf(row, path, users);
       const isShown = !isFolder && row.shown?.test(basename(path)) === true;
       const needed = isShown ? 0o044 : isFolder ? 0o050 : 0o040; // The group bits are the ACL mask.
-      const isOwnedWell = row.write.length > 0 ? makers.has(uid) : uid === owner.uid;
-      if (isKnown && isOwnedWell && (mode & needed) === needed) continue;
+      const hasRightOwner = row.write.length > 0 ? creators.has(uid) : uid === owner.uid;
+      if (isUnchanged && hasRightOwner && (mode & needed) === needed) continue;
       const own = withOldCertificate(row, path, layout);
       blocks.push(contentAcl(own, users, { path, owner, isFolder, isShown }));
-      if (blocks.length === BLOCKS_AT_ONCE) setfacl(['--restore=-'], blocks.splice(0).join(''));
+      if (blocks.length === BATCH_SIZE) setfacl(['--restore=-'], blocks.splice(0).join(''));
     }
   }
   if (blocks.length > 0) setfacl(['--restore=-'], blocks.join(''));
-  if (!isKnown) writeFileSync(stamp, now, { flush: true });
+  if (!isUnchanged) writeFileSync(stamp, fingerprint, { flush: true });
 }
 
 /** The log from before a join, which `ledger` searches for events that the cluster lacks. */
@@ -113,7 +113,7 @@ function* contentOf(
 /** In a folder owned by root, each file name starts with the name of its process. */
 function ownerOf({ path: folder, write, guests = [] }: FolderRights, path: string, users: Users): Ids {
   const [first = ''] = relative(folder, path).split(/[./]/);
-  const other: Who | undefined =
+  const other: Principal | undefined =
     first === 'tls-reports' ? 'protect' : first === 'syslog-problem' ? 'start' : undefined;
   const who = write[0] ?? guests.find((guest) => guest === first || guest === other);
   return who ? users[who] : ROOT_IDS;

@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process';
 /** The message is for the machine's administrator. */
 export class RightsError extends Error {}
 
-export function setfacl(words: readonly string[], input = ''): void {
-  const { status, stderr, error } = spawnSync('setfacl', words, {
+export function setfacl(args: readonly string[], input = ''): void {
+  const { status, stderr, error } = spawnSync('setfacl', args, {
     input,
     encoding: 'utf8',
     env: { PATH: process.env.PATH, LC_ALL: 'C' },

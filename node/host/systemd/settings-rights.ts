@@ -12,7 +12,7 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { type NamedPath, pathsIn } from '#node/platform/config/settings-files.ts';
 import type { Users } from './acl-text.ts';
-import { ALL_PROCESSES, TLS_SERVERS, type Who } from './rights-table.ts';
+import { ALL_PROCESSES, type Principal, TLS_SERVERS } from './rights-table.ts';
 import { setfacl } from './setfacl.ts';
 
 /**
@@ -25,7 +25,7 @@ const SETTINGS_MODE = 0o664;
 const OWNER_WRITES = 0o200;
 
 /** By top-level settings key. */
-const READERS: Readonly<Record<string, readonly Who[]>> = {
+const READERS: Readonly<Record<string, readonly Principal[]>> = {
   hsm: ['hsm'],
   statusKeyFile: ['keys', 'backup'],
   cluster: ['ledger', 'backup'],
@@ -38,8 +38,10 @@ const READERS: Readonly<Record<string, readonly Who[]>> = {
   ...Object.fromEntries(TLS_SERVERS.map((server) => [server, [server, 'web', 'backup']])),
 };
 
-function readersOf({ entry }: NamedPath): Who[] {
-  const more = { tlsCertificate: ['protect'], tlsCaFile: ['receive'] } as Readonly<Record<string, Who[]>>;
+function readersOf({ entry }: NamedPath): Principal[] {
+  const more = { tlsCertificate: ['protect'], tlsCaFile: ['receive'] } as Readonly<
+    Record<string, Principal[]>
+  >;
   return [...(READERS[String(entry[0])] ?? []), ...(more[String(entry.at(-1))] ?? [])];
 }
 
@@ -47,17 +49,17 @@ export function setSettingsRights(file: string, users: Users): void {
   const folder = realpathSync(dirname(file));
   const found = lstatSync(file, { throwIfNoEntry: false });
   // An administrator who has removed the write permission wants the file to be edited only by hand.
-  const isKept = found !== undefined && (found.mode & OWNER_WRITES) === 0;
+  const isReadOnly = found !== undefined && (found.mode & OWNER_WRITES) === 0;
   chownSync(folder, 0, users.web.gid);
   chmodSync(folder, FOLDER_MODE);
-  setfacl(['-m', `group::${isKept ? 'r-x' : 'rwx'},group:${users.start.gid}:r-x`, folder]);
+  setfacl(['-m', `group::${isReadOnly ? 'r-x' : 'rwx'},group:${users.start.gid}:r-x`, folder]);
   // Revoke access to files that the settings no longer refer to.
   setfacl(['-R', '-P', '-x', ALL_PROCESSES.map((who) => `user:${users[who].uid}`).join(','), folder]);
   if (found?.isFile()) {
-    chownSync(file, isKept ? 0 : users.web.uid, users.web.gid);
-    chmodSync(file, isKept ? 0o444 : SETTINGS_MODE);
+    chownSync(file, isReadOnly ? 0 : users.web.uid, users.web.gid);
+    chmodSync(file, isReadOnly ? 0o444 : SETTINGS_MODE);
   }
-  for (const named of namedIn(file)) {
+  for (const named of referencedPaths(file)) {
     const readers = readersOf(named).map((who) => users[who].uid);
     const path = existsSync(named.path) ? realpathSync(named.path) : '';
     if (readers.length === 0 || !path.startsWith(`${folder}/`)) continue;
@@ -70,7 +72,7 @@ export function setSettingsRights(file: string, users: Users): void {
   }
 }
 
-function namedIn(file: string): NamedPath[] {
+function referencedPaths(file: string): NamedPath[] {
   try {
     return pathsIn(settingsSchema, loadSettings(file, undefined));
   } catch (error) {

@@ -81,7 +81,10 @@ function isOlder(version: string, than: string): boolean {
 }
 
 /** The names of gateways known to run an older version. */
-export const leftOut = (gateways: readonly { name: string; version: string }[], wanted: string): string[] =>
+export const outdatedGateways = (
+  gateways: readonly { name: string; version: string }[],
+  wanted: string,
+): string[] =>
   gateways.filter(({ version }) => version !== '' && isOlder(version, wanted)).map(({ name }) => name);
 
 export function drainModeOf(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainMode {

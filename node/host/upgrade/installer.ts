@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 
-const ANSWER_MS = 60_000; // apt may have to read all its lists first.
+const TIMEOUT_MS = 60_000; // apt may have to read all its lists first.
 
 export interface Installation {
   readonly version: string;
@@ -20,7 +20,7 @@ export interface Installation {
 
 export interface Installer {
   /** Whether the machine's administrator has enabled the service. */
-  isThere(): boolean;
+  isAvailable(): boolean;
   /** Versions newer than the installed one, newest last. */
   offers(): Promise<readonly string[]>;
   /** Null if nothing has been installed yet. */
@@ -32,13 +32,13 @@ export interface Installer {
 /** `socket` is undefined unless the gateway was installed from the Debian package. */
 export function installerAt(socket: string | undefined): Installer {
   return {
-    isThere: () => socket !== undefined && existsSync(socket),
-    offers: async () => behind('offer', await ask(socket, 'offers')),
+    isAvailable: () => socket !== undefined && existsSync(socket),
+    offers: async () => valuesOf('offer', await call(socket, 'offers')),
     async last() {
-      const lines = await ask(socket, 'last');
-      const [version, started, end] = behind('last', lines)[0]?.split(' ') ?? [];
+      const lines = await call(socket, 'last');
+      const [version, started, end] = valuesOf('last', lines)[0]?.split(' ') ?? [];
       if (version === undefined) return null;
-      const problem = behind('said', lines).join(' / ');
+      const problem = valuesOf('said', lines).join(' / ');
       return {
         version,
         begunAtMs: Number(started),
@@ -46,18 +46,18 @@ export function installerAt(socket: string | undefined): Installer {
         problem,
       };
     },
-    install: async (version) => void (await ask(socket, `install ${version}`)),
+    install: async (version) => void (await call(socket, `install ${version}`)),
   };
 }
 
-const behind = (word: string, lines: readonly string[]): string[] =>
-  lines.flatMap((line) => (line.startsWith(`${word} `) ? [line.slice(word.length + 1)] : []));
+const valuesOf = (prefix: string, lines: readonly string[]): string[] =>
+  lines.flatMap((line) => (line.startsWith(`${prefix} `) ? [line.slice(prefix.length + 1)] : []));
 
-function ask(path: string | undefined, request: string): Promise<string[]> {
+function call(path: string | undefined, request: string): Promise<string[]> {
   return new Promise((resolve, reject) => {
     const fail = (reason: string): void => reject(new Error(`the service sealgate-upgrade ${reason}`));
     if (path === undefined) return fail('is not on this machine');
-    const socket = connect({ path, timeout: ANSWER_MS });
+    const socket = connect({ path, timeout: TIMEOUT_MS });
     const lines: string[] = [];
     socket.on('timeout', () => socket.destroy());
     socket.on('close', () => fail('has not answered: journalctl -t sealgate-upgrade'));
@@ -65,7 +65,7 @@ function ask(path: string | undefined, request: string): Promise<string[]> {
     response.on('error', (error: Error) => fail(`cannot be reached (${error.message})`));
     response.on('line', (line) => {
       if (line !== 'end') return void lines.push(line);
-      const [refusal] = behind('refused', lines);
+      const [refusal] = valuesOf('refused', lines);
       if (refusal === undefined) resolve(lines);
       else fail(`refuses: ${refusal}`);
       socket.destroy();

@@ -26,26 +26,26 @@ export class UpgradeJob {
   #found = { revision: 0, kind: '', sinceMs: 0 };
 
   /** Rejects with the log's errors. An outcome that could not be recorded is found again at the next poll. */
-  async look(upgrade: Upgrade | null, ports: JobPorts): Promise<void> {
+  async poll(upgrade: Upgrade | null, ports: JobPorts): Promise<void> {
     const turn = turnOf(upgrade);
     if (upgrade?.state !== 'running' || turn === null) return;
     const isOwn = turn.node === ports.node;
-    const outcome = await (isOwn ? upgradeSteps(upgrade, ports) : watched(turn.node, ports)).catch(
+    const outcome = await (isOwn ? upgradeSteps(upgrade, ports) : watchPeer(turn.node, ports)).catch(
       ({ message }: Error): StepOutcome => ({ kind: 'waits', why: message }),
     );
     this.waitsFor = isOwn && outcome.kind !== 'done' ? outcome.why : '';
     const { revision, step, patienceMs: timeoutMs } = upgrade; // legacy name
     if (this.#found.revision !== revision || this.#found.kind !== outcome.kind)
       this.#found = { revision, kind: outcome.kind, sinceMs: ports.nowMs() };
-    const lastsMs = ports.nowMs() - this.#found.sinceMs;
+    const elapsedMs = ports.nowMs() - this.#found.sinceMs;
     const at = Date.now();
     if (outcome.kind === 'done') {
       const way = outcome.way ?? upgrade.way;
-      if (way && lastsMs >= (STEADY_MS[step] ?? 0))
+      if (way && elapsedMs >= (STEADY_MS[step] ?? 0))
         await ports.record({ type: 'AdvanceUpgrade', revision, way, at });
     } else if (
       outcome.kind === 'fault' ||
-      (outcome.kind === 'waits' && this.#isOverdue(upgrade, ports, lastsMs))
+      (outcome.kind === 'waits' && this.#isOverdue(upgrade, ports, elapsedMs))
     ) {
       const waited = outcome.kind === 'waits' ? `, after ${Math.round(timeoutMs / 60_000)} min` : '';
       const cause = `${outcome.why.slice(0, CAUSE_CHARS_MAX)}${waited}`;
@@ -54,13 +54,13 @@ export class UpgradeJob {
   }
 
   /** A new version that flaps, or keeps restarting this process, must not reset the timeout. */
-  #isOverdue(upgrade: Upgrade, { node }: JobPorts, lastsMs: number): boolean {
+  #isOverdue(upgrade: Upgrade, { node }: JobPorts, elapsedMs: number): boolean {
     const isTried = turnOf(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
-    return (isTried ? Date.now() - upgrade.at : lastsMs) > upgrade.patienceMs; // legacy name
+    return (isTried ? Date.now() - upgrade.at : elapsedMs) > upgrade.patienceMs; // legacy name
   }
 }
 
-async function watched(node: string, { answers, name }: JobPorts): Promise<StepOutcome> {
+async function watchPeer(node: string, { answers, name }: JobPorts): Promise<StepOutcome> {
   if ((await answers(node)) !== false) return { kind: 'goes-on', why: '' };
   return { kind: 'waits', why: `it does not answer ${name}` };
 }

@@ -33,12 +33,12 @@ const waitsFor = (reason: string): StepOutcome => (reason === '' ? DONE : { kind
 
 export async function upgradeSteps(upgrade: Upgrade, ports: StepPorts): Promise<StepOutcome> {
   const { step, way, version } = upgrade;
-  if (step === 'wait' || way === null) return chooseWay(upgrade, ports);
+  if (step === 'wait' || way === null) return chooseMode(upgrade, ports);
   switch (step) {
     case 'drain': {
       const drained = await ports.drain(way.drain, upgrade);
       if (drained.kind !== 'done') return drained;
-      const ready = await chooseWay(upgrade, ports); // Check again, because the drain takes time.
+      const ready = await chooseMode(upgrade, ports); // Check again, because the drain takes time.
       return ready.kind === 'done' && ready.way
         ? { kind: 'done', way: { ...ready.way, drain: way.drain } }
         : ready;
@@ -53,7 +53,7 @@ export async function upgradeSteps(upgrade: Upgrade, ports: StepPorts): Promise<
   }
 }
 
-async function chooseWay({ version, withoutDrain }: Upgrade, ports: StepPorts): Promise<StepOutcome> {
+async function chooseMode({ version, withoutDrain }: Upgrade, ports: StepPorts): Promise<StepOutcome> {
   const survey = await ports.survey();
   const own = survey.members.find(({ node }) => node === ports.node);
   if (!own?.facts) return { kind: 'fault', why: 'it is no member of the cluster any more' };

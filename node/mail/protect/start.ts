@@ -105,7 +105,9 @@ export const start: StartProcess = async (context) => {
   const portal = settings.portal ? await startPortalBackend(context, deps) : null;
   const webmail = await startWebmail(context, { ...deps, journal });
   shutdown.add(
-    await serveHeartbeat(layout.protectPulseSocket, (error) => log.error({ error: error.message }, 'fault')),
+    await serveHeartbeat(layout.protectHeartbeatSocket, (error) =>
+      log.error({ error: error.message }, 'fault'),
+    ),
   );
   shutdown.add(pipeline.shutdown); // Added after the heartbeat, which goes on until the last message is done.
 

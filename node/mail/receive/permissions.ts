@@ -30,7 +30,7 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
       layout.spoolIncoming,
       layout.spoolReady,
       layout.spoolSpare,
-      layout.queueQuestions, // It can ask that mail is sent now, and nothing else.
+      layout.queueRequests, // It can ask that mail is sent now, and nothing else.
       ...(makesOwnKey(settings) ? [layout.receiveTls] : []),
     ],
     present: [layout.trace, layout.owners, dirname(layout.spoolPublicKey)],

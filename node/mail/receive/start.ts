@@ -88,7 +88,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     cloudPeers,
     reportUnverified: unverifiedReporter(layout, log),
     checkpoints: shutdown.add(new Checkpoints()),
-    etrn: etrnHandler(layout.queueQuestions, settings, log),
+    etrn: etrnHandler(layout.queueRequests, settings, log),
     isStopping: () => stopping,
     acceptsMail: () => runLevel() === 'running',
   };

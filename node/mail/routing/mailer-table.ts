@@ -8,7 +8,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { domainToASCII } from 'node:url';
 import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { writtenHop } from '#node/platform/config/written-settings.ts';
+import { parseNextHop } from '#node/platform/config/written-settings.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 
@@ -160,7 +160,7 @@ function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   const { host, port, otherHosts = [], spread = false, connectionsMax, mailsPerMinute } = row;
   const way = targetOf(host, domain);
   const others = otherHosts.flatMap((text) => {
-    const read = writtenHop(text);
+    const read = parseNextHop(text);
     return read === null ? [] : [{ way: targetOf(read.host, domain), port: read.port ?? port }];
   });
   const hasLimits = connectionsMax !== undefined || mailsPerMinute !== undefined;

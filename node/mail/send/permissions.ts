@@ -38,9 +38,9 @@ export function sendPermissions(settings: Settings, layout: Layout): string[] {
       layout.queueReports,
       layout.queueState,
       layout.queueCommands,
-      layout.queueQuestions,
+      layout.queueRequests,
       layout.webmailPosts,
-      dirname(layout.sendPulseSocket),
+      dirname(layout.sendHeartbeatSocket),
     ],
     present: [layout.trace, layout.owners],
   });

@@ -65,7 +65,7 @@ export async function startSending(
   const noteSession = countingSessions(statistics);
   const openBox = openQueueKey(layout);
   await syncNamesIn(layout.send); // No mail may be sealed to a key that a power cut takes away.
-  for (const folder of [layout.queueCommands, layout.queueQuestions])
+  for (const folder of [layout.queueCommands, layout.queueRequests])
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   removeLeftDrafts(layout.queueIncoming, now());
   const onBroken = (error: Error): void => {
@@ -125,8 +125,8 @@ export async function startSending(
     log,
   );
   const commands = await watchedFolder(layout.queueCommands, runner.notice, log);
-  const result = etrnRequestHandler(layout.queueQuestions, running, log);
-  const questions = await watchedFolder(layout.queueQuestions, result, log);
+  const result = etrnRequestHandler(layout.queueRequests, running, log);
+  const questions = await watchedFolder(layout.queueRequests, result, log);
   // Not a background job: an exception here is a bug, and must restart the process.
   const tick = setInterval(() => running.tick(), TICK_MS);
   const heartbeat = await heartbeatOf(context);
@@ -142,12 +142,12 @@ export async function startSending(
 
 /** Null in a unit whose permissions were written down for an earlier version: mail leaves all the same. */
 async function heartbeatOf({ layout, log }: ProcessContext): Promise<OwnSocket | null> {
-  const folder = dirname(layout.sendPulseSocket);
-  if (process.permission?.has('fs.write', layout.sendPulseSocket) === false) {
+  const folder = dirname(layout.sendHeartbeatSocket);
+  if (process.permission?.has('fs.write', layout.sendHeartbeatSocket) === false) {
     log.error({ folder }, 'the status shows send as down until it may read and write this folder');
     return null;
   }
-  return serveHeartbeat(layout.sendPulseSocket, (error) => log.error({ error: error.message }, 'fault'));
+  return serveHeartbeat(layout.sendHeartbeatSocket, (error) => log.error({ error: error.message }, 'fault'));
 }
 
 interface SendDeps {

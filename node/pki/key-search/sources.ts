@@ -5,7 +5,7 @@ import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { baseOf } from '#node/platform/fetch/directory-base.ts';
-import { filterText } from '#node/platform/fetch/filter-text.ts';
+import { escapeFilterValue } from '#node/platform/fetch/filter-text.ts';
 import type {
   DirectoryEntry,
   DirectorySearch,
@@ -222,7 +222,7 @@ async function queryLdap(
   } satisfies Partial<DirectorySearch>;
   const base = await baseOf(directory.base, common, fetch);
   if (typeof base !== 'string') return failed(base);
-  const filter = (directory.filter || USUAL_FILTER).replaceAll('%a', () => filterText(address));
+  const filter = (directory.filter || USUAL_FILTER).replaceAll('%a', () => escapeFilterValue(address));
   const response = await fetch.searchDirectory({
     ...common,
     base,

@@ -22,7 +22,7 @@ import { responderIdentity } from './responder-identity.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const shutdown = new ShutdownStack();
-  const folder = crlStore(layout.fetchedLists, (error) =>
+  const folder = crlStore(layout.fetchedCrls, (error) =>
     log.warn({ error: error.message }, 'could not store CRL on disk'),
   );
   shutdown.add(() => folder.written());

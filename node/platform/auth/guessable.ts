@@ -20,7 +20,7 @@ async function loadEstimator(): Promise<ZxcvbnFactory> {
 }
 
 /** Names of months and weekdays. */
-function wordsOfTheCalendar(): string[] {
+function calendarWords(): string[] {
   const days = Array.from({ length: 12 }, (_, month) => Date.UTC(2024, month, 1 + month));
   return LANGUAGES.flatMap((language) =>
     days.flatMap((day) => [
@@ -39,7 +39,7 @@ export async function isGuessable(
 ): Promise<boolean> {
   estimator ??= loadEstimator();
   const names = addresses.flatMap((address) => address.toLowerCase().split(/[^\p{L}\p{N}]+/u));
-  calendar ??= [...new Set(wordsOfTheCalendar().map((word) => word.toLowerCase()))];
+  calendar ??= [...new Set(calendarWords().map((word) => word.toLowerCase()))];
   const words = [...calendar, ...names.filter((name) => name.length > 2)];
   const text = [...password].slice(0, CHARACTERS_MAX).join('');
   return (await estimator).check(text, words).guesses < guessesMin;

@@ -27,50 +27,61 @@ export const passkeySchema = z.object({
 export type Passkey = Readonly<z.infer<typeof passkeySchema>>;
 
 /** The site that a passkey is bound to, which makes it useless to a lookalike site. */
-export interface PasskeyPlace {
+export interface RelyingParty {
   readonly origin: string;
   /** Host name. */
   readonly rpId: string;
 }
 
-const madeSchema = z.object({ id: base64url, client: base64url, publicKey: base64url, data: base64url });
-const usedSchema = z.object({ id: base64url, client: base64url, data: base64url, signature: base64url });
+const registrationSchema = z.object({
+  id: base64url,
+  client: base64url,
+  publicKey: base64url,
+  data: base64url,
+});
+const assertionSchema = z.object({ id: base64url, client: base64url, data: base64url, signature: base64url });
 const clientSchema = z.object({ type: z.string(), challenge: z.string(), origin: z.string() });
 
-export const placeOf = (url: string): PasskeyPlace => {
+export const relyingPartyOf = (url: string): RelyingParty => {
   const { origin, hostname } = new URL(url);
   return { origin, rpId: hostname };
 };
 
 /** `json` comes from the page's script. Returns null if it is malformed, or for another challenge or origin. */
 export function newPasskey(
-  told: string,
+  json: string,
   challenge: string,
-  place: PasskeyPlace,
+  relyingParty: RelyingParty,
   atMs: number,
 ): Passkey | null {
-  const created = madeSchema.safeParse(jsonOf(told));
+  const created = registrationSchema.safeParse(jsonOf(json));
   if (!created.success) return null;
   const { id, client, publicKey, data } = created.data;
-  if (!isOfNow(client, 'webauthn.create', challenge, place)) return null;
-  if (!isOfPlace(Buffer.from(data, 'base64url'), place) || keyOf(publicKey) === null) return null;
+  if (!matchesClientData(client, 'webauthn.create', challenge, relyingParty)) return null;
+  if (!matchesAuthenticatorData(Buffer.from(data, 'base64url'), relyingParty) || keyOf(publicKey) === null)
+    return null;
   return { id, publicKey, atMs };
 }
 
 /** Returns the passkey that signed the assertion (§7.2), or null. */
 export function signingPasskey(
-  told: string,
+  json: string,
   passkeys: readonly Passkey[],
   challenge: string,
-  place: PasskeyPlace,
+  relyingParty: RelyingParty,
 ): Passkey | null {
-  const used = usedSchema.safeParse(jsonOf(told));
-  if (!used.success) return null;
-  const { id, client, signature } = used.data;
-  const data = Buffer.from(used.data.data, 'base64url');
+  const assertion = assertionSchema.safeParse(jsonOf(json));
+  if (!assertion.success) return null;
+  const { id, client, signature } = assertion.data;
+  const data = Buffer.from(assertion.data.data, 'base64url');
   const passkey = passkeys.find((one) => one.id === id);
   const key = keyOf(passkey?.publicKey ?? '');
-  if (!passkey || !key || !isOfNow(client, 'webauthn.get', challenge, place) || !isOfPlace(data, place)) {
+  if (
+    !passkey ||
+    !key ||
+    !matchesClientData(client, 'webauthn.get', challenge, relyingParty) ||
+    !matchesAuthenticatorData(data, relyingParty)
+  ) {
     return null;
   }
   const signed = Buffer.concat([data, digestOf(Buffer.from(client, 'base64url'))]);
@@ -79,26 +90,31 @@ export function signingPasskey(
 }
 
 /** The passkey id and user-verification flag that an assertion claims. Trust them only after `signingPasskey` has succeeded. */
-export function claimOfPasskey(told: string): { readonly id: string; readonly isVerified: boolean } | null {
-  const used = usedSchema.safeParse(jsonOf(told));
-  if (!used.success) return null;
-  const flags = Buffer.from(used.data.data, 'base64url')[FLAGS_AT] ?? 0;
-  return { id: used.data.id, isVerified: (flags & USER_VERIFIED) !== 0 };
+export function claimOfPasskey(json: string): { readonly id: string; readonly isVerified: boolean } | null {
+  const assertion = assertionSchema.safeParse(jsonOf(json));
+  if (!assertion.success) return null;
+  const flags = Buffer.from(assertion.data.data, 'base64url')[FLAGS_AT] ?? 0;
+  return { id: assertion.data.id, isVerified: (flags & USER_VERIFIED) !== 0 };
 }
 
 const digestOf = (bytes: Uint8Array | string): Buffer => createHash('sha256').update(bytes).digest();
 
-function isOfNow(client: string, type: string, challenge: string, { origin }: PasskeyPlace): boolean {
-  const output = clientSchema.safeParse(jsonOf(Buffer.from(client, 'base64url').toString('utf8')));
+function matchesClientData(
+  client: string,
+  type: string,
+  challenge: string,
+  { origin }: RelyingParty,
+): boolean {
+  const parsed = clientSchema.safeParse(jsonOf(Buffer.from(client, 'base64url').toString('utf8')));
   return (
-    output.success &&
-    output.data.type === type &&
-    output.data.challenge === challenge &&
-    output.data.origin === origin
+    parsed.success &&
+    parsed.data.type === type &&
+    parsed.data.challenge === challenge &&
+    parsed.data.origin === origin
   );
 }
 
-function isOfPlace(data: Buffer, { rpId }: PasskeyPlace): boolean {
+function matchesAuthenticatorData(data: Buffer, { rpId }: RelyingParty): boolean {
   if (data.length < AUTHENTICATOR_DATA_BYTES_MIN) return false;
   const isPresent = ((data[FLAGS_AT] ?? 0) & USER_PRESENT) !== 0;
   return isPresent && timingSafeEqual(data.subarray(0, FLAGS_AT), digestOf(rpId));

@@ -29,8 +29,8 @@ async function keysOf(password: string, salt: Uint8Array, rounds: number) {
 }
 
 /** `sibling` is the verifier of the device's other password. Both must share a salt, because a client is sent only one. */
-export async function verifierText(password: string, beside: string | null): Promise<string> {
-  const salt = beside === null ? randomBytes(SALT_BYTES) : readVerifier(beside).salt;
+export async function verifierText(password: string, sibling: string | null): Promise<string> {
+  const salt = sibling === null ? randomBytes(SALT_BYTES) : readVerifier(sibling).salt;
   const { storedKey, serverKey } = await keysOf(password, salt, ROUNDS);
   const [salted, stored, server] = [salt, storedKey, serverKey].map((bytes) => bytes.toString('base64'));
   return `SCRAM-SHA-256$${ROUNDS}:${salted}$${stored}:${server}`;

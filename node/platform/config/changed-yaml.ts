@@ -24,15 +24,15 @@ function withEntry(whole: unknown, [key, ...rest]: readonly string[], value: unk
 }
 
 /** Returns a node for `value` that reuses as much of `node` as possible, because comments are attached to nodes. */
-function saying(document: Document, node: unknown, value: unknown): unknown {
-  const says = (item: unknown, what: unknown): boolean =>
+function updateNode(document: Document, node: unknown, value: unknown): unknown {
+  const hasValue = (item: unknown, what: unknown): boolean =>
     isDeepStrictEqual((item as { toJS?(d: Document): unknown } | null)?.toJS?.(document), what);
-  if (says(node, value)) return node;
+  if (hasValue(node, value)) return node;
   if (isMap(node) && isPlain(value)) {
     node.items = node.items.filter(({ key }) => Object.hasOwn(value, String(key)));
     for (const [key, part] of Object.entries(value)) {
       const pair = node.items.find((item) => String(item.key) === key);
-      if (pair) pair.value = saying(document, pair.value, part);
+      if (pair) pair.value = updateNode(document, pair.value, part);
       else node.items.push(document.createPair(key, part));
     }
     return node;
@@ -40,10 +40,10 @@ function saying(document: Document, node: unknown, value: unknown): unknown {
   if (isSeq(node) && Array.isArray(value)) {
     // A moved item keeps its own comment; a changed item keeps the comment at its position.
     const free = new Set(node.items);
-    const kept = value.map((row) => [...free].find((item) => says(item, row) && free.delete(item)));
+    const kept = value.map((row) => [...free].find((item) => hasValue(item, row) && free.delete(item)));
     const before = node.items;
     node.items = value.map(
-      (row, i) => kept[i] ?? saying(document, free.has(before[i]) ? before[i] : undefined, row),
+      (row, i) => kept[i] ?? updateNode(document, free.has(before[i]) ? before[i] : undefined, row),
     );
     return node;
   }
@@ -60,7 +60,7 @@ export function changedYaml(text: string, changes: readonly EntryChange[]): stri
     JSON.stringify(changes.reduce((whole, c) => withEntry(whole, c.path, c.value), document.toJS() ?? {})),
   );
   try {
-    document.contents = saying(document, document.contents, wanted) as Document['contents'];
+    document.contents = updateNode(document, document.contents, wanted) as Document['contents'];
     const changed = document.toString({ lineWidth: 0, flowCollectionPadding: /[[{] /.test(text) });
     return isDeepStrictEqual(parseDocument(changed).toJS(), wanted) ? changed : null;
   } catch (error) {

@@ -71,8 +71,9 @@ export function draftSettings(running: Running, changes: readonly EntryChange[])
   const settings = read(after);
   const findings = ({ ignored = [], warnings = [] }: Settings) => [...ignored, ...warnings];
   const known = new Set(findings(read(before)).map(({ problem }) => problem));
-  const idle = findings(settings).filter(({ problem }) => !known.has(problem));
-  if (idle.length > 0) throw new SettingsError(idle.map((i) => `${i.place}: ${i.problem}`).join('\n'));
+  const newFindings = findings(settings).filter(({ problem }) => !known.has(problem));
+  if (newFindings.length > 0)
+    throw new SettingsError(newFindings.map((i) => `${i.place}: ${i.problem}`).join('\n'));
   return { file, before, after, settings };
 }
 
@@ -93,12 +94,12 @@ export function canWriteSettings(running: Running): boolean {
 }
 
 function replace(path: string, content: string | Uint8Array, mode: number): void {
-  const beside = `${path}.new`;
+  const temporary = `${path}.new`;
   try {
-    rmSync(beside, { force: true });
-    writeFileSync(beside, content, { mode, flag: 'wx', flush: true });
-    chmodSync(beside, mode); // Overrides the umask, so that everyone who could read the file still can.
-    renameSync(beside, path);
+    rmSync(temporary, { force: true });
+    writeFileSync(temporary, content, { mode, flag: 'wx', flush: true });
+    chmodSync(temporary, mode); // Overrides the umask, so that everyone who could read the file still can.
+    renameSync(temporary, path);
     const folder = openSync(dirname(path), 'r');
     try {
       fsyncSync(folder);

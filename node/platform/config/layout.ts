@@ -42,15 +42,15 @@ export interface Layout {
   /** The key and certificates with which `validate` signs OCSP responses (node/pki/tls/). */
   readonly responder: string;
   /** Downloaded CRLs. Only `validate`. */
-  readonly fetchedLists: string;
+  readonly fetchedCrls: string;
   /** Renders HTML to PDF pages. */
   readonly renderSocket: string;
   /** `spool.pub`: raw X25519 public key that `receive` seals to. Written by `keys`, read by `receive`. */
   readonly spoolPublicKey: string;
   /** The heartbeat of `protect` (node/platform/ipc/heartbeat.ts), for `web`. */
-  readonly protectPulseSocket: string;
+  readonly protectHeartbeatSocket: string;
   /** The heartbeat of `send`. Its folder is the only one under `run/` that `send` can access. */
-  readonly sendPulseSocket: string;
+  readonly sendHeartbeatSocket: string;
   /** The SMTP listeners' key and certificate (node/pki/tls/). Only `receive` reads the key; `protect` writes the certificate. */
   readonly receiveTls: string;
   /** The same for the admin UI. */
@@ -92,7 +92,7 @@ export interface Layout {
   /** Commands from the pipeline that wait while the log is read-only. Only `protect`. */
   readonly spoolOutbox: string;
   /** The state of that outbox. Written by `protect`, read by `web`. */
-  readonly lineState: string;
+  readonly pipelineState: string;
   /** CAs seen in signed mail that await a trust decision. Written by `protect`, read by `web`. */
   readonly seenAuthorities: string;
   /** Quarantined messages. Only `protect`. */
@@ -126,7 +126,7 @@ export interface Layout {
   /** Control commands for `send` (retry, hold, delete), dropped as files by `web` and the CLI. */
   readonly queueCommands: string;
   /** Requests from `receive` to `send`, and their responses (node/storage/queue/flush-request.ts). */
-  readonly queueQuestions: string;
+  readonly queueRequests: string;
   /** Trace journals in JSON Lines, one per process. Read by `web` and `peer`. */
   readonly trace: string;
   /** The sealed inputs of each decision (node/storage/decisions/). Written by `protect`, read by `web`. */
@@ -205,11 +205,11 @@ export function layoutOf(root: string): Layout {
     validateSocket: at('run', 'validate.sock'),
     ocspSocket: at('run', 'ocsp.sock'),
     responder: at('validate', 'responder'),
-    fetchedLists: at('validate', 'lists'),
+    fetchedCrls: at('validate', 'lists'),
     renderSocket: at('run', 'render.sock'),
     spoolPublicKey: at('spool', 'spool.pub'),
-    protectPulseSocket: at('run', 'protect.sock'),
-    sendPulseSocket: at('run', 'send', 'pulse.sock'),
+    protectHeartbeatSocket: at('run', 'protect.sock'),
+    sendHeartbeatSocket: at('run', 'send', 'pulse.sock'),
     receiveTls: at('receive', 'tls'),
     webTls: at('web', 'tls'),
     publishTls: at('publish', 'tls'),
@@ -230,7 +230,7 @@ export function layoutOf(root: string): Layout {
     shadowSocket: at('run', 'shadow.sock'),
     progressSocket: at('run', 'progress.sock'),
     spoolOutbox: at('spool', 'outbox.jsonl'),
-    lineState: at('spool', 'line.json'),
+    pipelineState: at('spool', 'line.json'),
     seenAuthorities: at('spool', 'authorities.json'),
     spoolHold: at('spool', 'hold'),
     queuePublicKey: at('queue', 'queue.pub'),
@@ -246,7 +246,7 @@ export function layoutOf(root: string): Layout {
     queueReports: at('queue', 'reports'),
     queueState: at('queue', 'state'),
     queueCommands: at('queue', 'commands'),
-    queueQuestions: at('queue', 'questions'),
+    queueRequests: at('queue', 'questions'),
     tlsReported: at('queue', 'tls-reported.json'),
     send: at('send'),
     trace: at('trace'),

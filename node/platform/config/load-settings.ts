@@ -18,7 +18,7 @@ import { SETTINGS_FILE } from './settings-path.ts';
 import { readWrittenText } from './written-text.ts';
 
 /** In demo mode all outgoing mail goes to the local mailbox, whatever routes the file has. */
-function keptHere(settings: Settings): Settings {
+function withDemoRoute(settings: Settings): Settings {
   const mailbox = { domain: '*', host: '127.0.0.1', port: settings.mailboxPort, tls: 'none' as const };
   return { ...settings, send: { ...settings.send, routes: [mailbox] } };
 }
@@ -69,7 +69,7 @@ export function loadSettings(file: string | undefined, dataDir: string | undefin
   const path = resolve(file ?? SETTINGS_FILE);
   if (!existsSync(path)) {
     if (file) throw new SettingsError(`${file}: no such file`);
-    const settings = keptHere(settingsSchema.parse({ tryOut: true }));
+    const settings = withDemoRoute(settingsSchema.parse({ tryOut: true }));
     return { ...settings, data: resolve(dataDir ?? settings.data) };
   }
   const name = file ?? SETTINGS_FILE;
@@ -93,7 +93,7 @@ export function settingsOfText(
     file: path,
     data: dataDir ? resolve(dataDir) : resolve(path, '..', read.data),
   };
-  return settings.tryOut ? keptHere(whole) : whole;
+  return settings.tryOut ? withDemoRoute(whole) : whole;
 }
 
 export function readSettingsText(path: string, name: string): ReturnType<typeof readWrittenText> {

@@ -20,7 +20,7 @@ export const logSettings = z.strictObject({
   tlsCaFile: filePath.optional(),
 });
 
-export const alarmSettings = z.strictObject({
+export const alertSettings = z.strictObject({
   /** Longer than a process or another gateway needs to restart. */
   raiseAfterMs: z
     .number()

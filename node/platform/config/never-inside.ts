@@ -15,10 +15,10 @@ export function openToUntrusted({ receive }: Settings): { index: number; problem
   const addresses = (process.env[NEVER_INSIDE_VARIABLE] ?? '').split(' ').filter((one) => one !== '');
   for (const [index, { zone, address, peers }] of receive.listeners.entries()) {
     if (zone !== 'inside' || isLoopback(address)) continue;
-    const taken = peers.length === 0 ? addresses[0] : addresses.find(peersIn(peers));
-    if (taken === undefined) continue;
+    const trusted = peers.length === 0 ? addresses[0] : addresses.find(peersIn(peers));
+    if (trusted === undefined) continue;
     const problem =
-      `${taken} would count as inside. Behind the port mapping of a container, strangers can seem to come from there, and could ` +
+      `${trusted} would count as inside. Behind the port mapping of a container, strangers can seem to come from there, and could ` +
       'send signed mail in your name. Name only the addresses of your mail servers (container.md, Who counts as inside)';
     return { index, problem };
   }

@@ -23,8 +23,8 @@ const CODE = ['package.json', 'dist/*', 'node/*', 'domain/*', 'locales/*', 'node
   (path) => `${ROOT}${path}`,
 );
 /** When Sealgate is installed with npm, its dependencies are next to it. */
-const AROUND = dirname(ROOT);
-const PACKAGES = basename(AROUND) === 'node_modules' ? [`${AROUND}/*`] : [];
+const PARENT = dirname(ROOT);
+const PACKAGES = basename(PARENT) === 'node_modules' ? [`${PARENT}/*`] : [];
 
 export interface FileAccess {
   /** Files that it reads. A trailing `*` is a wildcard, and undefined entries are skipped. */

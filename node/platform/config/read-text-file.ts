@@ -17,7 +17,7 @@ export function readPemFile(path: string): string {
 }
 
 /** Returns PEM. Also accepts a single DER certificate, as Windows exports it. */
-export function readAuthorityFile(path: string): string {
+export function readCaFile(path: string): string {
   const text = readPemFile(path);
   if (text.includes('-----BEGIN ')) return text;
   try {

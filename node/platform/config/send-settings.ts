@@ -1,7 +1,7 @@
 /** `send` in `sealgate.yaml`: routes, retry schedules and delivery limits. */
 import { z } from 'zod';
 import { filePath, port } from './setting-schemas.ts';
-import { writtenHost } from './written-settings.ts';
+import { parseHost } from './written-settings.ts';
 
 /** Outbound TLS settings. */
 const sendTlsSettings = {
@@ -13,7 +13,7 @@ const sendTlsSettings = {
    */
   resolver: z
     .string()
-    .refine((text) => writtenHost(text) !== null, 'a host name or address, also with a port, or none')
+    .refine((text) => parseHost(text) !== null, 'a host name or address, also with a port, or none')
     .optional(),
   /** Send TLS reports to other domains (RFC 8460). Off if absent. */
   tlsReports: z
@@ -29,7 +29,7 @@ const milliseconds = z.number().int().positive();
 const count = z.number().int().positive();
 
 /** Delays between attempts. The last one repeats until the message expires. */
-const waits = z.array(milliseconds).min(1);
+const delays = z.array(milliseconds).min(1);
 
 const limits = {
   /** Maximum concurrent connections. Defaults to `perDestinationMax`. */
@@ -53,7 +53,7 @@ const route = z.strictObject({
   /** The path of a file that contains the password. */
   passwordFile: filePath.optional(),
   ...limits,
-  retryAfterMs: waits.optional(),
+  retryAfterMs: delays.optional(),
   lifetimeMs: milliseconds.optional(),
 });
 
@@ -71,7 +71,7 @@ export const sendSettings = z
     /** Limits shared by all domains that these servers handle. */
     providers: z.array(provider).default([]),
     perDestinationMax: count.default(20),
-    retryAfterMs: waits.default([60_000, 300_000, 900_000, 3_600_000]),
+    retryAfterMs: delays.default([60_000, 300_000, 900_000, 3_600_000]),
     lifetimeMs: milliseconds.default(5 * 86_400_000),
     delayNoticeAfterMs: milliseconds.default(4 * 3_600_000),
     /** A PEM file of CAs for routes with `tls: verified`, in addition to the built-in ones. */

@@ -8,7 +8,7 @@ type Schema = z.core.$ZodTypes;
 
 /** Makes every path in `value`, the output of `schema`, absolute. */
 export function withFilesFrom<T>(folder: string, schema: z.ZodType<T>, value: T): T {
-  return resolved(schema as unknown as Schema, value, folder) as T;
+  return resolvePaths(schema as unknown as Schema, value, folder) as T;
 }
 
 export interface NamedPath {
@@ -19,44 +19,46 @@ export interface NamedPath {
 
 /** Lists the files and folders that the settings refer to, excluding programs. */
 export function pathsIn<T>(schema: z.ZodType<T>, value: T): NamedPath[] {
-  return named(schema as unknown as Schema, value, []);
+  return collectPaths(schema as unknown as Schema, value, []);
 }
 
-function named(schema: Schema | undefined, value: unknown, entry: NamedPath['entry']): NamedPath[] {
+function collectPaths(schema: Schema | undefined, value: unknown, entry: NamedPath['entry']): NamedPath[] {
   if (!schema || value === undefined || value === '') return [];
   if (schema === (filePath as unknown) || schema === (portalFilePath as unknown))
     return [{ entry, path: value as string }];
   const { def } = schema._zod;
-  if ('innerType' in def) return named(def.innerType as Schema, value, entry);
+  if ('innerType' in def) return collectPaths(def.innerType as Schema, value, entry);
   if (def.type === 'array')
-    return (value as unknown[]).flatMap((item, at) => named(def.element as Schema, item, [...entry, at]));
+    return (value as unknown[]).flatMap((item, at) =>
+      collectPaths(def.element as Schema, item, [...entry, at]),
+    );
   if (def.type !== 'object') return [];
   return Object.entries(value as object).flatMap(([key, part]) =>
-    named(def.shape[key] as Schema | undefined, part, [...entry, key]),
+    collectPaths(def.shape[key] as Schema | undefined, part, [...entry, key]),
   );
 }
 
-function resolved(schema: Schema, value: unknown, folder: string): unknown {
+function resolvePaths(schema: Schema, value: unknown, folder: string): unknown {
   if (value === undefined || value === '') return value; // An empty path means none.
   if (schema === (filePath as unknown)) return resolve(folder, value as string);
-  if (schema === (portalFilePath as unknown)) return besideOrHere(folder, value as string);
+  if (schema === (portalFilePath as unknown)) return resolveWithFallback(folder, value as string);
   // A name without a slash is looked up in PATH.
   if (schema === (programPath as unknown))
-    return (value as string).includes('/') ? besideOrHere(folder, value as string) : value;
+    return (value as string).includes('/') ? resolveWithFallback(folder, value as string) : value;
   const { def } = schema._zod;
-  if ('innerType' in def) return resolved(def.innerType as Schema, value, folder);
+  if ('innerType' in def) return resolvePaths(def.innerType as Schema, value, folder);
   if (def.type === 'array')
-    return (value as unknown[]).map((item) => resolved(def.element as Schema, item, folder));
+    return (value as unknown[]).map((item) => resolvePaths(def.element as Schema, item, folder));
   if (def.type !== 'object') return value;
   const parts = Object.entries(value as object).map(([key, part]) => {
     const inner = def.shape[key] as Schema | undefined;
-    return [key, inner ? resolved(inner, part, folder) : part];
+    return [key, inner ? resolvePaths(inner, part, folder) : part];
   });
   return Object.fromEntries(parts);
 }
 
 /** For compatibility, falls back to the working directory if the file exists only there. */
-function besideOrHere(folder: string, path: string): string {
+function resolveWithFallback(folder: string, path: string): string {
   const beside = resolve(folder, path);
   const here = resolve(path);
   return here !== beside && !exists(beside) && exists(here) ? here : beside;

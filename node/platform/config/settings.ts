@@ -9,17 +9,17 @@ import { parseMailbox } from '#domain/formats/address/address.ts';
 import { clusterSettings } from './cluster-settings.ts';
 import { hsmSettings } from './hsm-settings.ts';
 import { KEPT_DAYS_MAX } from './kept-days.ts';
-import { alarmSettings, logSettings } from './monitoring-settings.ts';
+import { alertSettings, logSettings } from './monitoring-settings.ts';
 import { proxySettings } from './proxy-settings.ts';
 import { sendSettings } from './send-settings.ts';
 import { filePath, port, portalFilePath, programPath } from './setting-schemas.ts';
-import { isRange, rangeList, writtenHost } from './written-settings.ts';
+import { isRange, parseHost, rangeList } from './written-settings.ts';
 
 const RANGE = 'an IP address or a range such as 192.0.2.0/24';
 /** CIDR ranges. A string with several is split into a list. */
 const ranges = z.preprocess(rangeList, z.array(z.string().refine(isRange, RANGE)));
 /** Also accepts invalid entries, which `ignored-entries.ts` removes and reports. */
-const wantedRanges = z.preprocess(rangeList, z.array(z.string()));
+const lenientRanges = z.preprocess(rangeList, z.array(z.string()));
 
 /** A certificate without its key, or the reverse, would silently disable TLS. */
 const bothOrNone = (part: { tlsCertificate?: string | undefined; tlsKey?: string | undefined }): boolean =>
@@ -140,7 +140,7 @@ export const settingsSchema = z.strictObject({
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
       /** Proxies (CIDR) whose `X-Forwarded-For` is trusted, so that the lockout applies to the browser's address. */
-      trustedProxies: wantedRanges.default([]),
+      trustedProxies: lenientRanges.default([]),
       /** A separate plain HTTP port that serves only CRLs. */
       crl: z.strictObject({ address: z.string().default('127.0.0.1'), port }).optional(),
     })
@@ -156,7 +156,7 @@ export const settingsSchema = z.strictObject({
       tlsKey: portalFilePath.optional(),
       /** A proxy terminates TLS. Cookies and HSTS are set as for HTTPS. */
       behindTls: z.boolean().default(false),
-      trustedProxies: wantedRanges.default([]),
+      trustedProxies: lenientRanges.default([]),
       /** Per reply. */
       filesMax: z.number().int().min(1).max(100).default(20),
       attachmentsBytesMax: z
@@ -182,7 +182,7 @@ export const settingsSchema = z.strictObject({
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
       behindTls: z.boolean().default(false),
-      trustedProxies: wantedRanges.default([]),
+      trustedProxies: lenientRanges.default([]),
     })
     .refine(bothOrNone, BOTH_OR_NONE)
     .refine(
@@ -202,7 +202,7 @@ export const settingsSchema = z.strictObject({
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
       behindTls: z.boolean().default(false),
-      trustedProxies: wantedRanges.default([]),
+      trustedProxies: lenientRanges.default([]),
       /** The listener for gateways. The webmail server makes no outgoing connections. */
       linkAddress: z.string().default('127.0.0.1'),
       linkPort: port.default(8446),
@@ -258,11 +258,11 @@ export const settingsSchema = z.strictObject({
   fetch: z
     .strictObject({
       /** Private ranges (CIDR) in which CRLs and key servers may be contacted. */
-      allowPrivate: wantedRanges.default([]),
+      allowPrivate: lenientRanges.default([]),
       /** The `host` or `host:port` of a trusted, DNSSEC-validating resolver. If absent, keys are not looked up in DNS. */
       resolver: z
         .string()
-        .refine((text) => writtenHost(text) !== null, 'a host name or address, also with a port')
+        .refine((text) => parseHost(text) !== null, 'a host name or address, also with a port')
         .optional(),
       /** The forward proxy for all outgoing HTTP and HTTPS. If absent, connections are direct. */
       proxy: proxySettings.optional(),
@@ -280,7 +280,7 @@ export const settingsSchema = z.strictObject({
     .prefault({}),
   hsm: hsmSettings.optional(),
   logs: logSettings.prefault({}),
-  alarms: alarmSettings.prefault({}),
+  alarms: alertSettings.prefault({}),
   /** Files that add ciphers and profiles. `sha256` pins the contents that the administrator has reviewed. */
   extensions: z
     .array(z.strictObject({ file: filePath, sha256: z.string().regex(/^[0-9a-f]{64}$/i, '64 hex digits') }))

@@ -2,7 +2,7 @@
 
 /** RFC 5426 §3.3, RFC 5425 §4.1. Plain TCP has no assigned port, but most servers use 514 (RFC 6587 §3.3). */
 const PORTS = { udp: 514, tcp: 514, tls: 6514 } as const;
-const WRITTEN = /^(udp|tcp|tls):\/\/(?:\[([0-9a-f:.]+)\]|([a-z0-9_.-]+))(?::(\d{1,5}))?$/i;
+const SYSLOG_URL = /^(udp|tcp|tls):\/\/(?:\[([0-9a-f:.]+)\]|([a-z0-9_.-]+))(?::(\d{1,5}))?$/i;
 
 export type SyslogAddress =
   | { readonly way: keyof typeof PORTS; readonly host: string; readonly port: number }
@@ -10,9 +10,9 @@ export type SyslogAddress =
 
 export function syslogAddress(text: string): SyslogAddress | null {
   if (text.startsWith('unix:/')) return { way: 'unix', path: text.slice('unix:'.length) };
-  const [, scheme, bracketed, name, written] = WRITTEN.exec(text) ?? [];
+  const [, scheme, bracketed, name, portText] = SYSLOG_URL.exec(text) ?? [];
   if (scheme === undefined) return null;
   const way = scheme.toLowerCase() as keyof typeof PORTS;
-  const port = written === undefined ? PORTS[way] : Number(written);
+  const port = portText === undefined ? PORTS[way] : Number(portText);
   return port < 1 || port > 65_535 ? null : { way, host: bracketed ?? name ?? '', port };
 }

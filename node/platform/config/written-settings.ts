@@ -19,8 +19,8 @@ export function routeDomain(written: string): string | null {
     return domain === null ? null : `${dot}${domain}`;
   }
   // Substitute a letter for the wildcard to check that the rest is a valid domain.
-  const isOne = /^[\x21-\x7e]+$/.test(rest) && canonicalDomain(rest.replaceAll('*', 'x')) !== null;
-  return isOne ? `${dot === '' ? '' : '*.'}${rest.toLowerCase()}` : null;
+  const isValid = /^[\x21-\x7e]+$/.test(rest) && canonicalDomain(rest.replaceAll('*', 'x')) !== null;
+  return isValid ? `${dot === '' ? '' : '*.'}${rest.toLowerCase()}` : null;
 }
 
 /** Splits a string such as `10.0.0.0/8, 192.0.2.1` into a list. Other values are left for the schema to reject. */
@@ -58,13 +58,13 @@ export function isProxyRange(text: string): boolean {
   return isRange(text) && !/\/0+$/.test(text);
 }
 
-export interface WrittenHost {
+export interface HostAndPort {
   readonly host: string;
   readonly port: number | null;
 }
 
 /** Parses `relay.example:2525`, `[192.0.2.1]:25` or `smtp://relay.example`. Returns null if there is no host name or address. */
-export function writtenHost(written: string): WrittenHost | null {
+export function parseHost(written: string): HostAndPort | null {
   const text = written.trim();
   if (isIP(text) !== 0) return { host: text, port: null };
   // `smtp:[host]:port` is the syntax of Postfix's transport table.
@@ -79,10 +79,10 @@ export function writtenHost(written: string): WrittenHost | null {
 }
 
 /** Like `parseHost`, but also accepts `mx:example.net` and `mx:*` for a domain's MX hosts. */
-export function writtenHop(written: string): WrittenHost | null {
+export function parseNextHop(written: string): HostAndPort | null {
   const [, domain = '', port] =
     /^mx:(\*|[^\s:/@[\],;*]*[^\s:/@[\],;*\d][^\s:/@[\],;*]*)(?::(\d{1,5}))?$/i.exec(written.trim()) ?? [];
-  if (domain === '') return writtenHost(written);
+  if (domain === '') return parseHost(written);
   const name = domain === '*' ? domain : canonicalDomain(domain);
   if (name === null || Number(port ?? 25) === 0 || Number(port ?? 25) > 65_535) return null;
   return { host: `mx:${name}`, port: port === undefined ? null : Number(port) };

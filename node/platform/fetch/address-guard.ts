@@ -42,10 +42,10 @@ const globalV6 = listOf([GLOBAL_V6], 'ipv6');
 const refusedV6 = listOf(REFUSED_V6, 'ipv6');
 
 /** True for a public unicast address, or one in the ranges that the administrator allows (for an internal CRL, say). */
-export function mayConnect(address: string, also: BlockList | null): boolean {
+export function mayConnect(address: string, allowed: BlockList | null): boolean {
   const family = isIP(address);
   if (family === 0) return false;
-  if (also?.check(address, family === 4 ? 'ipv4' : 'ipv6')) return true;
+  if (allowed?.check(address, family === 4 ? 'ipv4' : 'ipv6')) return true;
   if (family === 4) return !refusedV4.check(address, 'ipv4');
   return globalV6.check(address, 'ipv6') && !refusedV6.check(address, 'ipv6');
 }

@@ -11,13 +11,13 @@ export class NoResponse extends Error {
   }
 }
 
-export async function bounded<End>(
+export async function bounded<Result>(
   timeoutMs: number,
-  ask: (signal: AbortSignal) => Promise<End>,
-): Promise<End | FetchFailure> {
+  run: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result | FetchFailure> {
   const signal = AbortSignal.timeout(timeoutMs);
   try {
-    return await ask(signal);
+    return await run(signal);
   } catch (error) {
     if (signal.aborted) return { kind: 'timeout', detail: `no answer within ${timeoutMs} ms` };
     if (error instanceof NoResponse) return { kind: 'timeout', detail: error.message };

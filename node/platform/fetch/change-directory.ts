@@ -7,15 +7,15 @@ import { describeLdapError } from './ldap-result.ts';
 import type { DirectoryChange, DirectoryChangeResult, DirectoryChanges } from './port.ts';
 
 export async function changeDirectory(
-  wanted: DirectoryChanges,
-  also: BlockList | null,
+  request: DirectoryChanges,
+  allowed: BlockList | null,
 ): Promise<DirectoryChangeResult> {
-  if (!wanted.startTls && !wanted.server.startsWith('ldaps:'))
+  if (!request.startTls && !request.server.startsWith('ldaps:'))
     return { kind: 'refused', detail: 'writing requires TLS: use ldaps:// or StartTLS' };
-  return bounded(wanted.timeoutMs, (signal) =>
-    withDirectory(wanted, also, signal, async (client) => {
+  return bounded(request.timeoutMs, (signal) =>
+    withDirectory(request, allowed, signal, async (client) => {
       const refused: { dn: string; detail: string }[] = [];
-      for (const { dn, values } of wanted.changes) {
+      for (const { dn, values } of request.changes) {
         await client.modify(dn, values.flatMap(changesOf)).catch((error: Error & { code?: unknown }) => {
           // An LDAP result code concerns only this entry. Any other error aborts the whole request.
           if (typeof error.code !== 'number') throw error;

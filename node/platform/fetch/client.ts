@@ -6,9 +6,9 @@ import type { FetchFailure, FetchPort } from './port.ts';
 
 export function fetchClient(layout: Layout): FetchPort & { close(): void } {
   const ipc = ipcClient(layout.fetchSocket, tokenFileOf(layout.fetchSocket));
-  const call = <End>(method: keyof FetchPort, request: unknown): Promise<End | FetchFailure> =>
+  const call = <Result>(method: keyof FetchPort, request: unknown): Promise<Result | FetchFailure> =>
     ipc
-      .call<End>(method, request)
+      .call<Result>(method, request)
       .catch((error: Error) => ({ kind: 'failed', detail: error.message }) as const);
   return {
     get: (request) => call('get', request),

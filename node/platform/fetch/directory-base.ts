@@ -5,11 +5,11 @@ type Server = Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'>;
 
 /** If `configured` is empty, the directory is asked. */
 export async function baseOf(
-  set: string,
+  configured: string,
   server: Server,
   fetch: Pick<FetchPort, 'searchDirectory'>,
 ): Promise<string | FetchFailure> {
-  if (set !== '' || isCatalogue(server.server)) return set;
+  if (configured !== '' || isCatalogue(server.server)) return configured;
   const root = await fetch.searchDirectory({
     ...server,
     base: '',

@@ -17,13 +17,13 @@ export class TooLarge extends Error {}
 
 export async function withDirectory<T>(
   { server, startTls, trust, user, bytesMax, silenceMs }: DirectoryServer,
-  also: BlockList | null,
+  allowed: BlockList | null,
   signal: AbortSignal,
   use: (client: Client) => Promise<T>,
 ): Promise<T> {
   const name = new URL(server).hostname.replace(/^\[|\]$/g, '');
-  refuseInside(name, also);
-  const lookup = guardedLookup(also);
+  refuseInside(name, allowed);
+  const lookup = guardedLookup(allowed);
   const servername = isIP(name) ? {} : { servername: name };
   const tls = { host: name, ...servername, ...trustOptions(trust) };
   let socket: Socket | undefined;
@@ -59,13 +59,13 @@ export async function withDirectory<T>(
         ? first(() => connectTls({ ...tls, port, lookup }))
         : watch(connectTls({ ...port, ...tls }))) as (port: number | ConnectionOptions) => TLSSocket,
   });
-  goOnAfterEmptyPages(client);
+  continueAfterEmptyPages(client);
   let hasAnswered = false;
   parserOf(client).once('message', () => {
     hasAnswered = true;
   });
-  const giveUp = (): void => void socket?.destroy(new Error('no answer in time'));
-  signal.addEventListener('abort', giveUp);
+  const abort = (): void => void socket?.destroy(new Error('no answer in time'));
+  signal.addEventListener('abort', abort);
   try {
     // Some of the servers that share these settings may use LDAPS.
     if (startTls && server.startsWith('ldap:')) await client.startTLS(tls);
@@ -79,7 +79,7 @@ export async function withDirectory<T>(
       failure ?? (hasAnswered ? describeLdapError(error as Error) : withoutAnswer(error as Error, server))
     );
   } finally {
-    signal.removeEventListener('abort', giveUp);
+    signal.removeEventListener('abort', abort);
     socket?.destroy();
   }
 }
@@ -90,7 +90,7 @@ const parserOf = (client: Client): MessageParser => Reflect.get(client, 'message
  * Active Directory can return an empty page when its time limit expires, although more follow (RFC 2696 §2: only an
  * empty cookie ends the search). ldapts treats an empty page as the last one; a dummy reference makes it continue.
  */
-function goOnAfterEmptyPages(client: Client): void {
+function continueAfterEmptyPages(client: Client): void {
   parserOf(client).prependListener('message', (message) => {
     if (!(message instanceof SearchResponse)) return;
     const pages = message.controls?.find((control) => control instanceof PagedResultsControl);

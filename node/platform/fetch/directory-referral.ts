@@ -7,7 +7,7 @@ import type { DirectorySearch } from './port.ts';
 const PORTS = { 'ldap:': '389', 'ldaps:': '636' };
 
 /** Active Directory refers to these partitions in every response. They contain no users. */
-const OF_EVERY_DOMAIN = /^(?:CN=Configuration|CN=Schema|DC=ForestDnsZones|DC=DomainDnsZones),/i;
+const SYSTEM_PARTITIONS = /^(?:CN=Configuration|CN=Schema|DC=ForestDnsZones|DC=DomainDnsZones),/i;
 
 export interface ReferredServers {
   readonly follow: readonly { readonly server: string; readonly base: string }[];
@@ -26,17 +26,18 @@ export function referredServers(
   for (const text of references) {
     const url = URL.parse(text);
     if (!url || !(url.protocol in PORTS) || url.hostname === '') continue;
-    if (OF_EVERY_DOMAIN.test(placeOf(url.pathname))) continue;
+    if (SYSTEM_PARTITIONS.test(baseDnOf(url.pathname))) continue;
     // A port given for another protocol does not apply to ours.
     const port = url.protocol === protocol && url.port !== PORTS[protocol] ? url.port : '';
     const host = `${url.hostname}${port && `:${port}`}`.toLowerCase();
-    if (hosts.has(host)) follow.push({ server: `${protocol}//${host}`, base: placeOf(url.pathname) || base });
+    if (hosts.has(host))
+      follow.push({ server: `${protocol}//${host}`, base: baseDnOf(url.pathname) || base });
     else leave.push(host);
   }
   return { follow, leave };
 }
 
-function placeOf(path: string): string {
+function baseDnOf(path: string): string {
   try {
     return decodeURIComponent(path.slice(1));
   } catch {

@@ -24,13 +24,13 @@ const PAGE_ENTRIES = 500; // Active Directory returns at most 1,000, and OpenLDA
 
 export async function searchDirectory(
   wanted: DirectorySearch,
-  also: BlockList | null,
+  allowed: BlockList | null,
 ): Promise<DirectoryResult> {
   const { timeoutMs, bytesMax, entriesMax } = wanted;
   let code: unknown;
-  const end = await bounded(timeoutMs, async (signal) => {
+  const result = await bounded(timeoutMs, async (signal) => {
     try {
-      return { kind: 'ok', ...(await searchAll(wanted, also, signal)) } as const;
+      return { kind: 'ok', ...(await searchAll(wanted, allowed, signal)) } as const;
     } catch (error) {
       if (error instanceof TooLarge)
         return {
@@ -41,25 +41,25 @@ export async function searchDirectory(
       throw error;
     }
   });
-  return end.kind === 'failed' && code !== undefined ? { ...end, code: String(code) } : end;
+  return result.kind === 'failed' && code !== undefined ? { ...result, code: String(code) } : result;
 }
 
 /** Searches the requested server, then each permitted referral once. */
 async function searchAll(
   wanted: DirectorySearch,
-  also: BlockList | null,
+  allowed: BlockList | null,
   signal: AbortSignal,
 ): Promise<{ entries: DirectoryEntry[]; notAsked: string[] }> {
   const entries = new Map<string, DirectoryEntry>();
   const notAsked = new Set<string>();
-  const request = new Set<string>();
+  const visited = new Set<string>();
   const waiting = [{ server: wanted.server, base: wanted.base }];
   for (let place = waiting.shift(); place; place = waiting.shift()) {
     const key = `${place.server}/${place.base}`.toLowerCase();
-    if (request.has(key)) continue;
-    request.add(key);
+    if (visited.has(key)) continue;
+    visited.add(key);
     const { server } = place;
-    const found = await search({ ...wanted, ...place }, also, signal).catch((error: Error) => {
+    const found = await search({ ...wanted, ...place }, allowed, signal).catch((error: Error) => {
       if (server !== wanted.server) error.message = `${server}, which it refers to: ${error.message}`;
       throw error;
     });
@@ -79,7 +79,7 @@ async function searchAll(
 
 async function search(
   wanted: DirectorySearch,
-  also: BlockList | null,
+  allowed: BlockList | null,
   signal: AbortSignal,
 ): Promise<{ entries: DirectoryEntry[]; references: readonly string[] }> {
   const { base, scope, filter, attributes, entriesMax } = wanted;
@@ -87,18 +87,18 @@ async function search(
     ...{ scope, filter: readableFilter(withoutGaps(filter)), attributes: [...attributes] },
     explicitBufferAttributes: new EveryAttribute(),
   };
-  return withDirectory(wanted, also, signal, async (client) => {
+  return withDirectory(wanted, allowed, signal, async (client) => {
     const pages = wanted.inPages
       ? client.searchPaginated(base, { ...options, paged: { pageSize: PAGE_ENTRIES } })
       : [await client.search(base, { ...options, sizeLimit: entriesMax })];
     const entries: GrowingEntry[] = [];
     const references: string[] = [];
-    const unfinished: [GrowingEntry, Part][] = [];
+    const unfinished: [GrowingEntry, ValueRange][] = [];
     // Convert page by page, because ldapts's entries take several times the memory.
     for await (const { searchEntries, searchReferences } of pages) {
       for (const found of searchEntries) {
         const entry: GrowingEntry = { dn: found.dn, attributes: {} };
-        for (const part of take(entry, found)) unfinished.push([entry, part]);
+        for (const part of addValues(entry, found)) unfinished.push([entry, part]);
         entries.push(entry);
       }
       references.push(...searchReferences);
@@ -125,7 +125,7 @@ interface GrowingEntry {
 }
 
 /** A ranged attribute such as `member;range=0-1499`. The remaining values need further requests. */
-interface Part {
+interface ValueRange {
   readonly attribute: string;
   readonly to: number;
   readonly count: number;
@@ -136,54 +136,54 @@ const isAbsent = (values: Entry[string] | undefined): boolean =>
   values === undefined || (Array.isArray(values) && values.length === 0);
 
 /** Adds the values of `found`, and returns the attributes that have more. */
-function take({ attributes }: GrowingEntry, found: Entry): Part[] {
-  const parts: Part[] = [];
-  for (const title in found) {
-    const some = found[title];
-    if (title === 'dn' || isAbsent(some)) continue;
-    const key = title.replace(/;.*/, '').toLowerCase();
+function addValues({ attributes }: GrowingEntry, found: Entry): ValueRange[] {
+  const parts: ValueRange[] = [];
+  for (const description in found) {
+    const some = found[description];
+    if (description === 'dn' || isAbsent(some)) continue;
+    const key = description.replace(/;.*/, '').toLowerCase();
     const values = (Array.isArray(some) ? some : [some]).map((one) => Buffer.from(one as string));
     if (key === '__proto__') continue; // Not a valid attribute name (RFC 4512 §1.4).
     attributes[key] = Object.hasOwn(attributes, key) ? attributes[key]!.concat(values) : values;
-    const part = partOf(title);
+    const part = partOf(description);
     if (part) parts.push(part);
   }
   return parts;
 }
 
-async function readRest(client: Client, entry: GrowingEntry, first: Part): Promise<void> {
+async function readRest(client: Client, entry: GrowingEntry, first: ValueRange): Promise<void> {
   const { dn } = entry;
-  for (let part: Part | undefined = first; part; ) {
+  for (let part: ValueRange | undefined = first; part; ) {
     const { searchEntries } = await client.search(dn, {
       scope: 'base',
       attributes: [`${part.attribute};range=${part.to + 1}-${part.to + part.count}`],
       explicitBufferAttributes: new EveryAttribute(),
     });
-    const [title, more] =
-      Object.entries(searchEntries[0] ?? {}).find(([title]) => /;range=/i.test(title)) ?? [];
+    const [description, more] =
+      Object.entries(searchEntries[0] ?? {}).find(([description]) => /;range=/i.test(description)) ?? [];
     // The server announced more values, so stopping here would truncate the list.
-    if (title === undefined || more === undefined || isAbsent(more))
+    if (description === undefined || more === undefined || isAbsent(more))
       throw new Error(`it gives only a part of ${part.attribute} of ${dn}`);
-    [part] = take(entry, { dn, [title]: more });
+    [part] = addValues(entry, { dn, [description]: more });
   }
 }
 
 /** Returns null if no more values follow, as after `range=1500-*`. */
-function partOf(title: string): Part | null {
-  const [, attribute = '', from, to] = /^([^;]+)(?:;.*)?;range=(\d+)-(\d+)$/i.exec(title) ?? [];
+function partOf(description: string): ValueRange | null {
+  const [, attribute = '', from, to] = /^([^;]+)(?:;.*)?;range=(\d+)-(\d+)$/i.exec(description) ?? [];
   return to === undefined ? null : { attribute, to: Number(to), count: Number(to) - Number(from) + 1 };
 }
 
 export async function getFromDirectory(
   { url, timeoutMs, silenceMs, bytesMax }: GetRequest,
-  also: BlockList | null,
+  allowed: BlockList | null,
 ): Promise<FetchResult> {
   const wanted = readDirectoryUrl(url);
   if (wanted === null) return { kind: 'refused', detail: 'the address names no server or no attribute' };
-  const end = await searchDirectory({ ...wanted, timeoutMs, silenceMs, bytesMax, entriesMax: 1 }, also);
-  if (end.kind !== 'ok') return end;
+  const result = await searchDirectory({ ...wanted, timeoutMs, silenceMs, bytesMax, entriesMax: 1 }, allowed);
+  if (result.kind !== 'ok') return result;
   const name = wanted.attributes[0]?.replace(/;.*/, '').toLowerCase() ?? '';
-  const bytes = end.entries[0]?.attributes[name]?.[0];
+  const bytes = result.entries[0]?.attributes[name]?.[0];
   if (!bytes) return { kind: 'failed', detail: 'the directory has no such entry or value' };
   return { kind: 'ok', bytes, mediaType: '' };
 }

@@ -12,7 +12,7 @@ import { bounded } from './bounded.ts';
 import type { Resolver as Server } from './dns-query.ts';
 import type { RecordsResult, RecordType } from './port.ts';
 
-interface Question {
+interface Query {
   readonly name: string;
   readonly type: RecordType;
   readonly timeoutMs: number;
@@ -20,26 +20,26 @@ interface Question {
   readonly fresh?: boolean | undefined;
 }
 
-const KEPT_MS = 60_000; // Shorter than most TTLs, yet a burst of mail from one domain needs only one lookup.
-const FAILED_KEPT_MS = 5_000;
-const KEPT_MAX = 10_000;
+const CACHE_MS = 60_000; // Shorter than most TTLs, yet a burst of mail from one domain needs only one lookup.
+const FAILURE_CACHE_MS = 5_000;
+const CACHE_ENTRIES_MAX = 10_000;
 const TRY_MS = 2_000;
 const TRIES = 3;
 /** This many timeouts in a row indicate that the resolver itself is down. */
 const UNANSWERED_MAX = 8;
-const SILENT_MS = 20_000;
+const FAIL_FAST_MS = 20_000;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
-export function dnsRecords(server: Server | null): (query: Question) => Promise<RecordsResult> {
-  const kept = new LRUCache<string, { readonly end: Promise<RecordsResult>; untilMs: number }>({
-    max: KEPT_MAX,
+export function dnsRecords(server: Server | null): (query: Query) => Promise<RecordsResult> {
+  const cache = new LRUCache<string, { readonly end: Promise<RecordsResult>; untilMs: number }>({
+    max: CACHE_ENTRIES_MAX,
   });
   let resolver: Promise<Resolver> | null = null;
   let unanswered = 0;
-  let silentUntilMs = 0;
+  let failFastUntilMs = 0;
 
-  async function ask({ name, type, timeoutMs }: Question): Promise<RecordsResult> {
-    if (performance.now() < silentUntilMs)
+  async function resolve({ name, type, timeoutMs }: Query): Promise<RecordsResult> {
+    if (performance.now() < failFastUntilMs)
       return { kind: 'timeout', detail: 'the DNS resolver does not answer' };
     const end = await bounded(timeoutMs, async (signal): Promise<RecordsResult> => {
       resolver ??= resolverAt(server);
@@ -57,19 +57,19 @@ export function dnsRecords(server: Server | null): (query: Question) => Promise<
       }
     });
     unanswered = end.kind === 'timeout' ? unanswered + 1 : 0;
-    if (unanswered >= UNANSWERED_MAX) silentUntilMs = performance.now() + SILENT_MS;
+    if (unanswered >= UNANSWERED_MAX) failFastUntilMs = performance.now() + FAIL_FAST_MS;
     return end;
   }
 
   return (query) => {
     const key = `${query.type} ${query.name.toLowerCase()}`;
-    const known = kept.get(key);
+    const known = cache.get(key);
     if (known && !query.fresh && performance.now() < known.untilMs) return known.end;
-    const end = ask(query);
-    const entry = { end, untilMs: performance.now() + KEPT_MS };
-    kept.set(key, entry);
+    const end = resolve(query);
+    const entry = { end, untilMs: performance.now() + CACHE_MS };
+    cache.set(key, entry);
     void end.then(({ kind }) => {
-      if (kind !== 'ok' && kind !== 'none') entry.untilMs = performance.now() + FAILED_KEPT_MS;
+      if (kind !== 'ok' && kind !== 'none') entry.untilMs = performance.now() + FAILURE_CACHE_MS;
     });
     return end;
   };

@@ -24,7 +24,7 @@ export class ProxyError extends Error {
   }
 }
 
-export interface ProxyUse extends Pick<ProxyChoice, 'unresolved'> {
+export interface ProxyOptions extends Pick<ProxyChoice, 'unresolved'> {
   readonly proxy: ProxySettings;
   /** For a proxy that is reached by HTTPS. */
   readonly trust: TlsTrust;
@@ -45,17 +45,17 @@ export function proxyCredentials({ user, passwordFile }: ProxySettings): Record<
 }
 
 /** The proxy is the administrator's choice: the address guard does not apply to it. */
-export async function connectToProxy({ proxy, trust, silenceMs, signal }: ProxyUse): Promise<Socket> {
+export async function connectToProxy({ proxy, trust, silenceMs, signal }: ProxyOptions): Promise<Socket> {
   const url = new URL(proxy.url);
   const isSecure = url.protocol === 'https:';
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const port = Number(url.port || (isSecure ? 443 : 80));
   const socket = isSecure ? connectTls({ port, ...tlsOptions(host, trust) }) : connect({ host, port });
-  const giveUp = (): void => void socket.destroy(new NoResponse(silenceMs));
-  socket.setTimeout(silenceMs, giveUp);
+  const onTimeout = (): void => void socket.destroy(new NoResponse(silenceMs));
+  socket.setTimeout(silenceMs, onTimeout);
   try {
     await once(socket, isSecure ? 'secureConnect' : 'connect', { signal });
-    return socket.off('timeout', giveUp);
+    return socket.off('timeout', onTimeout);
   } catch (error) {
     socket.destroy();
     const { code, message } = error as NodeJS.ErrnoException;
@@ -64,23 +64,23 @@ export async function connectToProxy({ proxy, trust, silenceMs, signal }: ProxyU
 }
 
 /** Resolves with a tunnel to the server of `url`, ready for the TLS handshake. */
-export async function openTunnel(url: URL, use: ProxyUse): Promise<Socket> {
-  const socket = await connectToProxy(use);
+export async function openTunnel(url: URL, options: ProxyOptions): Promise<Socket> {
+  const socket = await connectToProxy(options);
   const target = `${url.hostname}:${url.port || 443}`;
   try {
     const request = httpRequest({
       method: 'CONNECT',
       path: target,
-      headers: { ...use.headers, host: target, connection: 'keep-alive' },
+      headers: { ...options.headers, host: target, connection: 'keep-alive' },
       createConnection: () => socket,
-      signal: use.signal,
+      signal: options.signal,
     });
-    const giveUp = (): void => void socket.destroy(new NoResponse(use.silenceMs));
-    socket.once('timeout', giveUp);
+    const onTimeout = (): void => void socket.destroy(new NoResponse(options.silenceMs));
+    socket.once('timeout', onTimeout);
     const [response] = (await once(request.end(), 'connect')) as [IncomingMessage];
     const status = response.statusCode ?? 0;
-    if (status >= 200 && status < 300) return socket.off('timeout', giveUp).setTimeout(0);
-    throw refusalOf(url, status, use);
+    if (status >= 200 && status < 300) return socket.off('timeout', onTimeout).setTimeout(0);
+    throw refusalOf(url, status, options);
   } catch (error) {
     socket.destroy();
     if (error instanceof ProxyError || error instanceof NoResponse) throw error;
@@ -92,7 +92,7 @@ export async function openTunnel(url: URL, use: ProxyUse): Promise<Socket> {
 export const isFromProxy = ({ statusCode = 0, headers }: IncomingMessage): boolean =>
   statusCode === AUTHENTICATION_REQUIRED || (statusCode >= 400 && 'x-squid-error' in headers);
 
-export function refusalOf(url: URL, status: number, { unresolved }: ProxyUse): ProxyError {
+export function refusalOf(url: URL, status: number, { unresolved }: ProxyOptions): ProxyError {
   if (status === AUTHENTICATION_REQUIRED)
     return new ProxyError('the proxy requires a valid user and password (status 407); check fetch.proxy');
   if (status < 500) return new ProxyError(`the proxy denies access to ${url.host} (status ${status})`);

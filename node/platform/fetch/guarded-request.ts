@@ -21,64 +21,70 @@ const NOT_MODIFIED = 304;
 const VALIDATOR = /^[\x20-\x7e]{1,1000}$/;
 
 export function guardedGet(
-  wanted: GetRequest,
-  also: BlockList | null,
+  options: GetRequest,
+  allowed: BlockList | null,
   settings: HttpSettings = {},
 ): Promise<FetchResult> {
-  const { etag, lastModified } = wanted.validators ?? {};
+  const { etag, lastModified } = options.validators ?? {};
   const headers = {
     ...(etag && { 'if-none-match': etag }),
     ...(lastModified && { 'if-modified-since': lastModified }),
   };
-  return send({ ...wanted, method: 'GET', headers }, 'any', also, settings, async (response) => {
+  return send({ ...options, method: 'GET', headers }, 'any', allowed, settings, async (response) => {
     if (response.statusCode === NOT_MODIFIED && (etag || lastModified)) {
-      const validators = { ...wanted.validators, ...validatorsOf(response) };
+      const validators = { ...options.validators, ...validatorsOf(response) };
       return { kind: 'ok', notModified: true, bytes: new Uint8Array(), mediaType: '', validators };
     }
     if (response.statusCode !== 200) return statusFailure(response);
-    const end = await bodyOf(response, wanted.bytesMax);
-    return end.kind === 'ok' ? { ...end, validators: validatorsOf(response) } : end;
+    const result = await bodyOf(response, options.bytesMax);
+    return result.kind === 'ok' ? { ...result, validators: validatorsOf(response) } : result;
   });
 }
 
 export function guardedPost(
-  wanted: PostRequest,
-  also: BlockList | null,
+  options: PostRequest,
+  allowed: BlockList | null,
   settings: HttpSettings = {},
 ): Promise<FetchResult> {
-  return send({ ...wanted, method: 'POST' }, 'moved', also, settings, async (response) => {
+  return send({ ...options, method: 'POST' }, 'moved', allowed, settings, async (response) => {
     const status = response.statusCode ?? 0;
-    return status >= 200 && status < 300 ? bodyOf(response, wanted.bytesMax) : statusFailure(response);
+    return status >= 200 && status < 300 ? bodyOf(response, options.bytesMax) : statusFailure(response);
   });
 }
 
 /** The whole response, whatever its status. */
 export function guardedExchange(
-  wanted: ExchangeRequest,
-  also: BlockList | null,
+  options: ExchangeRequest,
+  allowed: BlockList | null,
   settings: HttpSettings = {},
 ): Promise<ExchangeResult> {
-  return send(wanted, 'no-downgrade', also, settings, async (response) => {
-    const end = await bodyOf(response, wanted.bytesMax);
-    if (end.kind !== 'ok') return end;
+  return send(options, 'no-downgrade', allowed, settings, async (response) => {
+    const result = await bodyOf(response, options.bytesMax);
+    if (result.kind !== 'ok') return result;
     const headers = Object.fromEntries(
       Object.entries(response.headersDistinct).map(([name, values]) => [name, values ?? []]),
     );
-    return { kind: 'ok', status: response.statusCode ?? 0, headers, bytes: end.bytes, ...retryOf(response) };
+    return {
+      kind: 'ok',
+      status: response.statusCode ?? 0,
+      headers,
+      bytes: result.bytes,
+      ...retryOf(response),
+    };
   });
 }
 
-function send<End>(
-  wanted: ExchangeRequest,
+function send<Result>(
+  options: ExchangeRequest,
   usualRedirects: Redirects,
-  also: BlockList | null,
+  allowed: BlockList | null,
   settings: HttpSettings,
-  read: (response: IncomingMessage) => Promise<End>,
-): Promise<End | FetchFailure> {
-  const { redirects = usualRedirects, silenceMs = SILENCE_MS } = wanted;
-  return bounded(wanted.timeoutMs, async (signal) => {
-    const request = { ...wanted, url: new URL(wanted.url), redirects, silenceMs, signal };
-    const response = await sendHttp(request, { ...settings, may: (address) => mayConnect(address, also) });
+  read: (response: IncomingMessage) => Promise<Result>,
+): Promise<Result | FetchFailure> {
+  const { redirects = usualRedirects, silenceMs = SILENCE_MS } = options;
+  return bounded(options.timeoutMs, async (signal) => {
+    const request = { ...options, url: new URL(options.url), redirects, silenceMs, signal };
+    const response = await sendHttp(request, { ...settings, may: (address) => mayConnect(address, allowed) });
     return read(response).finally(() => response.destroy());
   });
 }

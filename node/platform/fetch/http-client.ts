@@ -8,7 +8,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
-import { readAuthorityFile } from '#node/platform/config/read-text-file.ts';
+import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { NoResponse } from './bounded.ts';
 import { addressesByHttps, DNS_MESSAGE } from './dns-over-https.ts';
@@ -129,8 +129,7 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
   if (url.username || url.password) throw new Refused('credentials in the address');
   const host = url.hostname.replace(/^\[|\]$/g, '');
   refuseUnless(host, may);
-  const also =
-    tlsCaFile && (isSecure || proxy?.url.startsWith('https:')) ? [readAuthorityFile(tlsCaFile)] : [];
+  const also = tlsCaFile && (isSecure || proxy?.url.startsWith('https:')) ? [readCaFile(tlsCaFile)] : [];
   const trust = {
     only: request.trust,
     also: request.alsoTrust ? [...also, request.alsoTrust] : also,
@@ -180,8 +179,8 @@ function namesOf(route: HttpRoute, { silenceMs, signal }: HttpRequest): Names {
 }
 
 /** `origin` is for a proxy, which needs the absolute URL. */
-function sendOn(socket: Socket, wanted: HttpRequest, origin = ''): Promise<IncomingMessage> {
-  const { url, method, headers, body, silenceMs, signal } = wanted;
+function sendOn(socket: Socket, options: HttpRequest, origin = ''): Promise<IncomingMessage> {
+  const { url, method, headers, body, silenceMs, signal } = options;
   socket.on('error', () => {}); // The request reports it, once it has the socket.
   return new Promise<IncomingMessage>((resolve, reject) => {
     let response: IncomingMessage | undefined;

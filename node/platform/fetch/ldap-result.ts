@@ -1,5 +1,5 @@
 /** Explanations of LDAP result codes, since servers often send only the number (RFC 4511, appendix A). */
-const WORDS: Readonly<Record<number, string>> = {
+const EXPLANATIONS: Readonly<Record<number, string>> = {
   1: 'the server requires a user name and password',
   3: "the server's time limit was exceeded",
   4: 'the size limit for this user was exceeded: raise it on the server (OpenLDAP: size.prtotal=unlimited in olcLimits), or narrow the base or filter',
@@ -18,7 +18,7 @@ const WORDS: Readonly<Record<number, string>> = {
 };
 
 /** Active Directory's reasons for a failed bind. `data 52e` in its message is a Windows error code (winerror.h) in hexadecimal. */
-const SIGN_IN: Readonly<Record<string, string>> = {
+const BIND_ERRORS: Readonly<Record<string, string>> = {
   '525': 'the directory does not know this user',
   '52e': 'wrong user or password',
   '52f': 'this account may not sign in like this',
@@ -34,18 +34,21 @@ const SIGN_IN: Readonly<Record<string, string>> = {
 /** Prefixes an LDAP error with its explanation and keeps its code. Other errors are returned unchanged. */
 export function describeLdapError(error: Error & { readonly code?: unknown }): Error {
   const { code, message } = error;
-  const words = typeof code === 'number' ? WORDS[code] : undefined;
-  if (words === undefined) return error;
+  const explanation = typeof code === 'number' ? EXPLANATIONS[code] : undefined;
+  if (explanation === undefined) return error;
   const reason =
-    code === 49 ? SIGN_IN[/\bdata ([0-9a-f]+)\b/i.exec(message)?.[1]?.toLowerCase() ?? ''] : null;
-  const output = message.replace(/\s*Code: 0x[0-9a-f]+\s*$/i, '').trim();
-  return Object.assign(new Error(reason || (output === '' ? words : `${words} (${output})`)), { code });
+    code === 49 ? BIND_ERRORS[/\bdata ([0-9a-f]+)\b/i.exec(message)?.[1]?.toLowerCase() ?? ''] : null;
+  const serverMessage = message.replace(/\s*Code: 0x[0-9a-f]+\s*$/i, '').trim();
+  return Object.assign(
+    new Error(reason || (serverMessage === '' ? explanation : `${explanation} (${serverMessage})`)),
+    { code },
+  );
 }
 
 /** Explains a connection that closed before any LDAP response, which usually means TLS on a plaintext port or the reverse. */
 export function withoutAnswer(error: Error & { readonly code?: unknown }, server: string): Error {
   const { code, message } = error;
-  const errorOf = (words: string): Error => Object.assign(new Error(words), { code });
+  const errorOf = (explanation: string): Error => Object.assign(new Error(explanation), { code });
   if (server.startsWith('ldaps:'))
     return code === 'ERR_SSL_WRONG_VERSION_NUMBER' || /before secure TLS connection/.test(message)
       ? errorOf(

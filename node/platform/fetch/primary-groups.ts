@@ -2,13 +2,13 @@
  * Resolves each account's primary group, which appears neither in `memberOf` nor in the group's member list. Active
  * Directory has its number in `primaryGroupID`, and Unix accounts in `gidNumber` (RFC 2307).
  */
-import { filterText } from './filter-text.ts';
+import { escapeFilterValue } from './filter-text.ts';
 import type { DirectoryEntry, DirectoryResult } from './port.ts';
 import { securityId } from './security-id.ts';
 
 export const PRIMARY_GROUP_ATTRIBUTES = ['primaryGroupID', 'objectSid', 'gidNumber', 'uid'];
 
-const GROUPS_AT_ONCE = 40; // A longer filter would exceed the limit of `fetch`.
+const GROUPS_PER_SEARCH = 40; // A longer filter would exceed the limit of `fetch`.
 const NO_SUCH_OBJECT = '32';
 const NUMBERS_MAX = 1000; // More suggests a private group per account, and one search for all groups is cheaper.
 
@@ -20,8 +20,8 @@ export async function withPrimaryGroups(
   entries: readonly DirectoryEntry[],
   search: Search,
 ): Promise<DirectoryResult> {
-  const end = await withWindowsGroups(entries, search);
-  return end.kind === 'ok' ? withUnixGroups(end.entries, search) : end;
+  const result = await withWindowsGroups(entries, search);
+  return result.kind === 'ok' ? withUnixGroups(result.entries, search) : result;
 }
 
 async function withWindowsGroups(
@@ -30,12 +30,12 @@ async function withWindowsGroups(
 ): Promise<DirectoryResult> {
   const ids = [...new Set(entries.flatMap((entry) => primaryGroup(entry) ?? []))];
   const names = new Map<string, Uint8Array>();
-  for (let at = 0; at < ids.length; at += GROUPS_AT_ONCE) {
-    const some = ids.slice(at, at + GROUPS_AT_ONCE);
-    const request = some.map((id) => `(objectSid=${filterText(id)})`);
-    const end = await search(`(|${request.join('')})`, ['objectSid']);
-    if (end.kind !== 'ok') return end;
-    for (const { dn, attributes } of end.entries) {
+  for (let at = 0; at < ids.length; at += GROUPS_PER_SEARCH) {
+    const batch = ids.slice(at, at + GROUPS_PER_SEARCH);
+    const filters = batch.map((id) => `(objectSid=${escapeFilterValue(id)})`);
+    const result = await search(`(|${filters.join('')})`, ['objectSid']);
+    if (result.kind !== 'ok') return result;
+    for (const { dn, attributes } of result.entries) {
       const id = securityId(attributes.objectsid?.[0] ?? new Uint8Array());
       if (id !== null) names.set(id, Buffer.from(dn));
     }
@@ -54,14 +54,14 @@ async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search
     entry.attributes.primarygroupid ? '' : textOf(entry, 'gidnumber');
   const numbers = [...new Set(entries.map(numberOf))].filter((number) => /^\d+$/.test(number));
   if (numbers.length === 0) return { kind: 'ok', entries };
-  const some = numbers.length > NUMBERS_MAX ? ['*'] : numbers;
+  const batch = numbers.length > NUMBERS_MAX ? ['*'] : numbers;
   let found: readonly DirectoryEntry[] = [];
-  for (let at = 0; at < some.length; at += GROUPS_AT_ONCE) {
-    const request = some.slice(at, at + GROUPS_AT_ONCE).map((number) => `(gidNumber=${number})`);
-    const end = await search(`(&(objectClass=posixGroup)(|${request.join('')}))`, ['gidNumber']);
-    if (end.kind === 'failed' && end.code === NO_SUCH_OBJECT) break; // The bind user cannot see groups.
-    if (end.kind !== 'ok') return end;
-    found = found.concat(end.entries);
+  for (let at = 0; at < batch.length; at += GROUPS_PER_SEARCH) {
+    const filters = batch.slice(at, at + GROUPS_PER_SEARCH).map((number) => `(gidNumber=${number})`);
+    const result = await search(`(&(objectClass=posixGroup)(|${filters.join('')}))`, ['gidNumber']);
+    if (result.kind === 'failed' && result.code === NO_SUCH_OBJECT) break; // The bind user cannot see groups.
+    if (result.kind !== 'ok') return result;
+    found = found.concat(result.entries);
   }
   const groups = Map.groupBy(found, (group) => textOf(group, 'gidnumber') || null);
   return {

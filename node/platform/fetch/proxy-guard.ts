@@ -44,14 +44,15 @@ export async function chooseProxy(
   const name = host.replace(/\.+$/, '');
   const domains = except.flatMap((entry) => (isRange(entry) ? [] : (exceptedDomain(entry) ?? [])));
   if (domains.some((domain) => `.${name}`.endsWith(`.${domain}`))) return { isDirect: true };
-  let found = isIP(host) ? [host] : await briefly(names.addressesOf(host));
+  let found = isIP(host) ? [host] : await withTimeout(names.addressesOf(host));
   if (typeof found === 'string' && INTERNAL_NAME.test(name)) throw new Refused(`${host} is an internal name`);
   if (typeof found === 'string' && names.outsideAddressesOf) found = await names.outsideAddressesOf(name);
   if (found.length === 0) throw Object.assign(new Error(`there is no host ${host}`), { code: 'ENOTFOUND' });
   if (typeof found === 'string') {
     // A resolver without Internet access denies every name, even that of the top-level domain.
     const top = name.slice(name.lastIndexOf('.') + 1);
-    const isAbsent = found === 'ENOTFOUND' && typeof (await briefly(names.nameServersOf(top))) !== 'string';
+    const isAbsent =
+      found === 'ENOTFOUND' && typeof (await withTimeout(names.nameServersOf(top))) !== 'string';
     return { isDirect: false, unresolved: isAbsent ? 'absent' : 'unknown' };
   }
   const ranges = allowedRanges(except.filter(isRange));
@@ -62,7 +63,7 @@ export async function chooseProxy(
 }
 
 /** The records, or the error code. */
-function briefly(records: Promise<readonly string[]>): Promise<readonly string[] | string> {
+function withTimeout(records: Promise<readonly string[]>): Promise<readonly string[] | string> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, LOOKUP_MS, 'ETIMEOUT');
     records

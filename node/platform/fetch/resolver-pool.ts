@@ -8,13 +8,13 @@ import { connect, type Socket } from 'node:net';
 import { type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-packet';
 import type { Resolver } from './dns-query.ts';
 
-const LINES_MAX = 4;
+const CONNECTIONS_MAX = 4;
 const BUSY = 30; // Unbound handles 32 concurrent queries per connection.
 const IDLE_MS = 5_000;
 const LENGTH_BYTES = 2;
 const IDS = 65_536;
 
-interface Question {
+interface Query {
   readonly name: string;
   readonly type: string;
   /** In addition to RD. */
@@ -26,26 +26,26 @@ interface Waiting {
   fail(error: Error): void;
 }
 
-interface Line {
+interface Connection {
   readonly socket: Socket;
   readonly waiting: Map<number, Waiting>;
 }
 
 /** Rejects on timeout. */
-export type QueryResolver = (query: Question, timeoutMs: number) => Promise<Packet>;
+export type QueryResolver = (query: Query, timeoutMs: number) => Promise<Packet>;
 
 export function resolverPool(resolver: Resolver): QueryResolver {
-  const lines = new Set<Line>();
+  const connections = new Set<Connection>();
 
-  function open(): Line {
+  function open(): Connection {
     const socket = connect({ ...resolver, noDelay: true });
-    const line: Line = { socket, waiting: new Map() };
+    const connection: Connection = { socket, waiting: new Map() };
     let pending = Buffer.alloc(0);
     const end = (error: Error): void => {
-      lines.delete(line);
+      connections.delete(connection);
       socket.destroy();
-      for (const one of line.waiting.values()) one.fail(error);
-      line.waiting.clear();
+      for (const one of connection.waiting.values()) one.fail(error);
+      connection.waiting.clear();
     };
     socket.on('data', (chunk) => {
       pending = Buffer.concat([pending, chunk]);
@@ -56,33 +56,33 @@ export function resolverPool(resolver: Resolver): QueryResolver {
         pending = pending.subarray(size);
         if (packet === null) return end(new Error('its answer cannot be read'));
         const id = packet.id ?? 0;
-        line.waiting.get(id)?.answer(packet);
-        line.waiting.delete(id);
+        connection.waiting.get(id)?.answer(packet);
+        connection.waiting.delete(id);
       }
     });
     socket.on('error', end);
     socket.on('close', () => end(new Error('it closed the connection')));
     socket.setTimeout(IDLE_MS, () => {
-      if (line.waiting.size === 0) end(new Error('idle'));
+      if (connection.waiting.size === 0) end(new Error('idle'));
     });
-    lines.add(line);
-    return line;
+    connections.add(connection);
+    return connection;
   }
 
   /** The least busy connection, or a new one if all are busy. */
-  function lineFor(): Line {
-    const [best] = [...lines].sort((a, b) => a.waiting.size - b.waiting.size);
-    return best && (best.waiting.size < BUSY || lines.size >= LINES_MAX) ? best : open();
+  function pickConnection(): Connection {
+    const [best] = [...connections].sort((a, b) => a.waiting.size - b.waiting.size);
+    return best && (best.waiting.size < BUSY || connections.size >= CONNECTIONS_MAX) ? best : open();
   }
 
-  function ask({ name, type, flags }: Question, timeoutMs: number): Promise<Packet> {
+  function send({ name, type, flags }: Query, timeoutMs: number): Promise<Packet> {
     return new Promise((resolve, reject) => {
-      const { socket, waiting } = lineFor();
+      const { socket, waiting } = pickConnection();
       let id = Math.floor(Math.random() * IDS);
       while (waiting.has(id)) id = (id + 1) % IDS;
       const timer = setTimeout(() => {
         waiting.delete(id);
-        reject(new TooLate(`no answer within ${timeoutMs} ms`));
+        reject(new QueryTimeout(`no answer within ${timeoutMs} ms`));
       }, timeoutMs);
       waiting.set(id, {
         answer(packet) {
@@ -102,13 +102,13 @@ export function resolverPool(resolver: Resolver): QueryResolver {
   }
 
   return (query, timeoutMs) =>
-    ask(query, timeoutMs).catch((error: Error) => {
-      if (error instanceof TooLate) throw error;
-      return ask(query, timeoutMs);
+    send(query, timeoutMs).catch((error: Error) => {
+      if (error instanceof QueryTimeout) throw error;
+      return send(query, timeoutMs);
     });
 }
 
-class TooLate extends Error {}
+class QueryTimeout extends Error {}
 
 function decoded(bytes: Buffer): Packet | null {
   try {

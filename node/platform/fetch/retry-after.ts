@@ -4,12 +4,12 @@ import type { FetchFailure } from './port.ts';
 const HOLDS_MAX = 1000;
 const BUSY_STATUSES = [429, 503];
 
-type Ended = { readonly kind: string; readonly status?: number; readonly retryAtMs?: number };
+type Outcome = { readonly kind: string; readonly status?: number; readonly retryAtMs?: number };
 
-export type RetryHolds = <End extends Ended>(
+export type RetryHolds = <Result extends Outcome>(
   url: string,
-  send: () => Promise<End>,
-) => Promise<End | FetchFailure>;
+  send: () => Promise<Result>,
+) => Promise<Result | FetchFailure>;
 
 export function retryHolds(nowMs: () => number): RetryHolds {
   const holds = new Map<string, { readonly status: number; readonly retryAtMs: number }>();
@@ -24,24 +24,24 @@ export function retryHolds(nowMs: () => number): RetryHolds {
       };
     }
     holds.delete(url);
-    const end = await send();
-    const { status = 0, retryAtMs } = end;
+    const result = await send();
+    const { status = 0, retryAtMs } = result;
     if (retryAtMs !== undefined && BUSY_STATUSES.includes(status)) {
       if (holds.size >= HOLDS_MAX) holds.clear();
       holds.set(url, { status, retryAtMs: retryTime(nowMs(), retryAtMs) });
     }
-    return end;
+    return result;
   };
 }
 
 /** The default delay after a failed request. */
-const USUAL_MS = 60_000;
+const DEFAULT_MS = 60_000;
 const MIN_MS = 1000;
 const MAX_MS = 3_600_000; // A wrong header must not switch a server off for days.
 
 /** `retryAtMs`: from the server's `Retry-After`, if it sent one. */
 export function retryTime(nowMs: number, retryAtMs?: number): number {
-  if (retryAtMs === undefined) return nowMs + USUAL_MS;
+  if (retryAtMs === undefined) return nowMs + DEFAULT_MS;
   return Math.min(Math.max(retryAtMs, nowMs + MIN_MS), nowMs + MAX_MS);
 }
 

@@ -8,12 +8,12 @@
 import { resolve } from 'node:dns/promises';
 import { AUTHENTIC_DATA, CHECKING_DISABLED, type Packet } from 'dns-packet';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { writtenHost } from '#node/platform/config/written-settings.ts';
+import { parseHost } from '#node/platform/config/written-settings.ts';
 import type { Resolver } from './dns-query.ts';
 import type { SecureAnswer, SecureType } from './port.ts';
 import { resolverPool } from './resolver-pool.ts';
 
-const ANSWER_MS_MAX = 20_000; // A resolver with a cold cache queries a dozen servers.
+const TIMEOUT_MS = 20_000; // A resolver with a cold cache queries a dozen servers.
 const ALIASES_MAX = 10;
 
 export type SecureDns = (name: string, type: SecureType) => Promise<SecureAnswer>;
@@ -33,35 +33,35 @@ const DNS_PORT = 53;
 /** Returns null if DANE is disabled or no validating resolver is configured. */
 export function secureDnsOf({ send, fetch }: Settings): SecureDns | null {
   const named = send.resolver ?? fetch.resolver ?? 'none';
-  const resolver = named === 'none' ? null : writtenHost(named);
+  const resolver = named === 'none' ? null : parseHost(named);
   return resolver && secureDns({ host: resolver.host, port: resolver.port ?? DNS_PORT });
 }
 
 /** Uses the system resolver, so no answer is secure. */
 export const insecureDns: SecureDns = async (name, type) => {
-  const end = await resolve(name, type).catch((error: NodeJS.ErrnoException) => {
+  const records = await resolve(name, type).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOTFOUND' || error.code === 'ENODATA') return [];
     throw new DnsFault(`DNS fails for ${name}: ${error.code ?? error.message}`);
   });
-  return { records: end as unknown[], isSecure: false, owner: folded(name) };
+  return { records: records as unknown[], isSecure: false, owner: normaliseName(name) };
 };
 
 export function secureDns(resolver: Resolver): SecureDns {
-  const lines = resolverPool(resolver);
-  const ask = (name: string, type: SecureType, flags: number): Promise<Packet> =>
-    lines({ name, type, flags }, ANSWER_MS_MAX);
+  const pool = resolverPool(resolver);
+  const query = (name: string, type: SecureType, flags: number): Promise<Packet> =>
+    pool({ name, type, flags }, TIMEOUT_MS);
 
   return async (name, type) => {
     let packet: Packet;
     try {
-      packet = await ask(name, type, AUTHENTIC_DATA);
+      packet = await query(name, type, AUTHENTIC_DATA);
     } catch (error) {
       throw new DnsFault(`the resolver does not answer about ${name}: ${(error as Error).message}`);
     }
     const rcode = rcodeOf(packet);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') {
       // If the query succeeds with checking disabled, the records exist but their signatures are bogus.
-      const unchecked = await ask(name, type, CHECKING_DISABLED).catch(() => null);
+      const unchecked = await query(name, type, CHECKING_DISABLED).catch(() => null);
       const isBogus = unchecked !== null && ['NOERROR', 'NXDOMAIN'].includes(rcodeOf(unchecked));
       throw new DnsFault(
         isBogus ? `the DNSSEC signatures of ${name} are not valid` : `DNS fails for ${name}: ${rcode}`,
@@ -73,18 +73,18 @@ export function secureDns(resolver: Resolver): SecureDns {
 
 const rcodeOf = (packet: Packet): string => (packet as { rcode?: string }).rcode ?? 'NOERROR';
 
-const folded = (name: string): string => name.toLowerCase().replace(/\.$/, '');
+const normaliseName = (name: string): string => name.toLowerCase().replace(/\.$/, '');
 
 function answerIn(packet: Packet, name: string, type: SecureType): SecureAnswer {
   const answers = (packet.answers ?? []) as { name: string; type: string; data: unknown }[];
-  let owner = folded(name);
+  let owner = normaliseName(name);
   for (let n = 0; type !== 'CNAME' && n < ALIASES_MAX; n++) {
-    const alias = answers.find((one) => one.type === 'CNAME' && folded(one.name) === owner);
+    const alias = answers.find((one) => one.type === 'CNAME' && normaliseName(one.name) === owner);
     if (alias === undefined) break;
-    owner = folded(String(alias.data));
+    owner = normaliseName(String(alias.data));
   }
   const records = answers
-    .filter((one) => one.type === type && folded(one.name) === owner)
+    .filter((one) => one.type === type && normaliseName(one.name) === owner)
     .map(({ data }) => (type === 'MX' ? mailExchanger(data) : type === 'TXT' ? texts(data) : data));
   return { records, isSecure: ((packet.flags ?? 0) & AUTHENTIC_DATA) !== 0, owner };
 }

@@ -1,6 +1,6 @@
 /** The `fetch` process, the only one that connects to untrusted addresses. It holds no keys. */
 import { z } from 'zod';
-import { writtenHost } from '#node/platform/config/written-settings.ts';
+import { parseHost } from '#node/platform/config/written-settings.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { allowedRanges } from './address-guard.ts';
@@ -114,11 +114,11 @@ const secureRequest = z.strictObject({
 });
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
-  const also = allowedRanges(settings.fetch.allowPrivate);
-  const resolver = writtenHost(settings.fetch.resolver ?? '');
+  const allowed = allowedRanges(settings.fetch.allowPrivate);
+  const resolver = parseHost(settings.fetch.resolver ?? '');
   const records = dnsRecords(resolver && { host: resolver.host, port: resolver.port ?? DNS_PORT });
   const dns = secureDnsOf(settings) ?? insecureDns;
-  const heldOff = retryHolds(Date.now);
+  const withRetryAfter = retryHolds(Date.now);
   const variable = Object.keys(process.env).find((name) => /^https?_proxy$/i.test(name));
   if (variable && !settings.fetch.proxy)
     log.info({ variable }, 'proxy variable ignored: set fetch.proxy in sealgate.yaml to use a proxy');
@@ -127,20 +127,20 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       get: (params: unknown) => {
         const request = getRequest.parse(params);
         return /^ldaps?:/i.test(request.url)
-          ? getFromDirectory(request, also)
-          : guardedGet(request, also, settings.fetch);
+          ? getFromDirectory(request, allowed)
+          : guardedGet(request, allowed, settings.fetch);
       },
       post: (params: unknown) => {
         const request = postRequest.parse(params);
-        return heldOff(request.url, () => guardedPost(request, also, settings.fetch));
+        return withRetryAfter(request.url, () => guardedPost(request, allowed, settings.fetch));
       },
       exchange: (params: unknown) => {
         const request = exchangeRequest.parse(params);
-        const send = (): Promise<ExchangeResult> => guardedExchange(request, also, settings.fetch);
-        return request.holdsOff ? heldOff(request.url, send) : send();
+        const send = (): Promise<ExchangeResult> => guardedExchange(request, allowed, settings.fetch);
+        return request.holdsOff ? withRetryAfter(request.url, send) : send();
       },
-      searchDirectory: (params: unknown) => searchDirectory(directoryRequest.parse(params), also),
-      changeDirectory: (params: unknown) => changeDirectory(changesRequest.parse(params), also),
+      searchDirectory: (params: unknown) => searchDirectory(directoryRequest.parse(params), allowed),
+      changeDirectory: (params: unknown) => changeDirectory(changesRequest.parse(params), allowed),
       dnsRecords: (params: unknown) => records(recordsRequest.parse(params)),
       secureRecords: async (params: unknown): Promise<SecureResult> => {
         const { name, type } = secureRequest.parse(params);

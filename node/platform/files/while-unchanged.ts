@@ -7,18 +7,18 @@
  */
 import { statSync } from 'node:fs';
 
-const STEP_MS_MAX = 2_500; // The coarsest file systems have a resolution of two seconds.
+const RESOLUTION_MS_MAX = 2_500; // The coarsest file systems have a resolution of two seconds.
 
 interface Seen<T> {
   readonly stamp: string;
   readonly sinceMs: number;
-  kept?: { readonly found: T };
+  cached?: { readonly found: T };
 }
 
 /** `isComplete` returns false for a result that must not be cached. A missing folder is read every time. */
 export function whileUnchanged<T>(
   read: (folder: string) => T,
-  isWhole: (found: T) => boolean = () => true,
+  isComplete: (found: T) => boolean = () => true,
 ): (folder: string) => T {
   let last: Seen<T> | null = null;
   return (folder) => {
@@ -27,9 +27,9 @@ export function whileUnchanged<T>(
     const nowMs = performance.now();
     const stamp = `${stat.ino} ${stat.ctimeNs} ${stat.mtimeNs} ${folder}`;
     if (last?.stamp !== stamp) last = { stamp, sinceMs: nowMs };
-    if (last.kept) return last.kept.found;
+    if (last.cached) return last.cached.found;
     const found = read(folder);
-    if (nowMs - last.sinceMs > STEP_MS_MAX && isWhole(found)) last.kept = { found };
+    if (nowMs - last.sinceMs > RESOLUTION_MS_MAX && isComplete(found)) last.cached = { found };
     return found;
   };
 }

@@ -39,7 +39,7 @@ interface Pending {
 }
 
 /** Shared by all clients of a thread. Otherwise Node.js allocates and frees a buffer of this size for each response. */
-const arriving = Buffer.allocUnsafeSlow(64 * 1024);
+const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
 
 /** `tokenFile` holds the server's access token, so only those who can read it can call (see server.ts). */
 export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
@@ -47,7 +47,7 @@ export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
   let nextId = 1;
   const pending = new Map<number, Pending>();
 
-  function lost(error: Error): void {
+  function disconnect(error: Error): void {
     socket?.uncork();
     socket?.destroy();
     socket = null;
@@ -84,24 +84,24 @@ export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
   function open(): Socket {
     if (socket) return socket;
     const read = frameReader(receive);
-    const take = (count: number): boolean => {
+    const onRead = (count: number): boolean => {
       const chunk = Buffer.allocUnsafeSlow(count); // Not pooled: responses keep slices of it, and some are secrets.
-      arriving.copy(chunk, 0, 0, count);
-      arriving.fill(0, 0, count);
+      readBuffer.copy(chunk, 0, 0, count);
+      readBuffer.fill(0, 0, count);
       try {
         read(chunk);
       } catch (error) {
-        lost(new IpcError('disconnected', (error as Error).message));
+        disconnect(new IpcError('disconnected', (error as Error).message));
       }
       return true;
     };
-    const s = connect({ path: socketPath, onread: { buffer: arriving, callback: take } });
+    const s = connect({ path: socketPath, onread: { buffer: readBuffer, callback: onRead } });
     socket = s;
     s.on('error', (error) => {
-      if (socket === s) lost(new IpcError('disconnected', error.message));
+      if (socket === s) disconnect(new IpcError('disconnected', error.message));
     });
     s.on('close', () => {
-      if (socket === s) lost(new IpcError('disconnected', `${socketPath} closed`));
+      if (socket === s) disconnect(new IpcError('disconnected', `${socketPath} closed`));
     });
     s.write(encodeFrame({ token: readFileSync(tokenFile, 'utf8') }));
     return s;
@@ -148,6 +148,6 @@ export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
         },
       };
     },
-    close: () => lost(new IpcError('disconnected', 'closed here')),
+    close: () => disconnect(new IpcError('disconnected', 'closed here')),
   };
 }

@@ -9,7 +9,7 @@ export const FRAME_BYTES_MAX = 64 * 1024 * 1024; // Fits an imported PKCS #12 fi
 
 export function encodeFrame(message: unknown): Buffer {
   const blobs: Uint8Array[] = [];
-  const json = Buffer.from(JSON.stringify(withoutOctets(message, blobs, { offset: 0 })));
+  const json = Buffer.from(JSON.stringify(extractBlobs(message, blobs, { offset: 0 })));
   const blobBytes = blobs.reduce((sum, blob) => sum + blob.length, 0);
   const head = Buffer.allocUnsafe(8);
   head.writeUInt32BE(4 + json.length + blobBytes, 0);
@@ -21,7 +21,7 @@ export function encodeFrame(message: unknown): Buffer {
  * Moves the message's byte arrays into `blobs`. A JSON.stringify replacer would see a Buffer only after toJSON has
  * turned it into an array of numbers.
  */
-function withoutOctets(value: unknown, blobs: Uint8Array[], at: { offset: number }): unknown {
+function extractBlobs(value: unknown, blobs: Uint8Array[], at: { offset: number }): unknown {
   if (typeof value === 'bigint') return { $n: value.toString() };
   if (value === null || typeof value !== 'object') return value;
   if (value instanceof Uint8Array) {
@@ -29,18 +29,18 @@ function withoutOctets(value: unknown, blobs: Uint8Array[], at: { offset: number
     at.offset += value.length;
     return { $b: [at.offset - value.length, value.length] };
   }
-  if (Array.isArray(value)) return value.map((item) => withoutOctets(item, blobs, at));
+  if (Array.isArray(value)) return value.map((item) => extractBlobs(item, blobs, at));
   if ('toJSON' in value) return value;
   const out: Record<string, unknown> = {};
-  for (const [name, field] of Object.entries(value)) out[name] = withoutOctets(field, blobs, at);
+  for (const [name, field] of Object.entries(value)) out[name] = extractBlobs(field, blobs, at);
   return out;
 }
 
 /** Decodes a frame after its length field. Throws if it is malformed. */
-function decodeFrame(inside: Buffer): unknown {
-  const jsonLength = inside.readUInt32BE(0);
-  const blobs = inside.subarray(4 + jsonLength);
-  return JSON.parse(inside.toString('utf8', 4, 4 + jsonLength), (_key, value) => {
+function decodeFrame(frame: Buffer): unknown {
+  const jsonLength = frame.readUInt32BE(0);
+  const blobs = frame.subarray(4 + jsonLength);
+  return JSON.parse(frame.toString('utf8', 4, 4 + jsonLength), (_key, value) => {
     if (value === null || typeof value !== 'object') return value;
     if (Array.isArray(value.$b)) {
       const [at, length] = value.$b as [number, number];

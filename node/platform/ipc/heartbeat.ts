@@ -23,29 +23,29 @@ function beatOn(socket: Socket): void {
   socket.resume();
 }
 
-interface Pulse {
+interface Heartbeat {
   readonly connected: Promise<boolean>;
   heardMs: number;
 }
 
 /** By path. A connection stays open after the first check, and does not keep the process alive. */
-const followed = new Map<string, Pulse>();
+const followed = new Map<string, Heartbeat>();
 
 /** False if nobody is listening, or there has been no beat for `deadAfterMs` since the first check. */
 export async function isAlive(path: string, deadAfterMs: number = DEAD_AFTER_MS): Promise<boolean> {
-  const pulse = followed.get(path) ?? follow(path);
-  const isHeard = (): boolean => performance.now() - pulse.heardMs < deadAfterMs;
-  if (!(await pulse.connected)) return false;
+  const heartbeat = followed.get(path) ?? follow(path);
+  const isHeard = (): boolean => performance.now() - heartbeat.heardMs < deadAfterMs;
+  if (!(await heartbeat.connected)) return false;
   // This process may have stalled itself, leaving beats unread.
   if (!isHeard()) await wait(CATCH_UP_MS);
   return isHeard();
 }
 
-function follow(path: string): Pulse {
+function follow(path: string): Heartbeat {
   const { promise, resolve } = Promise.withResolvers<boolean>();
-  const pulse: Pulse = { connected: promise, heardMs: performance.now() };
+  const heartbeat: Heartbeat = { connected: promise, heardMs: performance.now() };
   const end = (): void => {
-    if (followed.get(path) === pulse) followed.delete(path);
+    if (followed.get(path) === heartbeat) followed.delete(path);
     resolve(false);
   };
   const socket = connect(path, () => {
@@ -53,9 +53,9 @@ function follow(path: string): Pulse {
     resolve(true);
   });
   socket.on('data', () => {
-    pulse.heardMs = performance.now();
+    heartbeat.heardMs = performance.now();
   });
   socket.on('error', end).on('end', end);
-  followed.set(path, pulse);
-  return pulse;
+  followed.set(path, heartbeat);
+  return heartbeat;
 }

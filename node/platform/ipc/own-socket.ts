@@ -45,7 +45,7 @@ export interface SocketOwner {
 }
 
 export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnSocket> {
-  const path = placeOf(named);
+  const path = resolveLink(named);
   if (Buffer.byteLength(path) > PATH_BYTES_MAX)
     throw new SettingsError(
       `The socket path ${path} is longer than ${PATH_BYTES_MAX} bytes. Use a data folder with a shorter path.`,
@@ -62,20 +62,20 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
       owner.onConnection(socket);
     });
     // Shorter than any socket name, so it is within the limit, too.
-    const draft = join(dirname(path), `.${randomBytes(2).toString('hex')}`);
+    const temporary = join(dirname(path), `.${randomBytes(2).toString('hex')}`);
     await new Promise<void>((resolve, reject) => {
       next.once('error', reject);
-      next.listen(draft, resolve);
+      next.listen(temporary, resolve);
     });
     const { mode = FILE_MODE } = owner;
     // In a folder of its own, anyone who can enter may probe the socket. The token controls access.
-    chmodSync(draft, path !== named && owner.beside ? OPEN_MODE : mode);
+    chmodSync(temporary, path !== named && owner.beside ? OPEN_MODE : mode);
     if (owner.beside) {
       writeFileSync(owner.beside.path, owner.beside.text, { mode });
       chmodSync(owner.beside.path, mode); // Overrides the service's umask.
     }
-    inode = statSync(draft, { bigint: true }).ino;
-    renameSync(draft, path);
+    inode = statSync(temporary, { bigint: true }).ino;
+    renameSync(temporary, path);
     server = next;
   }
 
@@ -94,11 +94,11 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
   mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
   await open();
   let lastError = '';
-  let mending: Promise<void> | null = null;
+  let reopening: Promise<void> | null = null;
   const timer = setInterval(() => {
-    if (mending !== null || isOurs()) return;
+    if (reopening !== null || isOurs()) return;
     const lost = server;
-    mending = open()
+    reopening = open()
       .then(
         () => {
           lost.close();
@@ -111,14 +111,14 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
         },
       )
       .finally(() => {
-        mending = null;
+        reopening = null;
       });
   }, POLL_MS).unref();
 
   return {
     async close() {
       clearInterval(timer);
-      await mending;
+      await reopening;
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       for (const socket of sockets) socket.destroy();
       if (isOurs()) rmSync(path, { force: true });
@@ -131,7 +131,7 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
  * When each process has its own user, the path is a link into a folder for this socket alone
  * (node/host/systemd/rights-table.ts).
  */
-function placeOf(path: string): string {
+function resolveLink(path: string): string {
   const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink();
   return isLink ? join(dirname(path), readlinkSync(path)) : path;
 }

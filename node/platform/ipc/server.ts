@@ -80,11 +80,11 @@ function serveConnection(socket: Socket, token: Buffer, service: IpcService): vo
       allowed = true;
     } else if (m.more) streams.get(m.id)?.more();
     else if (m.stop) streams.get(m.id)?.abort.abort();
-    else void response(m.id, String(m.method), m.params);
+    else void respond(m.id, String(m.method), m.params);
   };
   const read = frameReader(receive, () => (allowed ? FRAME_BYTES_MAX : TOKEN_FRAME_BYTES_MAX));
 
-  async function response(id: number, method: string, params: unknown): Promise<void> {
+  async function respond(id: number, method: string, params: unknown): Promise<void> {
     try {
       const call = Object.hasOwn(service.calls, method) ? service.calls[method] : undefined;
       if (call) {

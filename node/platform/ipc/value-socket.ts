@@ -7,17 +7,17 @@
 import { connect } from 'node:net';
 import { type OwnSocket, ownSocket } from './own-socket.ts';
 
-const ANSWER_MS = 3000;
+const TIMEOUT_MS = 3000;
 
 export function serveValue(
   path: string,
-  word: () => string | Promise<string>,
+  value: () => string | Promise<string>,
   onLoss: (error: Error) => void,
 ): Promise<OwnSocket> {
   return ownSocket(path, {
     onConnection(socket) {
       socket.on('error', () => {}); // `close` follows.
-      Promise.resolve(word()).then(
+      Promise.resolve(value()).then(
         (text) => socket.end(text, () => socket.destroy()),
         () => socket.destroy(),
       );
@@ -29,13 +29,13 @@ export function serveValue(
 /** Returns null on error or timeout. */
 export function readValue(path: string): Promise<string | null> {
   return new Promise((resolve) => {
-    let word = '';
+    let value = '';
     const socket = connect(path).setEncoding('utf8');
-    socket.setTimeout(ANSWER_MS, () => socket.destroy());
+    socket.setTimeout(TIMEOUT_MS, () => socket.destroy());
     socket.on('data', (chunk: string) => {
-      word += chunk;
+      value += chunk;
     });
-    socket.on('end', () => resolve(word));
+    socket.on('end', () => resolve(value));
     socket.on('error', () => {}); // `close` follows.
     socket.on('close', () => resolve(null));
   });

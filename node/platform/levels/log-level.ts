@@ -16,7 +16,7 @@ export type SetLogLevel = z.infer<typeof schema>;
 
 const fileOf = ({ levels }: Layout): string => join(levels, 'log.json');
 const parse = (text: string): SetLogLevel => schema.parse(JSON.parse(text));
-const holding = (set: SetLogLevel | null, nowMs: number): SetLogLevel | null =>
+const ifCurrent = (set: SetLogLevel | null, nowMs: number): SetLogLevel | null =>
   set !== null && nowMs < set.untilMs ? set : null;
 
 /** Null restores the default level. */
@@ -27,16 +27,16 @@ export function writeLogLevel(layout: Layout, set: SetLogLevel | null): void {
 /** Returns null if the default level applies. */
 export function readLogLevel(layout: Layout, nowMs: number): SetLogLevel | null {
   const text = readTextIfExists(fileOf(layout));
-  return holding(text === null ? null : parse(text), nowMs);
+  return ifCurrent(text === null ? null : parse(text), nowMs);
 }
 
 /** Applies changes for the life of the process. */
 export function followLogLevel({ layout, log }: Pick<ProcessContext, 'layout' | 'log'>): void {
   if (process.permission?.has('fs.read', fileOf(layout)) === false) return;
-  const usual = log.level;
+  const defaultLevel = log.level;
   const published = publishedFile(fileOf(layout), parse, log);
   const check = (): void => {
-    const level = holding(published(), Date.now())?.level ?? usual;
+    const level = ifCurrent(published(), Date.now())?.level ?? defaultLevel;
     if (level === log.level) return;
     log.level = level;
     log.info({ to: level }, 'log level changed');

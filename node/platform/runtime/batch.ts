@@ -6,27 +6,27 @@
  */
 
 /** Returns a function that accepts one item. `flush` receives all items of an iteration, in order. */
-export function batchPerTick<T>(take: (items: T[]) => void): (item: T) => void {
+export function batchPerTick<T>(flush: (items: T[]) => void): (item: T) => void {
   let items: T[] = [];
   const end = (): void => {
     const all = items;
     items = [];
-    take(all);
+    flush(all);
   };
   return (item) => {
     if (items.push(item) === 1) setImmediate(end);
   };
 }
 
-let turn: Promise<void> | null = null;
+let tick: Promise<void> | null = null;
 
 /** All callers resume together, and then proceed in lockstep. */
 export function endOfTick(): Promise<void> {
-  turn ??= new Promise((resolve) =>
+  tick ??= new Promise((resolve) =>
     setImmediate(() => {
-      turn = null;
+      tick = null;
       resolve();
     }),
   );
-  return turn;
+  return tick;
 }

@@ -1,9 +1,9 @@
 /** Limits how many tasks run at once. The others wait in order. */
-export function concurrencyLimit(most: number): <T>(work: () => Promise<T>) => Promise<T> {
+export function concurrencyLimit(limit: number): <T>(work: () => Promise<T>) => Promise<T> {
   let running = 0;
   const waiting: (() => void)[] = [];
   return async (work) => {
-    if (running >= most) await new Promise<void>((begin) => waiting.push(begin));
+    if (running >= limit) await new Promise<void>((resolve) => waiting.push(resolve));
     else running += 1;
     try {
       return await work();

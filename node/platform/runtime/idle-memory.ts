@@ -12,7 +12,7 @@ import { shrinkHeap } from './collect-garbage.ts';
 export const AFTER_START_MS = [2000, 2000];
 const POLL_MS = 30_000; // A shorter lull does not count as idle.
 const PAUSE_MS = 300_000; // A trickle of messages looks idle. This keeps the cost below 0.1% of the time.
-const RESTING_SHARE_MAX = 0.02; // Share of one core. The timers of `web` use 0.007.
+const IDLE_CPU_SHARE_MAX = 0.02; // Share of one core. The timers of `web` use 0.007.
 /** Less is not worth the pause, which grows with the heap. */
 const GROWN_BYTES_MIN = 2_000_000;
 const GROWN_SHARE_MIN = 0.1;
@@ -21,7 +21,7 @@ export interface IdleThread {
   /** CPU time used so far. */
   usedMs(): number;
   heldBytes(): number;
-  giveBack(): void;
+  release(): void;
 }
 
 const THIS_THREAD: IdleThread = {
@@ -33,7 +33,7 @@ const THIS_THREAD: IdleThread = {
     const heap = getHeapStatistics();
     return heap.total_physical_size + heap.external_memory;
   },
-  giveBack() {
+  release() {
     flushCompileCache(); // Node.js keeps the cache in memory until it is flushed.
     shrinkHeap();
   },
@@ -49,9 +49,9 @@ export function releaseMemoryWhenIdle(earlyMs: readonly number[], thread: IdleTh
     const forMs = earlyForMs ?? POLL_MS;
     const beforeMs = thread.usedMs();
     setTimeout(() => {
-      const rests = thread.usedMs() - beforeMs < forMs * RESTING_SHARE_MAX;
-      if (!rests || !hasGrown()) return check(nextMs);
-      thread.giveBack();
+      const isIdle = thread.usedMs() - beforeMs < forMs * IDLE_CPU_SHARE_MAX;
+      if (!isIdle || !hasGrown()) return check(nextMs);
+      thread.release();
       keptBytes = thread.heldBytes();
       if (earlyForMs === undefined) setTimeout(check, PAUSE_MS, []).unref();
       else check([]);

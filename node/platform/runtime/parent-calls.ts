@@ -8,13 +8,13 @@ class ParentError extends Error {}
 
 type Calls = Readonly<Record<string, (params: never) => unknown>>;
 
-interface Question {
+interface CallRequest {
   readonly id: number;
   readonly method: string;
   readonly params: unknown;
 }
 
-interface Answer {
+interface CallResponse {
   readonly id: number;
   readonly ok?: unknown;
   readonly error?: string;
@@ -26,7 +26,7 @@ export function serveChild(
   calls: Calls,
   onFault: (error: Error, method: string) => void,
 ): void {
-  const response = async ({ id, method, params }: Question): Promise<Answer> => {
+  const respond = async ({ id, method, params }: CallRequest): Promise<CallResponse> => {
     try {
       const call = Object.hasOwn(calls, method) ? calls[method] : undefined;
       if (!call) throw new Error('no such call');
@@ -37,10 +37,10 @@ export function serveChild(
     }
   };
   child.on('message', (message) => {
-    const query = message as Partial<Question>;
-    if (typeof query.id !== 'number' || typeof query.method !== 'string') return;
-    void response(query as Question).then((output) => {
-      if (child.connected) child.send(output, () => {}); // Fails only if the child has exited.
+    const request = message as Partial<CallRequest>;
+    if (typeof request.id !== 'number' || typeof request.method !== 'string') return;
+    void respond(request as CallRequest).then((response) => {
+      if (child.connected) child.send(response, () => {}); // Fails only if the child has exited.
     });
   });
 }
@@ -55,7 +55,7 @@ export function parentCalls(): ParentCalls {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
   let last = 0;
   process.on('message', (message) => {
-    const { id, ok, error } = message as Answer;
+    const { id, ok, error } = message as CallResponse;
     const request = waiting.get(id);
     waiting.delete(id);
     if (error === undefined) request?.resolve(ok);
@@ -67,7 +67,7 @@ export function parentCalls(): ParentCalls {
         last += 1;
         waiting.set(last, { resolve: resolve as (value: unknown) => void, reject });
         // Ignore errors: the child exits on `disconnect` if the parent is gone.
-        process.send?.({ id: last, method, params } satisfies Question, () => {});
+        process.send?.({ id: last, method, params } satisfies CallRequest, () => {});
       }),
   };
 }

@@ -4,16 +4,16 @@
  * `isFatal` stops early for an error that the remaining tasks would also hit, possibly each after a long wait.
  */
 export async function runAll(
-  acts: Iterable<() => Promise<unknown>>,
-  concernsAll: (error: unknown) => boolean = () => false,
+  tasks: Iterable<() => Promise<unknown>>,
+  isFatal: (error: unknown) => boolean = () => false,
 ): Promise<void> {
   const errors: unknown[] = [];
-  for (const act of acts) {
+  for (const task of tasks) {
     try {
-      await act();
+      await task();
     } catch (error) {
       errors.push(error);
-      if (concernsAll(error)) break;
+      if (isFatal(error)) break;
     }
   }
   if (errors.length > 0) throw errors[0];

@@ -26,12 +26,12 @@ export function isUnit(): boolean {
   if (isatty(0)) return false;
   const isLaunched = process.env.SEALGATE_LAUNCHER === String(process.ppid); // deploy/sealgate.mjs
   const started = isLaunched ? process.ppid : process.pid;
-  const by = isLaunched ? Number(/^PPid:\s*(\d+)/m.exec(procFile(started, 'status'))?.[1]) : process.ppid;
+  const parent = isLaunched ? Number(/^PPid:\s*(\d+)/m.exec(procFile(started, 'status'))?.[1]) : process.ppid;
   return (
     // systemd 248 and later set SYSTEMD_EXEC_PID to the process they started (systemd.exec(5)).
     [1, Number(process.env.SYSTEMD_EXEC_PID)].includes(started) ||
-    by === 1 ||
-    MANAGERS.includes(procFile(by, 'comm').trim()) ||
+    parent === 1 ||
+    MANAGERS.includes(procFile(parent, 'comm').trim()) ||
     writesToJournal()
   );
 }

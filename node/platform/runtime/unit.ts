@@ -27,10 +27,10 @@ export const connectToUnit = (name: string): Socket =>
   connect({ path: `${UNIT_SOCKETS}/${name}.sock`, allowHalfOpen: true });
 
 /** Writes the variables and command for a service's next run, in the form of env(1), one argument per line. */
-export function writeUnitVariables(path: string, words: readonly string[]): void {
-  const broken = words.find((word) => word.includes('\n'));
+export function writeUnitVariables(path: string, args: readonly string[]): void {
+  const broken = args.find((arg) => arg.includes('\n'));
   if (broken !== undefined) throw new Error(`a line break cannot be part of ${JSON.stringify(broken)}`);
-  writeFileSync(`${path}.new`, words.map((word) => `${word}\n`).join(''));
+  writeFileSync(`${path}.new`, args.map((arg) => `${arg}\n`).join(''));
   chmodSync(`${path}.new`, 0o644); // Readable by the service's user, whatever the umask.
   renameSync(`${path}.new`, path);
 }

@@ -31,7 +31,7 @@ export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
   if (forwarding?.of === of) return forwarding.sender !== null;
   void forwarding?.sender?.close();
   const address = syslogAddress(settings.logs.syslog ?? '');
-  const note = (problem: string | null): void => {
+  const recordProblem = (problem: string | null): void => {
     try {
       if (problem === null) rmSync(problemFile(layout), { force: true });
       else writeFileSync(problemFile(layout), problem, { mode: SHOWN_MODE });
@@ -41,14 +41,14 @@ export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
   };
   const onState = (problem: string | null): void => {
     if (forwarding?.of !== of) return;
-    note(problem);
+    recordProblem(problem);
     if (problem !== null) log.warn({ problem }, 'cannot send to the syslog server');
   };
-  note(null);
+  recordProblem(null);
   const sender = address && syslogSender(() => openSyslog(address, settings), onState);
   forwarding = { of, sender };
   copyLogLines((line) =>
-    sender?.take({ severity: severityOf(line), atMs: Date.now(), kind: 'log', text: line.trimEnd() }),
+    sender?.push({ severity: severityOf(line), atMs: Date.now(), kind: 'log', text: line.trimEnd() }),
   );
   return sender !== null;
 }

@@ -47,7 +47,7 @@ const priorityOf = (sender: Sender, { severity }: SyslogMessage): string =>
   `<${facilityOf(sender) * 8 + severity}>`;
 
 /** Truncates at a character boundary. */
-function cut(text: string): string {
+function truncate(text: string): string {
   const { read } = new TextEncoder().encodeInto(
     text,
     new Uint8Array(Math.min(TEXT_BYTES_MAX, text.length * 3)),
@@ -56,23 +56,23 @@ function cut(text: string): string {
 }
 
 /** Omits the optional byte order mark (RFC 5424 §6.4), which breaks JSON parsers. */
-function octetsOf(sender: Sender, message: SyslogMessage): Buffer {
+function encodeMessage(sender: Sender, message: SyslogMessage): Buffer {
   const host = sender.hostname.replace(/[^\x21-\x7e]/g, '').slice(0, 255) || '-';
   const head = `${priorityOf(sender, message)}1 ${new Date(message.atMs).toISOString()} ${host} ${APP}`;
-  return Buffer.from(`${head} - ${message.kind} - ${cut(message.text)}`);
+  return Buffer.from(`${head} - ${message.kind} - ${truncate(message.text)}`);
 }
 
 export async function openSyslog(address: SyslogAddress, sender: Sender): Promise<SyslogLink> {
-  if (address.way === 'unix') return byLogger(address.path, sender);
+  if (address.way === 'unix') return openLogger(address.path, sender);
   const { way, host, port } = address;
-  if (way === 'udp') return byDatagrams(host, port, sender);
+  if (way === 'udp') return openUdp(host, port, sender);
   const socket = way === 'tls' ? await secureSocket(host, port, sender) : connect({ host, port });
   const link = overStream(socket, (message) => {
-    const bytes = octetsOf(sender, message);
+    const bytes = encodeMessage(sender, message);
     return [Buffer.from(`${bytes.length} `), bytes];
   });
   socket.resume(); // The server sends nothing, but only reading detects that it has closed the connection.
-  await inTime(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
+  await withTimeout(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
   socket.setKeepAlive(true, 60_000);
   return link;
 }
@@ -89,7 +89,7 @@ async function secureSocket(host: string, port: number, { logs }: Sender): Promi
   });
 }
 
-async function inTime(stream: Writable, work: Promise<unknown>): Promise<void> {
+async function withTimeout(stream: Writable, work: Promise<unknown>): Promise<void> {
   const timer = setTimeout(() => stream.destroy(new Error('the server is not accepting data')), WAIT_MS);
   await work.finally(() => clearTimeout(timer));
 }
@@ -105,12 +105,12 @@ function overStream(stream: Writable, framed: (message: SyslogMessage) => Buffer
   }
   return {
     send: (messages) =>
-      inTime(
+      withTimeout(
         stream,
         finished((done) => stream.write(Buffer.concat(messages.flatMap(framed)), done)),
       ),
     end: () =>
-      inTime(
+      withTimeout(
         stream,
         finished((done) => stream.end(done)),
       ),
@@ -118,7 +118,7 @@ function overStream(stream: Writable, framed: (message: SyslogMessage) => Buffer
   };
 }
 
-async function byDatagrams(host: string, port: number, sender: Sender): Promise<SyslogLink> {
+async function openUdp(host: string, port: number, sender: Sender): Promise<SyslogLink> {
   const { address, family } = await lookup(host);
   const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
   let failure: Error | null = null;
@@ -138,7 +138,7 @@ async function byDatagrams(host: string, port: number, sender: Sender): Promise<
   };
   return {
     async send(messages) {
-      for (const message of messages) await send(octetsOf(sender, message));
+      for (const message of messages) await send(encodeMessage(sender, message));
       await check();
     },
     end: check,
@@ -146,7 +146,7 @@ async function byDatagrams(host: string, port: number, sender: Sender): Promise<
   };
 }
 
-async function byLogger(path: string, sender: Sender): Promise<SyslogLink> {
+async function openLogger(path: string, sender: Sender): Promise<SyslogLink> {
   const options = [
     '--socket-errors=on',
     '--rfc5424=notq',
@@ -160,20 +160,20 @@ async function byLogger(path: string, sender: Sender): Promise<SyslogLink> {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
   const link = overStream(child.stdin, (message) => [
-    Buffer.from(`${priorityOf(sender, message)}${cut(message.text)}\n`),
+    Buffer.from(`${priorityOf(sender, message)}${truncate(message.text)}\n`),
   ]);
   // `logger` keeps running after an error, so stop it at its first message.
-  let complaint = '';
+  let stderr = '';
   child.stderr.on('data', (chunk: Buffer) => {
-    complaint += chunk.toString('utf8');
-    if (complaint.includes('\n')) child.kill();
+    stderr += chunk.toString('utf8');
+    if (stderr.includes('\n')) child.kill();
   });
   await once(child, 'spawn');
   const ended = new Promise((resolve) => child.once('close', resolve));
   const explain = async (error: Error): Promise<never> => {
     child.kill('SIGKILL');
     await ended; // The message may arrive after the pipe has broken.
-    throw complaint === '' ? error : new Error(complaint.split('\n')[0]);
+    throw stderr === '' ? error : new Error(stderr.split('\n')[0]);
   };
   return {
     ...link,

@@ -6,15 +6,15 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { SyslogLink, SyslogMessage } from './syslog-link.ts';
 
 const WAITING_CHARS_MAX = 4 * 1024 * 1024; // About 15,000 lines.
-const AT_ONCE = 200;
-const AGAIN_MS_MIN = 250;
-const AGAIN_MS_MAX = 30_000;
+const BATCH_SIZE = 200;
+const RETRY_MS_MIN = 250;
+const RETRY_MS_MAX = 30_000;
 const STEADY_MS = 1_000; // A connection must last this long to count as recovered, because UDP and `logger` report errors late.
 const LAST_LINES_MS = 1_000; // How long shutdown waits for the last lines to be sent.
 const WARNING = 4;
 
 export interface SyslogSender {
-  take(message: SyslogMessage): void;
+  push(message: SyslogMessage): void;
   close(): Promise<void>;
 }
 
@@ -25,44 +25,44 @@ export function syslogSender(
 ): SyslogSender {
   const waiting: SyslogMessage[] = [];
   const closed = new AbortController();
-  let [waitingChars, dropped, againMs] = [0, 0, AGAIN_MS_MIN];
+  let [waitingChars, dropped, retryMs] = [0, 0, RETRY_MS_MIN];
   let link: SyslogLink | null = null;
   let problem: string | null = null;
   let running: Promise<void> | null = null;
-  const rest = (ms: number): Promise<unknown> => pause(ms, null, { signal: closed.signal }).catch(() => {});
+  const sleep = (ms: number): Promise<unknown> => pause(ms, null, { signal: closed.signal }).catch(() => {});
   const notify = (now: string | null): void => {
     const isNew = (now === null) !== (problem === null);
     problem = now;
     if (isNew) onState(now);
   };
 
-  async function sendSome(): Promise<void> {
+  async function sendBatch(): Promise<void> {
     link ??= await open();
-    const some = waiting.slice(0, AT_ONCE);
+    const batch = waiting.slice(0, BATCH_SIZE);
     const lost = dropped;
-    await link.send([...some, ...(lost > 0 ? [lossNotice(lost)] : [])]);
-    if (problem !== null) await rest(STEADY_MS).then(() => link?.send([]));
+    await link.send([...batch, ...(lost > 0 ? [lossNotice(lost)] : [])]);
+    if (problem !== null) await sleep(STEADY_MS).then(() => link?.send([]));
     dropped -= lost;
-    for (const { text } of waiting.splice(0, some.length)) waitingChars -= text.length;
-    againMs = AGAIN_MS_MIN;
+    for (const { text } of waiting.splice(0, batch.length)) waitingChars -= text.length;
+    retryMs = RETRY_MS_MIN;
     notify(null);
   }
 
   async function run(): Promise<void> {
     while (waiting.length > 0 && !closed.signal.aborted) {
-      await sendSome().catch(async (error: Error & { code?: string }) => {
+      await sendBatch().catch(async (error: Error & { code?: string }) => {
         link?.destroy();
         link = null;
         notify(error.message || (error.code ?? 'no connection'));
-        await rest(againMs);
-        againMs = Math.min(againMs * 2, AGAIN_MS_MAX);
+        await sleep(retryMs);
+        retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
       });
     }
     running = null;
   }
 
   return {
-    take(message) {
+    push(message) {
       if (closed.signal.aborted) return;
       if (waitingChars + message.text.length > WAITING_CHARS_MAX) dropped += 1;
       else {
@@ -72,7 +72,7 @@ export function syslogSender(
       }
     },
     async close() {
-      await Promise.race([running?.then(() => link?.end()).catch(() => {}), rest(LAST_LINES_MS)]);
+      await Promise.race([running?.then(() => link?.end()).catch(() => {}), sleep(LAST_LINES_MS)]);
       closed.abort();
       link?.destroy();
       link = null;

@@ -116,7 +116,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.match(run('cat /etc/sealgate/sealgate.yaml'), /mtaSts: false/);
     await gateway.ready();
     run(`sealgate config set web.port 2525 ${WHY} || true`);
-    await gateway.says('journalctl -u sealgate', /the former ones are put back/);
+    await gateway.says('journalctl -u sealgate', /restoring the previous ones/);
     await gateway.ready();
     assert.doesNotMatch(run('cat /etc/sealgate/sealgate.yaml'), /2525/);
   });
@@ -138,7 +138,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.says('journalctl -u holder', /: holds$/m);
     run('systemctl start sealgate');
     const ofThisStart = 'journalctl _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID sealgate)';
-    await gateway.says(ofThisStart, /do not serve yet:\n.* receive: .*2525 is in use/);
+    await gateway.says(ofThisStart, /are not ready yet:\n.* receive: .*2525 is in use/);
     assert.doesNotMatch(run(ofThisStart), /is ready/);
     run('systemctl stop holder');
     await gateway.says(ofThisStart, /Sealgate is ready/);

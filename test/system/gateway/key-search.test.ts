@@ -313,7 +313,7 @@ describe('the commands', () => {
     assert.match(await good(run(...read, '--yes', '--reason', 'test')), /imported/);
     assert.match(await good(run('people', 'lists')), /Partners +people +1 /);
     const wrong = await run(...read, '--base', 'dc=nowhere');
-    assert.match(wrong.err, /there is nothing in the directory at this place \(base\)/);
+    assert.match(wrong.err, /the search base does not exist/);
   });
 });
 

@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import type { NetworkView } from '#node/admin/features/system/network/network-service.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
-import { networkKeeper } from '#node/host/network/network-port.ts';
+import { networkClient } from '#node/host/network/network-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { PROGRAM } from '../../support/program.ts';
@@ -93,7 +93,7 @@ describe('the network of an appliance', {
     ];
     for (const [change, why] of wrong)
       await assert.rejects(
-        networkKeeper(machine.socket).begin({ id: randomUUID(), change, seconds: 60 }),
+        networkClient(machine.socket).begin({ id: randomUUID(), change, seconds: 60 }),
         why,
       );
     assert.equal((await view()).trial, null);
@@ -108,7 +108,7 @@ describe('the network of an appliance', {
     assert.equal((await view()).last?.end, 'not-confirmed');
     assert.doesNotMatch(machine.run('ip', 'address'), /2001:db8::7/);
     assert.deepEqual(readdirSync(join(machine.root, 'etc/systemd/network')), ['50-lan.network']);
-    await assert.rejects(gateway.admin.change('network.keep', { id }), /not being tried any more/);
+    await assert.rejects(gateway.admin.change('network.keep', { id }), /no longer awaiting confirmation/);
   });
 
   it('undoes a change at the start after a power cut', async () => {
@@ -120,7 +120,7 @@ describe('the network of an appliance', {
     await when(({ trial }) => trial?.stage === 'waits');
     assert.match(lan(), /198\.51\.100\.7\/24.*default via 198\.51\.100\.1/s);
     assert.doesNotMatch(lan(), /192\.0\.2\./);
-    await assert.rejects(tried({ hostname: 'third' }), /Another change is being tried/);
+    await assert.rejects(tried({ hostname: 'third' }), /Another change is awaiting confirmation/);
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /network-trial/);
     await machine.kill();
     await machine.serve();

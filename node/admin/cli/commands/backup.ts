@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Input, Output } from '#node/admin/client/api.ts';
-import { readAuthorityFile } from '#node/platform/config/read-text-file.ts';
+import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import { type Commands, command, need, option, reason, type Values } from '../core/command.ts';
 import { formatTime, indent, table, writePrivate } from '../core/output.ts';
 import { digits, out } from '../core/values.ts';
@@ -54,7 +54,7 @@ function mergeTarget(
     url: location,
     region: input.region ?? s3?.region ?? DEFAULT_REGION,
     accessKeyId: input.accessKeyId ?? need(s3?.accessKeyId, 'access-key-id'),
-    trust: input.trust === undefined ? currentTrust : input.trust && readAuthorityFile(input.trust),
+    trust: input.trust === undefined ? currentTrust : input.trust && readCaFile(input.trust),
     secretKey: input.secretFile,
   };
 }

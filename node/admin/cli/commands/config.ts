@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed, isAccessDenied, noGateway } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { configuredCertificate, TLS_PARTS } from '#node/pki/tls/listener-certificate.ts';
-import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
+import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { pathsIn } from '#node/platform/config/settings-files.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
@@ -183,7 +183,7 @@ function fileProblems({ send, fetch }: Settings): Lines {
       ),
     ),
     check('fetch.proxy.passwordFile', fetch.proxy?.passwordFile, readPasswordFile, 'outgoing requests fail'),
-    check('fetch.tlsCaFile', fetch.tlsCaFile, readAuthorityFile, 'outgoing requests fail'),
+    check('fetch.tlsCaFile', fetch.tlsCaFile, readCaFile, 'outgoing requests fail'),
   ];
 }
 

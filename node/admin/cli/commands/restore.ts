@@ -13,7 +13,7 @@ import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
 import { type ProxySettings, proxySettings } from '#node/platform/config/proxy-settings.ts';
-import { readAuthorityFile } from '#node/platform/config/read-text-file.ts';
+import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import { startCommandOf } from '#node/platform/runtime/unit.ts';
 import {
   arg,
@@ -105,7 +105,7 @@ async function openSource(
   if (isStoreUrl(location)) {
     const accessKeyId = need(input.accessKeyId, 'access-key-id');
     if (input.secretFile === undefined) throw new UsageError('--secret-file is required');
-    const trust = input.trust ? readAuthorityFile(input.trust) : undefined;
+    const trust = input.trust ? readCaFile(input.trust) : undefined;
     const route = {
       ...settings.fetch,
       proxy: parseProxy(input) ?? settings.fetch.proxy,

@@ -1,7 +1,7 @@
 /** `sealgate sign-in`: two-factor authentication, single sign-on, and the break-glass account. */
 
 import type { Input, Output } from '#node/admin/client/api.ts';
-import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
+import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Commands, command, option, reason, required, UsageError } from '../core/command.ts';
 import { formatTime, type Lines, plural, table } from '../core/output.ts';
 import { onOff, valueType } from '../core/values.ts';
@@ -90,7 +90,7 @@ export const commands: Commands = {
         pages,
         roles,
         secret: secretFile && readPasswordFile(secretFile),
-        trust: trust && readAuthorityFile(trust),
+        trust: trust && readCaFile(trust),
       });
       const returns = pages.map((page) => `${new URL(page).origin}/sign-in/return`);
       print({ returns }, 'done; the provider must allow these redirect addresses:', returns);

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { ambiguousNumber } from '#domain/kernel/text/quantity.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
+import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import { option, required, UsageError, type ValueType } from './command.ts';
@@ -95,7 +95,7 @@ export const outputFile = valueType('FILE', (path, label) => {
 
 /** Passwords are never passed on the command line, where other users of the machine could read them. */
 export const passwordFile = valueType('FILE', (path) => readPasswordFile(path));
-export const caFile = valueType('FILE', (path) => readAuthorityFile(path));
+export const caFile = valueType('FILE', (path) => readCaFile(path));
 export const readBase64 = (path: string): string => readFileSync(path).toString('base64');
 export const base64File = valueType('FILE', (path) => ({ base64: readBase64(path) }));
 

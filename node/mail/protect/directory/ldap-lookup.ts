@@ -10,7 +10,7 @@ import { addressesIn, commonName, oneLine, valuesIn } from '#domain/users/cell-v
 import type { DirectorySettings } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { baseOf, domainAbove } from '#node/platform/fetch/directory-base.ts';
-import { filterText } from '#node/platform/fetch/filter-text.ts';
+import { escapeFilterValue } from '#node/platform/fetch/filter-text.ts';
 import type {
   DirectoryEntry,
   DirectoryResult,
@@ -84,7 +84,7 @@ export async function lookUpUsers(
   };
   const wanted = new Set(addresses.map(addressKey));
   const names = [...wanted]
-    .map(filterText)
+    .map(escapeFilterValue)
     .flatMap((address) => [
       `(mail=${address})`,
       `(proxyAddresses=smtp:${address})`,
@@ -154,13 +154,13 @@ async function groupsOf(
     return fresh;
   };
   let below = [entry.dn, ...take(textsOf(entry, 'memberOf').map(oneLine))];
-  const accounts = textsOf(entry, 'uid').map((uid) => `(memberUid=${filterText(uid)})`);
+  const accounts = textsOf(entry, 'uid').map((uid) => `(memberUid=${escapeFilterValue(uid)})`);
   for (let level = 0; below.length > 0; level += 1) {
     if (level === LEVELS_MAX)
       throw new LookupError({ detail: `groups in groups, more than ${LEVELS_MAX} deep` });
     const above: string[] = [];
     for (let at = 0; at < below.length; at += NAMES_MAX) {
-      const members = below.slice(at, at + NAMES_MAX).map(filterText);
+      const members = below.slice(at, at + NAMES_MAX).map(escapeFilterValue);
       const queries = members.flatMap((dn) => [`(member=${dn})`, `(uniqueMember=${dn})`]);
       const more = level === 0 && at === 0 ? accounts : [];
       const groups = await search(`(&${GROUPS}(|${[...queries, ...more].join('')}))`, ['cn']);

@@ -28,7 +28,9 @@ export interface PipelineStateWriter {
   readonly reasons: ReadonlyMap<string, string>;
 }
 
-export function pipelineStateWriter({ lineState: path }: Pick<Layout, 'lineState'>): PipelineStateWriter {
+export function pipelineStateWriter({
+  pipelineState: path,
+}: Pick<Layout, 'pipelineState'>): PipelineStateWriter {
   const reasons = new Map<string, string>();
   const counts = new Map<string, number>();
   let facts = 0;
@@ -71,7 +73,7 @@ export function pipelineStateWriter({ lineState: path }: Pick<Layout, 'lineState
 }
 
 /** Nothing waits where nothing is told. */
-export function readPipelineState({ lineState: path }: Pick<Layout, 'lineState'>): PipelineState {
+export function readPipelineState({ pipelineState: path }: Pick<Layout, 'pipelineState'>): PipelineState {
   try {
     const { facts, waits } = stateSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
     return { facts, waits };

@@ -9,7 +9,7 @@ import { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import type { DnsCheck } from '#domain/mail/connection-rules/receive-limits.ts';
-import { writtenHost } from '#node/platform/config/written-settings.ts';
+import { parseHost } from '#node/platform/config/written-settings.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { ipv6Groups, isHostName } from './client-address.ts';
 
@@ -35,7 +35,7 @@ export interface DnsChecker {
 /** `server`: `address` or `address:port` of a resolver; without an address in it those of the system are asked. */
 export function createDnsChecker(server?: string): DnsChecker {
   const resolver = new Resolver({ timeout: QUERY_MS, tries: TRIES });
-  const own = server === undefined ? null : writtenHost(server);
+  const own = server === undefined ? null : parseHost(server);
   if (own && isIP(own.host) !== 0) {
     const host = isIP(own.host) === 6 ? `[${own.host}]` : own.host;
     resolver.setServers([`${host}:${own.port ?? 53}`]);

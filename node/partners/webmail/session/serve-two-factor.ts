@@ -18,7 +18,7 @@ import {
   twoFactorPromptPage,
 } from '#node/partners/webmail/pages/two-factor-pages.ts';
 import { CODE_MINUTES } from '#node/partners/webmail/protocol/notes.ts';
-import { newPasskey, placeOf, signingPasskey } from '#node/platform/auth/passkey.ts';
+import { newPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
 import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
@@ -60,7 +60,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
         ? 'mailAway'
         : 'mail';
     const known = factor.passkeys.map(({ id }) => id);
-    const { rpId } = placeOf(start.shared.url);
+    const { rpId } = relyingPartyOf(start.shared.url);
     const passkey =
       known.length === 0 ? null : { act: 'use' as const, challenge, rpId, known, account: '', user: '' };
     const page = twoFactorPromptPage(session.frame(request, 'second'), { formToken, code, passkey, isWrong });
@@ -74,7 +74,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
     const passkey = form.get('passkey') ?? '';
     if (!hasSecondFactor(factor)) return isMailed(code) ? factor : null;
     if (passkey === '') return consumeCode(factor, code, Date.now() + start.clockLateMs);
-    return signingPasskey(passkey, factor.passkeys, challenge, placeOf(start.shared.url)) && factor;
+    return signingPasskey(passkey, factor.passkeys, challenge, relyingPartyOf(start.shared.url)) && factor;
   }
 
   function isMailed(typed: string): boolean {
@@ -127,7 +127,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
       ...{
         act: 'make' as const,
         challenge,
-        rpId: placeOf(start.shared.url).rpId,
+        rpId: relyingPartyOf(start.shared.url).rpId,
         account: session.start.address,
       },
       known: factor.passkeys.map(({ id }) => id),
@@ -164,7 +164,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     isWrong: boolean,
   ): Promise<FastifyReply> {
     const frame = session.frame(request, 'account/app');
-    const issuer = frame.branding.organisation || placeOf(start.shared.url).rpId;
+    const issuer = frame.branding.organisation || relyingPartyOf(start.shared.url).rpId;
     const picture = await qrCodeImage(totpUri(secret, issuer, session.start.address));
     return sendPage(reply, isWrong ? 422 : 200, appPage(frame, { secret, picture }, formToken, isWrong));
   }
@@ -187,7 +187,12 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     const form = formOf(request, session);
     if (!form) return reply.code(403).send();
     const factor = session.secondFactor();
-    const created = newPasskey(form.get('passkey') ?? '', challenge, placeOf(start.shared.url), Date.now());
+    const created = newPasskey(
+      form.get('passkey') ?? '',
+      challenge,
+      relyingPartyOf(start.shared.url),
+      Date.now(),
+    );
     challenge = randomBytes(32).toString('base64url');
     const isNew =
       created &&

@@ -12,7 +12,7 @@ import type { SignInMethod } from '#domain/admin/operators/session.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
-import { claimOfPasskey, placeOf, signingPasskey } from '#node/platform/auth/passkey.ts';
+import { claimOfPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
 import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
 import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';
 import type { OperatorsService } from './operators-service.ts';
@@ -192,7 +192,7 @@ export class Authenticator {
     const claimed = claimOfPasskey(response)?.id;
     const known = has.passkeys.find(({ id }) => id === claimed);
     if (!known || (await openTicket(deps, 'challenge', challenge)) === null) return false;
-    if (!signingPasskey(response, [{ ...known, atMs: known.at }], challenge, placeOf(known.origin)))
+    if (!signingPasskey(response, [{ ...known, atMs: known.at }], challenge, relyingPartyOf(known.origin)))
       return false;
     const digest = digestOf(challenge);
     if (has.challenges.includes(digest) || !this.#isFirstUse(digest)) return false;

@@ -9,7 +9,7 @@ import {
 import { AdminRefusal, needsConfirmation } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorOf, change, line, read } from '#node/admin/server/api/trpc.ts';
-import { newPasskey, placeOf } from '#node/platform/auth/passkey.ts';
+import { newPasskey, relyingPartyOf } from '#node/platform/auth/passkey.ts';
 import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
@@ -102,7 +102,7 @@ export const twoFactorProcedures = {
     .mutation(async ({ ctx, input: { challenge, told: response, name, page } }) => {
       const { parts: deps, keeps, at, withCodes } = changing(ctx);
       if ((await openTicket(deps, 'challenge', challenge)) === null) throw tooLate();
-      const made = newPasskey(response, challenge, placeOf(page), at);
+      const made = newPasskey(response, challenge, relyingPartyOf(page), at);
       if (made === null || made.id === 'app' || made.id === 'all') {
         throw new AdminRefusal('malformed', 'This is no passkey that was made for this page.');
       }

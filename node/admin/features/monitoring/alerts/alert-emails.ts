@@ -58,5 +58,5 @@ async function take(deps: EmailDeps, mail: InternalNotice): Promise<Response> {
 /** Why this gateway cannot deliver mail, or null. */
 async function outageOf({ layout }: EmailDeps): Promise<string | null> {
   if (readRunLevel(layout)?.level === 'stopped') return 'this gateway is stopped';
-  return (await isAlive(layout.sendPulseSocket)) ? null : 'the send process is not running';
+  return (await isAlive(layout.sendHeartbeatSocket)) ? null : 'the send process is not running';
 }

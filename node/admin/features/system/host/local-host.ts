@@ -34,7 +34,7 @@ export async function machineState({ layout }: RecordDeps, port: StatusService):
       isUp: state === 'ready',
       sinceMs: state === 'ready' ? (lastHolder(layout.root, name)?.sinceMs ?? null) : null,
     })),
-    isSupervised: supervisorClient(layout).isThere(),
+    isSupervised: supervisorClient(layout).isAvailable(),
     bootedAtMs: Math.round(nowMs - uptime() * 1000),
     load: loadavg()[1] ?? 0,
     processors: availableParallelism(),

@@ -1,16 +1,15 @@
 /** This machine's network: through the privileged part where the gateway's unit names its socket, else only read. */
 
-import { randomUUID } from 'node:crypto';
-import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AlertSource } from '#node/admin/server/api/alert-source.ts';
-import { createAlert } from '#node/admin/server/api/alert-source.ts';
-import type { NetworkChange } from '#node/host/network/network-change.ts';
-import { type NetworkKeeper, networkKeeper, type Trials } from '#node/host/network/network-port.ts';
-import { type NetworkState, readNetwork } from '#node/host/network/read-network.ts';
-import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
+import { createAlert, type AlertSource } from '#node/admin/server/api/alert-source.ts';
+import { networkClient, type NetworkDaemon, type Trials } from '#node/host/network/network-port.ts';
+import { randomUUID } from 'node:crypto';
+import { readNetwork, type NetworkState } from '#node/host/network/read-network.ts';
+import { recordAction, type RecordDeps } from '#node/admin/features/system/host/action-record.ts';
+import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { type NetworkChange } from '#node/host/network/network-change.ts';
+import { type Settings } from '#node/platform/config/settings.ts';
 
 export interface NetworkView extends Trials {
   readonly state: NetworkState;
@@ -23,12 +22,12 @@ const NONE: Trials = { trial: null, last: null };
 const ASK_DNS = ['fetch', 'send', 'receive'] as const;
 
 /** Null: this is no appliance. */
-export function applianceKeeper(): NetworkKeeper | null {
+export function applianceKeeper(): NetworkDaemon | null {
   const socket = process.env.SEALGATE_NETWORK_SOCKET;
-  return socket ? networkKeeper(socket) : null;
+  return socket ? networkClient(socket) : null;
 }
 
-const trialsOf = async (keeper: NetworkKeeper | null): Promise<Trials> =>
+const trialsOf = async (keeper: NetworkDaemon | null): Promise<Trials> =>
   (await keeper?.trials().catch(() => null)) ?? NONE;
 
 /** The first setting that names this address as one to listen on, or to be found at. */
@@ -62,8 +61,8 @@ function refuseLostListener(
 
 export type NetworkService = ReturnType<typeof networkService>;
 
-export function networkService(deps: RecordDeps, keeper: NetworkKeeper | null) {
-  async function ask<T>(query: (of: NetworkKeeper) => Promise<T>): Promise<T> {
+export function networkService(deps: RecordDeps, keeper: NetworkDaemon | null) {
+  async function ask<T>(query: (of: NetworkDaemon) => Promise<T>): Promise<T> {
     if (!keeper)
       throw new AdminRefusal(
         'not-allowed',
@@ -107,7 +106,7 @@ export function networkService(deps: RecordDeps, keeper: NetworkKeeper | null) {
 }
 
 /** To be called now and then: records a change that has undone itself. The id of the trial makes it once. */
-export function rollbackRecorder(deps: RecordDeps, keeper: NetworkKeeper | null): () => Promise<void> {
+export function rollbackRecorder(deps: RecordDeps, keeper: NetworkDaemon | null): () => Promise<void> {
   let recorded = '';
   return async () => {
     const { last } = await trialsOf(keeper);
@@ -124,7 +123,7 @@ export function rollbackRecorder(deps: RecordDeps, keeper: NetworkKeeper | null)
 }
 
 export const networkAlarms =
-  (keeper: NetworkKeeper | null): AlertSource =>
+  (keeper: NetworkDaemon | null): AlertSource =>
   async () => {
     if ((await trialsOf(keeper)).trial === null) return [];
     return [createAlert('amber', 'network-trial')];

@@ -11,8 +11,8 @@ import {
   commonOffers,
   drainModeOf,
   lacksVersion,
-  leftOut,
   obstaclesIn,
+  outdatedGateways,
   type Survey,
   upgradeOrder,
 } from '#node/host/upgrade/gateway-facts.ts';
@@ -115,7 +115,7 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
       const node = self;
       const upgrade = models.upgrade.last; // Before the drain is ended: a step must not find that of an earlier try.
       await endOwnDrain(deps, node);
-      await job.look(upgrade, {
+      await job.poll(upgrade, {
         ...{ ...looks, node, name: settings.node, version: VERSION, installer },
         drain: drainFor(deps, status, node),
         answers: async (other) => ((await cluster.view()).quorum ? (await waitOf(other)) !== null : null),
@@ -159,7 +159,7 @@ function upgradeService(
       );
       return {
         gateways,
-        leftOut: last?.state === 'complete' ? leftOut(gateways, last.version) : [],
+        leftOut: last?.state === 'complete' ? outdatedGateways(gateways, last.version) : [],
         witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
         upgrade: last && (await mapErrors(rowOf(last))),
       };

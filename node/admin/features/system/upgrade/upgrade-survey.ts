@@ -111,7 +111,7 @@ function lagOf({ role, behind, engine }: SeenMember): string {
 async function offered(
   installer: Installer,
 ): Promise<Pick<GatewayFacts, 'offers' | 'isInstalling' | 'unwell'>> {
-  if (!installer.isThere()) return { offers: null, isInstalling: false, unwell: '' };
+  if (!installer.isAvailable()) return { offers: null, isInstalling: false, unwell: '' };
   try {
     const isInstalling = (await installer.last())?.end === 'running';
     return { offers: [...(await installer.offers())], isInstalling, unwell: '' };

@@ -245,6 +245,6 @@ describe('the process of a backup', () => {
 
   it('does not let a backup pass for complete that it could not write', async () => {
     const job = await start(join(folder, 'missing.yaml'));
-    await assert.rejects(buffer(job.written()), /missing\.yaml: there is no such file/).finally(job.end);
+    await assert.rejects(buffer(job.written()), /missing\.yaml: no such file/).finally(job.end);
   });
 });

@@ -35,7 +35,7 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
   const layout = layoutOf(join(real.parts.layout.root, randomUUID().slice(0, 8)));
   mkdirSync(layout.root);
   openQueueKey(layout);
-  const { close: endSend } = await serveHeartbeat(layout.sendPulseSocket, assert.ifError);
+  const { close: endSend } = await serveHeartbeat(layout.sendHeartbeatSocket, assert.ifError);
   t.after(endSend);
   const parts: MonitorDeps = {
     ...{ ...real.parts, layout, leads: async () => true },

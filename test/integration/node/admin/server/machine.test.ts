@@ -13,7 +13,7 @@ import { systemAlerts } from '#node/admin/features/system/host/system-alerts.ts'
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { networkService } from '#node/admin/features/system/network/network-service.ts';
 import { identityIn } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
-import type { NetworkKeeper } from '#node/host/network/network-port.ts';
+import type { NetworkDaemon } from '#node/host/network/network-port.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { followLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
@@ -141,7 +141,7 @@ describe('a machine', () => {
     const link = { name: 'lan0', dhcp: false, addresses: ['192.0.2.10/24'], routes: [] };
     const keeper = {
       state: async () => ({ interfaces: [{ ...link, given: [] }] }),
-    } as unknown as NetworkKeeper;
+    } as unknown as NetworkDaemon;
     const listeners = parts.settings.receive.listeners.map((one) => ({ ...one, address: '192.0.2.10' }));
     const port = networkService(
       { ...parts, settings: { ...parts.settings, receive: { ...parts.settings.receive, listeners } } },

@@ -24,7 +24,7 @@ import { asOwnerOf, refuseForeignProgram } from '#node/admin/cli/core/guard-root
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
 import { PROCESS_NAMES, permissionsOf } from '#node/host/supervisor/process-table.ts';
 import type { Users } from '#node/host/systemd/acl-text.ts';
-import { ALL_PROCESSES, folderRights, type Who } from '#node/host/systemd/rights-table.ts';
+import { ALL_PROCESSES, folderRights, type Principal } from '#node/host/systemd/rights-table.ts';
 import { setRights } from '#node/host/systemd/set-rights.ts';
 import { setSettingsRights } from '#node/host/systemd/settings-rights.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -39,13 +39,13 @@ const layout = layoutOf(join(folder, 'the data'));
 after(() => rmSync(folder, { recursive: true }));
 
 /** As the package has it, all are in the group of the supervisor. */
-function may(who: Who, script: string, ...paths: string[]): boolean {
+function may(who: Principal, script: string, ...paths: string[]): boolean {
   const ids = [`--reuid=${users[who].uid}`, `--regid=${users[who].gid}`, `--groups=${users.start.gid}`];
   return spawnSync('setpriv', [...ids, 'sh', '-c', script, ...paths]).status === 0;
 }
-const readers = (path: string): Who[] => ALL_PROCESSES.filter((who) => may(who, ': <"$0"', path));
+const readers = (path: string): Principal[] => ALL_PROCESSES.filter((who) => may(who, ': <"$0"', path));
 /** With the mode that a process in the package gives. */
-const makes = (who: Who, path: string): boolean => may(who, 'set -C; : >"$0" && chmod 660 "$0"', path);
+const makes = (who: Principal, path: string): boolean => may(who, 'set -C; : >"$0" && chmod 660 "$0"', path);
 
 function put(path: string): string {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
@@ -106,7 +106,7 @@ describe('the data folder of a version with one user', {
   it('lets each process that keeps a trace write it', () => {
     const keepers = globSync('node/*/*/start.ts')
       .filter((path) => readFileSync(path, 'utf8').includes('openJournal(layout.trace'))
-      .map((path) => basename(dirname(path)).replace('server', 'web') as Who);
+      .map((path) => basename(dirname(path)).replace('server', 'web') as Principal);
     assert.ok(keepers.length >= 4);
     assert.deepEqual(
       keepers.filter((who) => !makes(who, join(layout.trace, `${who}.1.jsonl`))),

@@ -34,8 +34,8 @@ for (const way of ['udp', 'tcp', 'tls', 'unix'] as const) {
     const sender = senderTo(server.addresses[way]);
     t.after(sender.close);
     const text = `{"msg":"Grüße by ${way}"}`;
-    sender.take(line(`${way} long ${'ü'.repeat(9000)}`));
-    sender.take(line(text));
+    sender.push(line(`${way} long ${'ü'.repeat(9000)}`));
+    sender.push(line(text));
     const expected = { priority: 'local3.warning', version: '1', app: 'sealgate', id: 'log', text };
     assert.deepEqual(await server.message(text), expected);
     assert.match((await server.message(`${way} long`)).text, /long ü{3000,4000}$/);
@@ -55,7 +55,7 @@ it('tells of a server that is not there, or is not trusted', async (t) => {
     const sender = senderTo(address, {});
     t.after(sender.close);
     const isTold = (): boolean => {
-      sender.take(line('for a stranger'));
+      sender.push(line('for a stranger'));
       return sender.states.length > 0;
     };
     await until(isTold, WAIT_MS, () => address);
@@ -70,7 +70,7 @@ it('drops and counts what a slow server does not take', async (t) => {
   const sender = senderTo(`tcp://127.0.0.1:${(slow.address() as AddressInfo).port}`);
   t.after(() => sender.close().then(() => slow.close()));
   const lines = 3_000;
-  for (let n = 0; n < lines; n++) sender.take(line(`kept ${'x'.repeat(2_000)}`));
+  for (let n = 0; n < lines; n++) sender.push(line(`kept ${'x'.repeat(2_000)}`));
   const [socket] = (await once(slow, 'connection')) as [Socket];
   let got = '';
   socket.on('data', (piece) => {

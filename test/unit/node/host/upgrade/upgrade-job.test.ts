@@ -7,7 +7,7 @@ import {
   commonOffers,
   type GatewayFacts,
   lacksVersion,
-  leftOut,
+  outdatedGateways,
   type Survey,
   upgradeOrder,
 } from '#node/host/upgrade/gateway-facts.ts';
@@ -64,7 +64,7 @@ function upgrading(t: TestContext, ...all: Played[]) {
   const portsOf = (one: Played): JobPorts => ({
     ...{ node: one.name, name: one.name, version: one.facts.version, record, nowMs: Date.now },
     installer: {
-      isThere: () => true,
+      isAvailable: () => true,
       offers: async () => [],
       last: async () => one.last,
       async install(version) {
@@ -104,7 +104,7 @@ function upgrading(t: TestContext, ...all: Played[]) {
       for (let look = 0; look < looks; look++) {
         t.mock.timers.tick(POLL_MS);
         for (const one of all)
-          if (one.isUp && one.role !== 'witness') await one.chore.look(upgrade, portsOf(one));
+          if (one.isUp && one.role !== 'witness') await one.chore.poll(upgrade, portsOf(one));
       }
       const { state, done, step, cause } = upgrade!;
       return state === 'complete' ? state : `${state} ${gateways[done]?.name} ${step} ${cause}`.trim();
@@ -229,7 +229,7 @@ describe('the turns of an upgrade', () => {
   it('name a gateway that has joined with an older one, and none that is ahead or silent', () => {
     const versions = { a: '1.10.0', b: '1.9.0', c: '1.11.0', d: '' };
     const gateways = Object.entries(versions).map(([name, version]) => ({ name, version }));
-    assert.deepEqual(leftOut(gateways, '1.10.0'), ['b']);
+    assert.deepEqual(outdatedGateways(gateways, '1.10.0'), ['b']);
   });
 
   it('are offered with the newest version last, also when a gateway is ahead', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { newPasskey, placeOf, signingPasskey } from '#node/platform/auth/passkey.ts';
+import { newPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
 import { totpCode, totpStepOf } from '#node/platform/auth/totp.ts';
 
 const SECRET = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ'; // `12345678901234567890`, as in RFC 6238, appendix B.
@@ -24,7 +24,7 @@ describe('codes of an authenticator app', () => {
 });
 
 describe('a passkey', () => {
-  const place = placeOf('https://mail.example.org/webmail');
+  const place = relyingPartyOf('https://mail.example.org/webmail');
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const text = (octets: Uint8Array | string): string => Buffer.from(octets).toString('base64url');
   const client = (type: string, challenge: string, origin = place.origin): string =>

@@ -121,7 +121,7 @@ describe('changing sealgate.yaml', () => {
   it('refuses what a start would refuse or pass over, and names the entry', () => {
     const { settings } = given(WRITTEN);
     assert.throws(() => draftSettings(settings, [entry('web.port', 'x')]), /sealgate.yaml:\d+: web.port: /);
-    assert.throws(() => draftSettings(settings, [entry('fetch.allowPrivate', ['x'])]), /no IP address/);
+    assert.throws(() => draftSettings(settings, [entry('fetch.allowPrivate', ['x'])]), /not an IP address/);
   });
 
   it('does not change other entries by way of an anchor', () => {
@@ -144,11 +144,11 @@ describe('changing sealgate.yaml', () => {
     assert.deepEqual([statSync(file).mode & 0o777, lstatSync(link).isSymbolicLink()], [0o640, true]);
   });
 
-  it('does not write over what somebody has changed meanwhile', () => {
+  it('does not write over what somebody has changed in the meantime', () => {
     const { file, settings } = given(WRITTEN);
     const draft = draftSettings(settings, [entry('node', 'b')]);
     writeFileSync(file, 'node: c\n');
-    assert.throws(() => writeSettings(draft), /changed meanwhile/);
+    assert.throws(() => writeSettings(draft), /changed in the meantime/);
   });
 
   it('makes the first file of a try-out, which stays one and keeps its data folder', (t) => {

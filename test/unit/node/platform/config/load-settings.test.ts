@@ -72,8 +72,8 @@ describe('sealgate.yaml', () => {
 
   it('wants the certificate and its key together', () => {
     const alone = 'receive:\n  tlsCertificate: tls.pem\n';
-    assert.match(messageOf(alone), /sealgate\.yaml:2: receive\.tlsCertificate: needs tlsKey/);
-    assert.match(messageOf('web:\n  tlsKey: tls.key\n'), /web\.tlsCertificate: needs tlsKey/);
+    assert.match(messageOf(alone), /sealgate\.yaml:2: receive\.tlsCertificate: tlsCertificate and tlsKey/);
+    assert.match(messageOf('web:\n  tlsKey: tls.key\n'), /web\.tlsCertificate: tlsCertificate and tlsKey/);
   });
 
   it('says which key of a security module is missing, and which is too much', () => {
@@ -92,9 +92,9 @@ describe('sealgate.yaml', () => {
     const route = (domain: string): string =>
       `send:\n  routes:\n    - domain: ${domain}\n      host: relay.example\n`;
     for (const [text, line, cause] of [
-      [route('*'), 3, /must stand in quotes: "\*"/],
-      [route('*.example.org'), 3, /must stand in quotes: "\*\.example\.org"/],
-      [route('@example.org'), 3, /must stand in quotes: "@example\.org"/],
+      [route('*'), 3, /must be quoted: "\*"/],
+      [route('*.example.org'), 3, /must be quoted: "\*\.example\.org"/],
+      [route('@example.org'), 3, /must be quoted: "@example\.org"/],
       ['node: a\nweb\n  port: 1\n', 2, /colon and a space are missing/],
       ['web:\n  port 8080\n  address: x\n', 2, /colon and a space are missing/],
       ['node: a\nweb:\n  port 8080\n', 2, /colon and a space are missing \(`port: 8080`\)/],
@@ -173,11 +173,14 @@ describe('sealgate.yaml', () => {
         /yaml:3: send\.routes\.0\.domain: '.*' can never match/,
       );
     for (const host of ['a.example, b.example', 'smtps://relay.example', 'jo@relay.example', 'a:99999'])
-      assert.match(route(`domain: '*', host: '${host}'`), /yaml:3: send\.routes\.0\.host: .* waits$/);
-    assert.match(route("domain: '*', host: 'a:26', port: 27"), /names another port than `port`, 27/);
+      assert.match(
+        route(`domain: '*', host: '${host}'`),
+        /yaml:3: send\.routes\.0\.host: .* stays in the queue$/,
+      );
+    assert.match(route("domain: '*', host: 'a:26', port: 27"), /has a different port from `port`, 27/);
     assert.match(
       toldOf('web:\n  trustedProxies:\n    - 10.0.0.0/8\n    - proxy.example\n'),
-      /yaml:4: web\.trustedProxies\.1: 'proxy\.example' is no IP/,
+      /yaml:4: web\.trustedProxies\.1: 'proxy\.example' is not an IP/,
     );
     assert.match(
       toldOf('portal:\n  tlsCertificate: a.pem\n'),
@@ -191,7 +194,7 @@ describe('sealgate.yaml', () => {
       "send:\n  routes:\n    - domain: '*'\n      host: a.example\n      otherHosts: ['b.example:26', 'x y', '[2001:db8::1]']\n",
     );
     assert.deepEqual(send.routes[0]?.otherHosts, ['b.example:26', '[2001:db8::1]']);
-    assert.match(ignored?.[0]?.problem ?? '', /'x y' is no host name/);
+    assert.match(ignored?.[0]?.problem ?? '', /'x y' is not a host name/);
   });
 
   it('goes on as it was meant to beside them: other entries count, and no mail takes another way', () => {
@@ -264,6 +267,6 @@ cluster:
   });
 
   it('must be there when it was named', () => {
-    assert.throws(() => loadSettings(join(folder, 'absent.yaml'), undefined), /there is no such file/);
+    assert.throws(() => loadSettings(join(folder, 'absent.yaml'), undefined), /no such file/);
   });
 });

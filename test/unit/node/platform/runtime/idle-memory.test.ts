@@ -10,7 +10,7 @@ function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10
   releaseMemoryWhenIdle(earlyMs, {
     usedMs: () => usedMs,
     heldBytes: () => heldMb * 1e6,
-    giveBack() {
+    release() {
       heldMb = needsMb;
       given.push(second);
     },

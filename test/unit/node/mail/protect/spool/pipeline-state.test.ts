@@ -10,7 +10,7 @@ describe('mails that wait in the line', () => {
   it('are counted once each, by their last reason', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-line-state-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    const layout = { lineState: join(folder, 'state.json') };
+    const layout = { pipelineState: join(folder, 'state.json') };
     const { mail } = pipelineStateWriter(layout);
     const waits = () => readPipelineState(layout).waits.map(({ reason, mails }) => `${mails} ${reason}`);
     for (const id of ['a', 'b', 'c', 'a']) mail(id, 'no keys');

@@ -111,7 +111,7 @@ describe('a directory of the company', () => {
     assert.deepEqual((await directories.preview({ name: 'Office' })).notAsked, ['127.0.0.1:1']);
     const follow = ['127.0.0.1:1'];
     const { servers } = await directories.test({ settings: { ...settings(), follow } });
-    assert.match(servers[0]?.detail ?? '', /password would go there in clear/);
+    assert.match(servers[0]?.detail ?? '', /password would be sent there unencrypted/);
     const user = { ...LDAP_ADMIN, password: '' };
     const again = directories.test({ settings: { ...settings(), follow, user } });
     await assert.rejects(again, /Enter the password/);

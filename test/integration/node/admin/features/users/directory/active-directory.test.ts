@@ -207,7 +207,7 @@ describe('a domain of Active Directory', () => {
   it('says in words why it lets nobody in', async () => {
     const refused = (over: Partial<ServerRequest>, message: RegExp): Promise<void> =>
       assert.rejects(directory.read(asked(over)), { message });
-    await refused({ server: samba.url }, /by TLS only: use ldaps/);
+    await refused({ server: samba.url }, /TLS: use ldaps/);
     const as = (name: string, secret: string) => ({ user: { dn: `${name}@ad.example`, password: secret } });
     await refused(as('administrator', 'wrong'), /wrong user or password/);
     await refused(as('left', 'Passw0rd-left'), /this account is disabled/);
@@ -265,7 +265,7 @@ describe('certificates of our people in Active Directory', () => {
     assert.deepEqual(await found(), [1, 0]);
     const reader = { dn: 'reader@ad.example', password: 'Passw0rd-reader' };
     const refused = await directory.writeCertificates(request({ user: reader }), stage.by('uwe'));
-    assert.match(refused.refused.first.join(), /alice@example.org: this user may not do it/);
+    assert.match(refused.refused.first.join(), /alice@example.org: this user has insufficient access rights/);
     assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [1, 0, 0]);
     assert.deepEqual(await found(), [1, 1]);
     assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [0, 0, 0]);
