@@ -79,7 +79,7 @@ const actionSchema = z.discriminatedUnion('do', [
     for: z.enum(['sender', 'recipient']),
     kinds: z.array(signMethod).min(1).default(['smime', 'openpgp']),
   }),
-  /** The sender is told what became of the mail for each recipient. */
+  /** Notifies the sender of the outcome for each recipient. */
   z.strictObject({ do: z.literal('acknowledge') }),
   /** A notice to others: rule, people, time, trace id; nothing of what the mail says. */
   z.strictObject({ do: z.literal('alert'), to: mailboxes }),

@@ -1,6 +1,6 @@
 /**
- * Conditions of rules: groups, and the kinds that `conditions-about-*.ts` describe. Type, schema, test and checks of a kind all come
- * from its one row there, so that none of them can be missing.
+ * Rule conditions: the groups `all`, `any` and `not`, and the kinds in `address-conditions.ts`, `directory-conditions.ts` and
+ * `message-conditions.ts`. A kind's type, schema, test and validation all come from its one definition.
  */
 import { z } from 'zod';
 import { ADDRESS_CONDITIONS } from './address-conditions.ts';

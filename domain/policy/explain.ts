@@ -26,7 +26,7 @@ export type EvaluatedCondition =
 
 export interface EvaluatedRule {
   readonly rule: string;
-  /** The last one that is told: it decided, unless somebody let the mail past it. */
+  /** A matching rule decides, unless an operator released the message despite it. */
   readonly holds: boolean;
   readonly isLetPast: boolean;
   readonly when: EvaluatedCondition;

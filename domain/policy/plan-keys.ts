@@ -47,7 +47,7 @@ const lacksKey = (end: RecipientPlan['end']): boolean =>
   (end.kind === 'back-to-sender' && end.failure === 'recipient-key-missing') ||
   (end.kind === 'hold' && (end.waitsFor ?? []).length > 0);
 
-/** The sender is told what has become of the mail, and what helps. */
+/** The bounce explains that only the keys were sent, and what to do next. */
 function sentInstead(plan: RecipientPlan): RecipientPlan {
   const { end } = plan;
   return end.kind === 'back-to-sender' ? { ...plan, end: { ...end, failure: 'only-keys-sent' } } : plan;

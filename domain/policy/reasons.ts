@@ -1,7 +1,8 @@
 /**
- * The reasons for a decision, as codes with parameters. Their texts are in `locales/<language>/admin/reasons.json`.
- * Pure.
+ * The reasons for a decision, as codes with parameters. Their texts are in `locales/<language>/admin/reasons.json`; see
+ * docs/development/adr/0022-messages-are-codes.md. Pure.
  */
+import type { FailureName } from '#domain/kernel/outcome.ts';
 import { type CodeOf, createFormatter, type Message, type Params } from '#domain/kernel/text/message.ts';
 import catalogue from '#locales/en/admin/reasons.json' with { type: 'json' };
 
@@ -32,6 +33,10 @@ const format = createFormatter(catalogue);
 export const formatReason = (one: Reason): string =>
   typeof one === 'string' ? one : format(one.code as ReasonCode, one.params);
 
+/** In English. Gateways of earlier versions send no code. */
+export const formatResult = ({ result, resultCode }: { result: string; resultCode?: Reason }): string =>
+  formatReason(resultCode ?? result);
+
 /** The form in which traces and the API carry reasons: English text, which every version can show, and the codes in the same order. */
 export const describeReasons = (
   reasonCodes: readonly Reason[],
@@ -40,11 +45,15 @@ export const describeReasons = (
   reasonCodes,
 });
 
+const FAILURES = catalogue.failure satisfies Record<FailureName, string>;
+
 /** Why a message was quarantined or bounced. `stored` is a failure code, possibly followed by details, or an operator's own text. */
 export function failureReason(stored: string): Reason {
-  if (Object.hasOwn(catalogue.failure, stored)) return { code: `failure.${stored}` };
+  if (Object.hasOwn(FAILURES, stored)) return { code: `failure.${stored}` };
   const [, code = '', detail = ''] = /^([a-z-]+)([:,] .*)$/s.exec(stored) ?? [];
-  return Object.hasOwn(catalogue.failure, code)
+  return Object.hasOwn(FAILURES, code)
     ? reason('result.detail', { failure: { code: `failure.${code}` }, detail })
     : stored;
 }
+
+export const formatFailure = (stored: string): string => formatReason(failureReason(stored));

@@ -1,4 +1,4 @@
-/** People whom a rule names beside the recipients of a mail: who gets it too, and who is told of it. Pure. */
+/** Addresses that a rule names besides the recipients: forwarding targets and alert recipients. Pure. */
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import type { Action } from './actions.ts';
 import { candidateRules, hasUnknownFacts } from './candidate-rules.ts';

@@ -6,7 +6,7 @@ import { addressesIn } from './referenced-addresses.ts';
 import type { Rule } from './rule.ts';
 
 export interface SideEffects {
-  /** The sender is told what became of the mail. */
+  /** The sender is notified of the outcome. */
   readonly acknowledge: boolean;
   readonly alertTo: readonly string[];
   /** Of people of ours. */

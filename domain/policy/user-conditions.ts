@@ -1,4 +1,4 @@
-/** What rules ask about one person, and what they would be told. Pure. */
+/** The rules' conditions on user attributes and groups, evaluated for one user. Pure. */
 
 import { type Condition, compileCondition, type SingleCondition } from './condition.ts';
 import type { PartialMatch } from './condition-kind.ts';

@@ -121,14 +121,14 @@ describe('a gateway that cannot reach the log', () => {
     assert.ok(!alarms.some(({ code }) => code === 'mails-held'), 'nobody has to decide');
     const [row] = await standby.admin.query<HeldRow[]>('queue.held');
     assert.deepEqual(row?.recipients, [FRESH]);
-    assert.match(row?.reason ?? '', /waits: the log takes no new password now/);
+    assert.match(row?.reason ?? '', /waits: no password can be generated while the event log is read-only/);
     const { out } = await succeeds(cli(standby.settingsFile, 'queue'));
     assert.match(
       out,
       /1 message is waiting and will be retried automatically: the password of a PDF has to be made first/,
     );
     const held = await succeeds(cli(standby.settingsFile, 'queue', 'held'));
-    assert.match(held.out, /fresh@partner\.example.*waits: no new password can be made/);
+    assert.match(held.out, /fresh@partner\.example.*waits: no password can be generated/);
     const notice = await stage.noticeAbout(waiting);
     assert.match(textOf(notice), /as soon as a password is available\. You do not need to do anything/);
     assert.ok(!standby.delivered.some(({ text }) => text.includes('multipart/report')), 'no bounce');

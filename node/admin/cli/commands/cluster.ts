@@ -1,6 +1,7 @@
 /** `sealgate cluster`: status, creation, joining and disaster recovery. */
 
 import { existsSync } from 'node:fs';
+import { setTimeout as wait } from 'node:timers/promises';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
@@ -10,7 +11,6 @@ import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { joinCluster } from '#node/cluster/membership/join/join-cluster.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { retryFor } from '#node/platform/ipc/retry.ts';
 import { startCommandOf } from '#node/platform/runtime/unit.ts';
 import {
   type Commands,
@@ -40,6 +40,7 @@ type Status = Output<'cluster.status'>;
 type Member = Status['members'][number];
 
 const INIT_TIMEOUT_MS = 30_000;
+const INIT_POLL_MS = 100;
 const ETCD_STOP_TIMEOUT_MS = 10_000; // After that, etcd is killed.
 
 export const commands: Commands = {
@@ -93,9 +94,12 @@ export const commands: Commands = {
     },
     async run({ api, layout, print }, input) {
       // In a script that has just run `cluster init`, the ledger may not have reopened in cluster mode yet.
-      const isStarting = ({ message }: Error): boolean =>
-        message.includes('not a member of a cluster') && existsSync(layout.clusterFile);
-      const result = await retryFor(() => api.cluster.token.mutate(input), INIT_TIMEOUT_MS, isStarting);
+      if (existsSync(layout.clusterFile)) {
+        const deadlineMs = performance.now() + INIT_TIMEOUT_MS;
+        while ((await api.cluster.status.query()).mode === 'single' && performance.now() < deadlineMs)
+          await wait(INIT_POLL_MS);
+      }
+      const result = await api.cluster.token.mutate(input);
       const { members } = await api.cluster.status.query();
       print(
         result,

@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
 import type { EvaluatedRule } from '#domain/policy/explain.ts';
+import { formatResult } from '#domain/policy/reasons.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { command, flag, need, option, UsageError } from '../core/command.ts';
 import { indent, type Lines, printable } from '../core/output.ts';
-import { plainWords } from '../core/plain-words.ts';
 import { decimal, defined, unchecked, valueType } from '../core/values.ts';
 
 const FILE_BYTES_MAX = 10 * 1024 * 1024; // The gateway's request size limit.
@@ -103,17 +103,17 @@ const formatKey = (label: string, key: Decision['copies'][number]['signsWith']):
 const formatDecision = ({
   recipient,
   direction,
-  result,
   rule,
   actions,
   copies,
   reasons,
+  ...decision
 }: Decision): Lines => [
-  `${recipient} (${direction}): ${plainWords(result)}`,
+  `${recipient} (${direction}): ${formatResult(decision)}`,
   `  rule: ${rule ?? 'none'}`,
-  indent('  ', actions.map(plainWords)),
+  indent('  ', actions),
   copies.map((copy) => [
-    `  → ${copy.deliverTo}: ${plainWords(copy.result)}`,
+    `  → ${copy.deliverTo}: ${formatResult(copy)}`,
     formatKey('encrypted for', copy.encryptsWith),
     formatKey('signed by', copy.signsWith),
     copy.header?.map(({ name, value }) => printable(`    | ${name}: ${value}`)),

@@ -1,6 +1,7 @@
 /** `sealgate policy`: the published rules, the draft, and publishing. */
 
 import { type CoverageGap, coverageGaps, describeGap } from '#domain/policy/coverage.ts';
+import { formatResult } from '#domain/policy/reasons.ts';
 import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
@@ -27,7 +28,6 @@ import {
   printable,
   table,
 } from '../core/output.ts';
-import { plainWords } from '../core/plain-words.ts';
 import { integer, oneOf, splitList, time } from '../core/values.ts';
 import { explainCommand, organisation } from './policy-explain.ts';
 
@@ -242,8 +242,8 @@ function formatComparison({
       : `${plural(mails, 'message')} to ${plural(recipients, 'recipient')} since ${formatTime(sinceMs)}: ${changed} would be handled differently`,
     groups.map((group) => [
       `${group.recipients} ${EFFECTS[group.effect]}`,
-      `  now:   ${group.from.rule ?? 'no rule'}: ${plainWords(group.from.result)}`,
-      `  draft: ${group.to.rule ?? 'no rule'}: ${plainWords(group.to.result)}`,
+      `  now:   ${group.from.rule ?? 'no rule'}: ${formatResult(group.from)}`,
+      `  draft: ${group.to.rule ?? 'no rule'}: ${formatResult(group.to)}`,
       group.looksForKey > 0 && `  for ${group.looksForKey} of them, a key would be looked up first`,
       group.examples.map((one) => `  ${one.spoolId}  ${formatTime(one.atMs)}  ${printable(one.recipient)}`),
     ]),

@@ -1,6 +1,7 @@
 /** `sealgate queue` and `quarantine`: messages that have not been delivered. */
 
 import { HELD_KINDS } from '#domain/mail/held-kind.ts';
+import { formatFailure } from '#domain/policy/reasons.ts';
 import type { Api, Input, Output } from '#node/admin/client/api.ts';
 import {
   arg,
@@ -27,7 +28,6 @@ import {
   printRows,
   sortOrder,
 } from '../core/paging.ts';
-import { plainWords } from '../core/plain-words.ts';
 import { list, oneOf, orEmpty, timeOrAge } from '../core/values.ts';
 
 const SCREEN_ROWS = 500;
@@ -172,7 +172,7 @@ function unexpectedOutcome(
   if (end === 'pending') return 'The request is saved, but has not been processed yet. See sealgate trace.';
   if (end === 'quarantined' && rule !== null)
     return `Still quarantined by the rule "${rule}". Use --skip-rule to skip that rule.`;
-  return `${end === 'quarantined' ? 'Still quarantined' : `The message was ${end}`}: ${plainWords(why) || `rule "${rule}"`}`;
+  return `${end === 'quarantined' ? 'Still quarantined' : `The message was ${end}`}: ${formatFailure(why) || `rule "${rule}"`}`;
 }
 
 export const commands: Commands = {
@@ -305,7 +305,7 @@ export const commands: Commands = {
         time: (r) => formatTime(r.heldAtMs),
         from: (r) => r.sender || '<>',
         to: (r) => r.recipients.join(' '),
-        reason: (r) => (r.rule ? `${plainWords(r.reason)} (${r.rule})` : plainWords(r.reason)),
+        reason: (r) => (r.rule ? `${formatFailure(r.reason)} (${r.rule})` : formatFailure(r.reason)),
         gateway: isCluster && ((r) => r.gateway),
       });
       printRows(context, rows, lines, gaps);

@@ -1,5 +1,6 @@
 /** `sealgate trace`: message tracking. */
 
+import { formatFailure, formatResult } from '#domain/policy/reasons.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { causeOf, MAIL_STATES, rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
@@ -16,7 +17,6 @@ import {
 } from '../core/command.ts';
 import { flatten, formatTime, indent, type Lines, printable, table } from '../core/output.ts';
 import { ALL_HINT, followCursor, listOptions, printRows, sortOrder } from '../core/paging.ts';
-import { plainWords } from '../core/plain-words.ts';
 import { oneOf, orEmpty, timeOrAge } from '../core/values.ts';
 import { formatRuleEvaluation } from './policy-explain.ts';
 
@@ -164,10 +164,10 @@ function formatTrace(trace: Trace): Lines {
     decision.recipients.map((recipient, i) => {
       const summary = trace.answers[i];
       return [
-        `${recipient.recipient}: ${DECISIONS[recipient.end]}${recipient.why ? ` (${plainWords(causeOf(recipient))})` : ''}`,
+        `${recipient.recipient}: ${DECISIONS[recipient.end]}${recipient.why ? ` (${formatFailure(causeOf(recipient))})` : ''}`,
         indent('  ', [
           summary && formatSummary(summary),
-          recipient.reasons.map(plainWords),
+          recipient.reasons,
           recipient.copies.map((copy) => `→ ${copy.deliverTo}: ${copy.protection}`),
         ]),
       ];
@@ -202,9 +202,9 @@ function formatSummary(summary: NonNullable<Trace['answers'][number]>): string {
     case 'inside':
       return 'Not encrypted: the message is internal.';
     case 'held':
-      return `Quarantined${summary.rule === '' ? '' : ` by ${rule}`}: ${plainWords(summary.why)}.`;
+      return `Quarantined${summary.rule === '' ? '' : ` by ${rule}`}: ${formatFailure(summary.why)}.`;
     case 'returned':
-      return `Bounced: ${plainWords(summary.why)}.`;
+      return `Bounced: ${formatFailure(summary.why)}.`;
     case 'deleted':
       return `Deleted by ${rule}.`;
   }
@@ -247,7 +247,7 @@ function formatStep({
 }: Trace['timeline'][number]): string {
   const elapsed = `+${(afterMs / 1000).toFixed(1)} s`.padStart(10);
   const actor = by && ` by ${formatActor(by)}${reason && `: ${reason}`}`;
-  const reply = [host, printable(plainWords(answer))].filter(Boolean).join(' ');
+  const reply = [host, printable(formatFailure(answer))].filter(Boolean).join(' ');
   const to = what === 'received' ? '' : `  (${recipients.join(', ')})`;
   return `${formatTime(atMs)} ${elapsed}  ${STEPS[what]}${actor}${reply && `: ${reply}`}${to}`;
 }
@@ -262,7 +262,7 @@ const DIFFERENCES = {
 
 const formatReplay = ({ recipients, missing, silent }: Output<'decisions.replay'>): Lines => [
   recipients.map((one) => [
-    `${one.recipient}: ${plainWords(one.result)}`,
+    `${one.recipient}: ${formatResult(one)}`,
     `  decided ${formatTime(one.atMs)}${one.gateway && ` on ${one.gateway}`}, log position ${one.position}, rules from position ${one.ruleBook.position}`,
     one.differences.length === 0
       ? '  replayed: the same decision'
@@ -271,7 +271,7 @@ const formatReplay = ({ recipients, missing, silent }: Output<'decisions.replay'
       `!  ${DIFFERENCES[what]} before: ${printable(before)}`,
       `!  ${DIFFERENCES[what]} now:    ${printable(now)}`,
     ]),
-    indent('  ', one.reasons.map(plainWords)),
+    indent('  ', one.reasons),
     one.asked.map(formatRuleEvaluation),
   ]),
   missing.map((recipient) => `${recipient}: this decision was not recorded, or its record no longer exists`),

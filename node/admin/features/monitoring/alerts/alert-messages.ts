@@ -29,7 +29,7 @@ function pageUrl({ alarms, hostname, web }: Settings): string {
 
 export function alertMessage(
   event: AlertMessage['event'],
-  record: AlertRecord,
+  record: Pick<AlertRecord, 'alarm' | 'sinceMs' | 'endedAtMs'>,
   settings: Settings,
 ): AlertMessage {
   const { alarm, sinceMs, endedAtMs } = record;
@@ -56,7 +56,7 @@ export function testMessage(channel: string, settings: Settings, nowMs: number):
     page: '/system/alarms',
     of: 'gateway',
   } as const;
-  return alertMessage('test', { alarm, sinceMs: nowMs, endedAtMs: null, told: {} }, settings);
+  return alertMessage('test', { alarm, sinceMs: nowMs, endedAtMs: null }, settings);
 }
 
 function labelOf({ event, severity }: AlertMessage): string {

@@ -17,6 +17,7 @@ import {
   type AlertRecord,
   createAlertState,
   dueNotices,
+  forgetRemovedChannels,
   keyOf,
   markNotified,
   markPending,
@@ -92,9 +93,7 @@ export function createAlertMonitor(deps: MonitorDeps): AlertMonitor {
       const isOurs = (notice: AlertNotice): boolean =>
         !isShared(notice) || (leads ?? notice.record.alarm.severity === 'red');
       await Promise.all(channels.map((channel, index) => notify(channel, due[index]?.filter(isOurs) ?? [])));
-      for (const { told } of state.records)
-        for (const name of Object.keys(told))
-          if (!channels.some((one) => one.name === name)) delete told[name];
+      forgetRemovedChannels(state, channels);
       file.write(state.records);
       await senders.prepare(channels);
     },

@@ -28,7 +28,7 @@ const recordSchema = z.object({
   /** When it was first absent; null until it is resolved. */
   endedAtMs: z.number().nullable(),
   /** The last notification by channel name; null if one is pending. Deleted once the channel is notified of the resolution. */
-  told: z.record(z.string(), z.object({ atMs: z.number(), severity }).nullable()),
+  told: z.record(z.string(), z.object({ atMs: z.number(), severity }).nullable()), // legacy name
 });
 export type AlertRecord = z.infer<typeof recordSchema>;
 
@@ -55,6 +55,8 @@ export const createAlertState = (records: AlertRecord[]): AlertState => ({
   seenSince: new Map(),
   goneSince: new Map(),
 });
+
+const notifiedOf = (record: AlertRecord) => record.told; // legacy name
 
 export const keyOf = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
   `${code} ${facts.name ?? facts.place ?? ''}`.trimEnd();
@@ -113,7 +115,7 @@ export function observe(
     seenSince.set(key, sinceMs);
     if (!alarm.isUrgent && nowMs - sinceMs < timing.raiseAfterMs) continue;
     seenSince.delete(key);
-    const record = { alarm, sinceMs, endedAtMs: null, told: {} };
+    const record = { alarm, sinceMs, endedAtMs: null, told: {} }; // legacy name
     state.records.push(record);
     changed.push(record);
   }
@@ -135,7 +137,7 @@ export function dueNotices(
 ): AlertNotice[] {
   return state.records.flatMap((record): AlertNotice[] => {
     const { alarm, endedAtMs } = record;
-    const last = Object.hasOwn(record.told, name) ? record.told[name] : undefined;
+    const last = Object.hasOwn(notifiedOf(record), name) ? notifiedOf(record)[name] : undefined;
     if (endedAtMs !== null) return last === undefined ? [] : [{ event: 'ended', record }];
     if (least === 'red' && alarm.severity !== 'red') return [];
     if (!last || (last.severity === 'amber' && alarm.severity === 'red'))
@@ -147,12 +149,22 @@ export function dueNotices(
 
 /** Call before sending, so that the channel still hears of an alert that is resolved while the channel is failing. */
 export function markPending(notices: readonly AlertNotice[], channel: string): void {
-  for (const { record } of notices) if (!Object.hasOwn(record.told, channel)) record.told[channel] = null;
+  for (const { record } of notices)
+    if (!Object.hasOwn(notifiedOf(record), channel)) notifiedOf(record)[channel] = null;
 }
 
 export function markNotified(notices: readonly AlertNotice[], channel: string, atMs: number): void {
   for (const { event, record } of notices) {
-    if (event === 'ended') delete record.told[channel];
-    else record.told[channel] = { atMs, severity: record.alarm.severity };
+    if (event === 'ended') delete notifiedOf(record)[channel];
+    else notifiedOf(record)[channel] = { atMs, severity: record.alarm.severity };
   }
+}
+
+export function forgetRemovedChannels(
+  state: AlertState,
+  channels: readonly { readonly name: string }[],
+): void {
+  for (const notified of state.records.map(notifiedOf))
+    for (const name of Object.keys(notified))
+      if (!channels.some((one) => one.name === name)) delete notified[name];
 }

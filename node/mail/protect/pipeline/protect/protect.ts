@@ -42,8 +42,8 @@ const GROWTH = 1.37; // Base64 with its line ends (RFC 2045 §6.8).
 
 const WAIT_TEXTS = {
   registration: 'the partner was asked to choose a password',
-  quorum: 'the log takes no new password now',
-  messenger: 'the messenger has not taken the password yet',
+  quorum: 'no password can be generated while the event log is read-only',
+  messenger: 'the password delivery service (messenger) has not accepted the password yet',
 } as const;
 
 export async function protectMail(

@@ -306,7 +306,7 @@ describe('policy', () => {
   it('is explained for a message file, with its own recipients or others', async () => {
     writeFileSync(path('offer.eml'), mailOf('offer', bob).replaceAll('\r\n', '\n'));
     const out = await good(run('policy', 'explain', '--mail', path('offer.eml')));
-    assert.match(out, /^bob@partner\.example \(outgoing\): encrypted by smime, signed$/m);
+    assert.match(out, /^bob@partner\.example \(outgoing\): encrypted and signed with S\/MIME$/m);
     const other = ['--mail', path('offer.eml'), '--recipient', alice, '--zone', 'outside'];
     assert.match(await good(run('policy', 'explain', ...other)), /^alice@example\.org \(incoming\)/);
     writeFileSync(path('notes.txt'), 'no mail');
@@ -321,10 +321,7 @@ describe('policy', () => {
       assert.match(await explained(sender), /signed with S\/MIME/);
       await good(run('people', 'withdraw', 'withdrawn@example.org', '--reason', 'left'));
       const out = await explained(sender);
-      assert.match(
-        out,
-        /back to the sender: no key of the sender to sign with\n[\s\S]*was removed from the people/,
-      );
+      assert.match(out, /bounced: no signing key for the sender\n[\s\S]*has no seat/);
       assert.doesNotMatch(out, /signed with/);
       await good(run('people', 'enroll', 'withdrawn@example.org', '--name', 'W', '--reason', 'is back'));
     }

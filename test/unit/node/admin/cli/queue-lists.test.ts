@@ -44,7 +44,7 @@ it('lists only the recipients that a message still waits for', async () => {
 
 it('names the rule that has quarantined a message', async () => {
   const { text } = await runWith(() => pageOf(HELD), 'quarantine');
-  assert.match(text, /held by rule \(Review\)/);
+  assert.match(text, /quarantined by a rule \(Review\)/);
 });
 
 it('does not call the messages of a failed gateway missing', async () => {
