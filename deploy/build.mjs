@@ -1,27 +1,29 @@
 /**
- * Builds `dist/`, the program as JavaScript: Node strips no types below `node_modules`, and few files load faster than many.
+ * Bundles the program into `dist/` as JavaScript. Node does not strip types under `node_modules`, and a few files load
+ * faster than many.
  *
- * Own code, and the packages that would slow every start; the others stay packages. What only one process imports stays in
- * files that only this process loads (docs/adr/0009).
- * Runs under Node 24; `ensureProgramBuilt` starts it.
+ * The bundle holds our own code and the packages that would slow down every start; all other packages stay external.
+ * Code that only one process imports stays in chunks that only that process loads (docs/adr/0009). Requires Node 24 and
+ * is run by `ensureProgramBuilt`.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join, posix, relative } from 'node:path';
 import { rolldown } from 'rolldown';
 import { ROOT } from './node24.mjs';
 
-const BESIDE = /new URL\((['`])(\.[^'`]*)\1, import\.meta\.url\)/g;
+const RELATIVE_URL = /new URL\((['`])(\.[^'`]*)\1, import\.meta\.url\)/g;
 
-/** What a module opens by its place in the tree is found from `dist/`; a program that it starts is built, too. */
-const besideDist = {
-  name: 'beside-dist',
+/** Rewrites module-relative URLs so that they resolve from `dist/`, and bundles the programs that they point to. */
+const resolveFromDist = {
+  name: 'resolve-from-dist',
   transform(code, id) {
     const folder = posix.dirname(relative(ROOT, id));
-    return code.replace(BESIDE, (_, quote, path) => {
+    return code.replace(RELATIVE_URL, (_, quote, path) => {
       const target = posix.join(folder, path);
       if (!target.endsWith('.ts')) return `new URL(${quote}../${target}${quote}, import.meta.url)`;
       const fileName = `${basename(target, '.ts')}.js`;
-      // Named by its content: a process that outlives its version must not start a thread that reads its messages in another way.
+      // Workers get content-hashed names, so that a process that outlives an upgrade cannot start a thread with a
+      // different message format.
       if (fileName.endsWith('worker.js')) {
         const chunk = this.emitFile({ type: 'chunk', id: join(ROOT, target), name: basename(target, '.ts') });
         return `new URL(import.meta.ROLLUP_FILE_URL_${chunk})`;
@@ -35,11 +37,11 @@ const besideDist = {
 const BUILT_IN = /^import (?:(\w+)(?:, )?)?(?:(\{.*\})|\* as (\w+))? from "(node:[^"]+)";$/gm;
 
 /**
- * An `import` from `node:http` reads every export, and with that loads a web client that nobody asked for: a tenth of a second in
+ * An `import` from `node:http` evaluates every export, which loads an HTTP client that we do not use and costs 0.1 s in
  * each process.
  */
-const builtInsAsTheyAre = {
-  name: 'built-ins-as-they-are',
+const lazyBuiltIns = {
+  name: 'lazy-built-ins',
   renderChunk: (code) =>
     code.replace(BUILT_IN, (_, whole, named, space, id) =>
       [whole, named?.replaceAll(' as ', ': '), space]
@@ -50,21 +52,22 @@ const builtInsAsTheyAre = {
 };
 
 const { dependencies, optionalDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-const BUILT_IN_PACKAGES = [
-  // Processes validate input, read the settings, log and cache with them. As packages they load all that they have: 8 MB in each, 6 of them `zod`'s languages.
+const BUNDLED_PACKAGES = [
+  // Used for input validation, settings, logging and caching. Unbundled, they load in full: 8 MB per process, 6 MB of
+  // it `zod` locales.
   ...['zod', 'yaml', 'pino', 'lru-cache'],
-  // With what they need 400 files, which `web` would look for one by one.
+  // With their dependencies these are 400 files, which `web` would resolve one by one.
   ...['fastify', '@fastify/static', 'prom-client', '@trpc/server'],
 ];
 const packages = Object.keys({ ...dependencies, ...optionalDependencies })
-  .filter((name) => !BUILT_IN_PACKAGES.includes(name))
+  .filter((name) => !BUNDLED_PACKAGES.includes(name))
   .map((name) => new RegExp(`^${name}(/|$)`));
 const bundle = await rolldown({
   cwd: ROOT,
   input: { main: 'node/built-main.ts' },
   platform: 'node',
   external: packages,
-  plugins: [besideDist, builtInsAsTheyAre],
+  plugins: [resolveFromDist, lazyBuiltIns],
 });
 rmSync(join(ROOT, 'dist'), { recursive: true, force: true });
 const { output } = await bundle.write({
@@ -72,12 +75,12 @@ const { output } = await bundle.write({
   format: 'esm',
   entryFileNames: '[name].js',
   chunkFileNames: '[name]-[hash].js',
-  // V8 keeps the text of every file for as long as the process lives, and with two octets a letter if one of them is no Latin-1.
+  // V8 keeps the source of every file in memory, at two bytes per character if any character is outside Latin-1.
   charset: 'ascii',
   comments: { legal: true, annotation: false, jsdoc: false },
 });
 
-/** Name, version and licence of the package in this folder. A few come without a file for it, and name it in their manifest only. */
+/** The name, version and licence of a package. A few packages have no licence file and only name the licence in their manifest. */
 function licenceOf(folder) {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const files = readdirSync(folder).filter((file) => /^(licen[sc]e|copying|notice)/i.test(file));
@@ -89,7 +92,7 @@ function licenceOf(folder) {
 const folders = output
   .flatMap((file) => file.moduleIds ?? [])
   .flatMap((id) => /^(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(relative(ROOT, id)) ?? []);
-// Some lines of the tool itself are inside.
+// The bundle includes some of rolldown's runtime code.
 const inside = [...new Set([...folders, 'node_modules/rolldown/'])].sort();
 const licences = inside.map((folder) => licenceOf(join(ROOT, folder)));
 writeFileSync(join(ROOT, 'dist/licenses.md'), `# Packages inside these files\n\n${licences.join('\n\n')}\n`);

@@ -1,7 +1,8 @@
 /**
- * npm's `prepare`: builds what the package holds, before `npm pack` and in the clone of an installation from git.
+ * npm's `prepare` script. Builds the package's content before `npm pack`, and in the clone when installing from git.
  *
- * There npm itself has just installed the packages; a second `npm ci` inside it would remove them under its feet.
+ * In the latter case npm has just installed the dependencies, and a nested `npm ci` would remove them while they are in
+ * use.
  */
 import { ensureInstalled, ensurePageBuilt, ensureProgramBuilt } from './prepare.mjs';
 

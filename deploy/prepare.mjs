@@ -1,8 +1,8 @@
 /**
- * What must be in place before anything of Sealgate runs: the packages of the lockfile, Node 24, the built page.
+ * Prepares what Sealgate needs in order to run: the locked packages, Node 24 and the built admin UI.
  *
- * Runs on any Node ≥ 18. Everything is done only when its inputs changed since the last time (stamps in `.build/`),
- * so that a second start costs milliseconds.
+ * Runs on any Node ≥ 18. Each step runs only if its inputs have changed (see the stamps in `.build/`), so later starts
+ * take milliseconds.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -35,8 +35,8 @@ function stampIs(name, value) {
 }
 
 /**
- * Does it and writes the stamp, one after the other: units of one gateway that start together after an upgrade would all do it in
- * the same folder. Who has waited finds the stamp, and what was `made`.
+ * Runs a step and writes its stamp, under a lock: after an upgrade, units that start together would otherwise all run
+ * it in the same folder. A process that had to wait finds the stamp and the `made` file, and skips the step.
  */
 const ONCE = `stamp=$0 value=$1 made=$2; shift 2
 [ -e "$made" ] && [ "$(cat "$stamp" 2>/dev/null)" = "$value" ] && exit
@@ -53,8 +53,8 @@ function runOnce(name, value, made, [command, ...args], what) {
 }
 
 /**
- * Installs the packages of the lockfile; `withTools` adds what only tests and checks need. Where these are, they stay: after a
- * pull a developer's next command may be any.
+ * Installs the locked packages. `withTools` adds those needed only for tests and checks. Once installed, the tools are
+ * kept, since a developer may run any command after a pull.
  */
 export function ensureInstalled({ withTools: wantsTools }) {
   const lock = hashOf(['package-lock.json', 'package.json', 'admin-ui/package.json']);
@@ -62,33 +62,33 @@ export function ensureInstalled({ withTools: wantsTools }) {
   const wanted = withTools ? 'installed-all' : 'installed';
   if (existsSync(join(ROOT, 'node_modules')) && stampIs(wanted, lock)) return;
   console.error(withTools ? 'Installing packages and test tools …' : 'Installing packages …');
-  // npm judges "engines" by the Node that starts it; what runs the product is the Node 24 installed here.
+  // npm checks "engines" against the Node that runs npm, but the product runs on the Node 24 installed here.
   const install = ['npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
   runOnce(wanted, lock, 'node_modules', withTools ? install : [...install, '--omit=dev'], 'npm ci');
 }
 
-/** Builds the admin page when its sources changed. */
+/** Builds the admin UI if its sources have changed. */
 export function ensurePageBuilt() {
   const ui = ['index.html', 'package.json', 'vite.config.ts', 'src', 'public'].map((p) =>
     join('admin-ui', p),
   );
   const sources = hashOf([...ui, 'locales', 'package-lock.json']);
   if (existsSync(join(ROOT, 'admin-ui/dist/index.html')) && stampIs('page', sources)) return;
-  console.error('Building the admin page …');
+  console.error('Building the admin UI …');
   const build = [node24(), 'node_modules/vite/bin/vite.js', 'build', 'admin-ui', '--logLevel', 'warn'];
-  runOnce('page', sources, 'admin-ui/dist/index.html', build, 'The build of the page');
+  runOnce('page', sources, 'admin-ui/dist/index.html', build, 'The admin UI build');
 }
 
-/** Builds `dist/`, the program as JavaScript, when its sources changed. */
+/** Bundles the program into `dist/` if its sources have changed. */
 export function ensureProgramBuilt() {
   const sources = hashOf([...SOURCES, 'deploy/build.mjs', 'package-lock.json']);
   if (existsSync(join(ROOT, 'dist/main.js')) && stampIs('program', sources)) return;
-  runOnce('program', sources, 'dist/main.js', [node24(), 'deploy/build.mjs'], 'The build of the program');
+  runOnce('program', sources, 'dist/main.js', [node24(), 'deploy/build.mjs'], 'The program build');
 }
 
 /**
- * Of the supervisor: what Node made of its sources is kept, so that it need not have the compiler of TypeScript in memory.
- * Its processes have caches of their own, or none (node/host/supervisor/supervised-process.ts).
+ * Gives the supervisor a compile cache, so that it need not load the TypeScript compiler. Its child processes have
+ * their own caches, or none (node/host/supervisor/supervised-process.ts).
  */
 export function supervisorEnvironment() {
   return {

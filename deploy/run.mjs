@@ -1,6 +1,4 @@
-/**
- * Runs a TypeScript program of the tree with Node 24: `node deploy/run.mjs test/run.ts test/unit/domain`.
- */
+/** Runs a TypeScript program from this repository with Node 24: `node deploy/run.mjs test/run.ts test/unit/domain`. */
 import { spawnSync } from 'node:child_process';
 import { node24, ROOT } from './node24.mjs';
 import { ensureInstalled, ensurePageBuilt } from './prepare.mjs';

@@ -1,29 +1,30 @@
 #!/usr/bin/env node
 /**
- * The launcher: `sealgate <word> …`, started by any Node ≥ 18.
+ * The launcher for `sealgate <command> …`. Runs on any Node ≥ 18.
  *
- * Becomes the gateway under Node 24, without core dumps (an open mail or a key must not end up in one). An installed
- * package runs what was built of the sources. A checkout runs the sources, and first puts its packages and the page in place.
+ * Starts the gateway under Node 24 with core dumps disabled, since they could contain keys or decrypted messages. An
+ * installed package runs the bundle. A checkout runs the sources, after installing its packages and building the admin
+ * UI.
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { node24, ROOT } from './node24.mjs';
 
-const words = process.argv.slice(2);
+const args = process.argv.slice(2);
 const source = join(ROOT, 'node/main.ts');
 
 async function prepared() {
   if (!existsSync(source)) return { main: join(ROOT, 'dist/main.js'), env: process.env };
   const { ensureInstalled, ensurePageBuilt, supervisorEnvironment } = await import('./prepare.mjs');
   ensureInstalled({ withTools: false });
-  if (words[0] !== 'start') return { main: source, env: process.env };
+  if (args[0] !== 'start') return { main: source, env: process.env };
   ensurePageBuilt();
   return { main: source, env: supervisorEnvironment() };
 }
 
 const { main, env } = await prepared();
-const child = spawn('/bin/sh', ['-c', 'ulimit -c 0; exec "$0" "$@"', node24(), main, ...words], {
+const child = spawn('/bin/sh', ['-c', 'ulimit -c 0; exec "$0" "$@"', node24(), main, ...args], {
   stdio: 'inherit',
   env: { ...env, SEALGATE_LAUNCHER: String(process.pid) },
 });

@@ -1,12 +1,13 @@
 /**
- * The entry of the built program (`dist/main.js`): main.ts, after V8's options have been put back to their defaults.
+ * The entry point of the bundle (`dist/main.js`). It resets V8's options to their defaults and then runs main.ts.
  *
- * Node comes with its own modules compiled, but V8 takes that code only under the options that it was made with. The sizes of the heap
- * that a process is started with (node/host/supervisor/) are such options. They have done their work by now, since V8 reads them when it makes a heap.
+ * Node ships its own modules precompiled, but V8 uses that code only under the options it was compiled with. The heap
+ * sizes that a process is started with (node/host/supervisor/) are such options. V8 reads them when it creates a heap,
+ * so they have already taken effect.
  */
 
 const HEAP_OPTION = /^--(?:max-semi-space-size|initial-old-space-size)=/;
-/** Their threads get heaps of these sizes, too. */
+/** These processes keep the options, because their worker threads need the same heap sizes. */
 const WITH_THREADS = ['protect', 'hsm'];
 
 if (!process.argv.slice(2, 4).some((word) => WITH_THREADS.includes(word))) {

@@ -1,28 +1,28 @@
 /**
- * The one entry: `main.ts start` supervises all processes of a gateway, `main.ts run <process>` is one of them, for a
- * unit of its own, any other word belongs to the command line tool.
+ * The single entry point. `main.ts start` supervises all of a gateway's processes, `main.ts run <process>` runs one of
+ * them as its own unit, and any other command goes to the CLI.
  *
- *   main.ts <word> [--config sealgate.yaml] [--data folder] …
+ *   main.ts <command> [--config sealgate.yaml] [--data folder] …
  *
- * `run` may be left out where the process has no command of the same name. `keys` and `hsm` have some: typed, they are commands.
- * `webmail` with another word behind it is a command, too.
+ * `run` is optional unless a CLI command has the same name as the process. `keys` and `hsm` are CLI commands when typed
+ * by a user, and so is `webmail` followed by a subcommand.
  */
 
-import { parseArgs } from 'node:util';
+import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
+import { DataFolderInUseError, claimProcess } from '#node/host/supervisor/claim-data-folder.ts';
 import { ExtensionError } from '#node/formats/extensions/extension-error.ts';
-import { claimProcess, DataFolderInUseError } from '#node/host/supervisor/claim-data-folder.ts';
-import type { ProcessName } from '#node/host/supervisor/process-table.ts';
-import { type SupervisorLink, supervisorLink } from '#node/host/supervisor/supervisor-link.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
+import { STOP_WAIT_MS, isAbandoned, isSupervised, isUnit } from '#node/platform/runtime/started-by.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { followLogLevel } from '#node/platform/levels/log-level.ts';
-import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { parseArgs } from 'node:util';
 import { processLog, writeLogLine } from '#node/platform/runtime/log.ts';
-import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
-import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
+import { supervisorLink, type SupervisorLink } from '#node/host/supervisor/supervisor-link.ts';
+import { type ProcessContext, type RunningProcess, type StartProcess } from '#node/platform/runtime/running-process.ts';
+import { type ProcessName } from '#node/host/supervisor/process-table.ts';
+import { type Settings } from '#node/platform/config/settings.ts';
 
-/** Each process loads only its own code: what `receive` does not import it cannot be tricked into using. */
+/** Each process loads only its own code, so `receive` cannot be tricked into using code that it never imports. */
 const PROCESSES: Record<ProcessName, () => Promise<{ start: StartProcess }>> = {
   ledger: () => import('#node/cluster/ledger-process/start.ts'),
   hsm: () => import('#node/pki/hsm/process/start.ts'),
@@ -47,12 +47,12 @@ function optionsIn(word: string, args: string[]): { readonly config?: string; re
   try {
     return parseArgs({ args, options: { config: { type: 'string' }, data: { type: 'string' } } }).values;
   } catch (error) {
-    const [problem] = (error as Error).message.split('. '); // What follows is about positional words.
+    const [problem] = (error as Error).message.split('. '); // The rest is about positional arguments.
     throw new SettingsError(`${problem}\nsealgate ${word} [--config FILE] [--data FOLDER]`);
   }
 }
 
-/** Loaded at need: the schema and the YAML parser take 3 MB, which a process saves that gets its settings from the supervisor. */
+/** Loaded lazily: the schema and YAML parser take 3 MB, which a process saves if it gets its settings from the supervisor. */
 async function settingsReader(word: string, args: string[]): Promise<() => Settings> {
   const { config, data } = optionsIn(word, args);
   const { loadSettings } = await import('#node/platform/config/load-settings.ts');
@@ -61,7 +61,7 @@ async function settingsReader(word: string, args: string[]): Promise<() => Setti
 
 function contextOf(word: string, settings: Settings): ProcessContext {
   const log = processLog(word);
-  // The supervisor has said it for its processes.
+  // The supervisor has already logged these warnings for its processes.
   if (!isSupervised())
     for (const { place, problem } of [...(settings.ignored ?? []), ...(settings.warnings ?? [])])
       log.warn({ setting: place }, problem);
@@ -88,7 +88,7 @@ function stopOnSignals(running: RunningProcess, context: ProcessContext): () => 
   return stop;
 }
 
-/** The process that these words start, and the options behind them; null: they are a command. */
+/** The process that the arguments start, and its options. Returns null for a CLI command. */
 function processIn([word = '', ...rest]: readonly string[]): { name: ProcessName; args: string[] } | null {
   if (word === 'run') {
     const [name = '', ...args] = rest;
@@ -109,7 +109,7 @@ async function runProcess(name: ProcessName, args: string[], link: SupervisorLin
   // Checked once: if the supervisor dies during start-up, the next one must wait for this process, not refuse to start.
   const supervised = isSupervised();
   if (isAbandoned()) process.exit(1);
-  // When the supervisor dies its processes must not go on alone, nor keep the next ones waiting.
+  // If the supervisor dies, its processes must neither carry on alone nor block their successors.
   let stop = (): void => process.exit(1);
   void link?.lost.then(() => {
     stop();
@@ -156,7 +156,7 @@ async function main(): Promise<void> {
     } else if (word === 'rights' && args.length === 0) {
       process.exitCode = await (await import('#node/host/systemd/prepare-units.ts')).prepareUnits();
     } else if (word === 'network' && args[0] === 'serve' && !asksForHelp(words)) {
-      // It runs as root, and so reads no settings.
+      // Runs as root, and therefore reads no settings.
       await (await import('#node/host/network/serve-network.ts')).serveNetwork(args.slice(1));
     } else if (word === 'start' && !asksForHelp(words)) {
       await runSupervisor(args);
@@ -166,7 +166,7 @@ async function main(): Promise<void> {
     }
   } catch (error) {
     if (error instanceof SettingsError || error instanceof DataFolderInUseError) {
-      for (const line of error.message.split('\n')) writeLogLine(`${line}\n`); // As an error, in the journal.
+      for (const line of error.message.split('\n')) writeLogLine(`${line}\n`); // Logged to the journal at error priority.
       await link?.report({ problem: error.message });
       process.exit(error instanceof DataFolderInUseError ? 1 : 2);
     }

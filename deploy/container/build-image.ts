@@ -1,10 +1,10 @@
 /**
- * The container image, without an engine. The same commit and the same Debian packages give the same octets.
+ * Builds the container image without a container engine. The same commit and Debian packages give an identical image.
  *
- *   Debian's packages ─▶ debian.tar ─┐
- *   the Debian package of Sealgate ──┴▶ OUT/layout ─▶ OUT/sealgate_VERSION_ARCHITECTURE.tar, with bill of materials and provenance
+ *   Debian packages ─▶ debian.tar ─┐
+ *   Sealgate's Debian package ─────┴▶ OUT/layout ─▶ OUT/sealgate_VERSION_ARCHITECTURE.tar, with SBOM and provenance
  *
- * Needs what the package needs, and `mmdebstrap`, `umoci` and `skopeo`.
+ * Requires the tools of the package build, plus `mmdebstrap`, `umoci` and `skopeo`.
  */
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -24,11 +24,11 @@ const BILL_PATH = 'usr/share/doc/sealgate/image.cdx.json';
 export interface ImageOptions {
   /** Default: `.build/container`. */
   readonly out?: string;
-  /** The `debian.tar` of an earlier build, instead of the packages that Debian has today. */
+  /** Reuse the `debian.tar` of an earlier build instead of fetching the current Debian packages. */
   readonly debian?: string;
-  /** A program that takes the place of Debian's etcd. */
+  /** An etcd binary to use instead of Debian's. */
   readonly etcd?: string;
-  /** For tests: of the quick package. */
+  /** For tests: build from the quick package. */
   readonly quick?: boolean;
 }
 
@@ -73,7 +73,7 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
       ],
       labels: {
         title: 'Sealgate',
-        description: 'An open e-mail encryption gateway',
+        description: 'An open email encryption gateway',
         licenses: 'Apache-2.0',
         version: source.version,
         revision: source.commit,

@@ -3,7 +3,7 @@
 #   docker compose up -d                      one gateway
 #   docker compose --profile cluster up -d    with a second gateway and a witness
 #
-# The values behind ":-" are defaults. Set others in a file .env beside this one.
+# The values after ":-" are defaults. Override them in a .env file next to this one.
 name: sealgate
 
 x-sealgate: &sealgate
@@ -13,10 +13,10 @@ x-sealgate: &sealgate
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # Ports 25, 80 and 443 without a capability. This holds for the container's own network only.
+  # Allows binding ports 25, 80 and 443 without a capability. Applies only to the container's own network.
   sysctls:
     net.ipv4.ip_unprivileged_port_start: "0"
-  # Sessions and deliveries under way end by themselves, then etcd ends. Without any, this takes seconds.
+  # Lets active sessions and deliveries finish before etcd stops. An idle gateway stops in seconds.
   stop_grace_period: 3m
   healthcheck:
     test: [CMD, sealgate-container, health]
@@ -32,12 +32,12 @@ services:
       SEALGATE_NODE: gateway-1
       SEALGATE_HOST_IS_INSIDE: ${HOST_IS_INSIDE:-no}
     volumes: ["gateway-1:/var/lib/sealgate"]
-    # IPv4 addresses only: for IPv6 Docker would put a proxy in between, which hides who connects.
+    # IPv4 only: for IPv6, Docker would insert a proxy that hides the client's address.
     ports:
-      - 127.0.0.1:8080:8080 # The admin page is plain HTTP: keep it on this host.
+      - 127.0.0.1:8080:8080 # The admin UI is plain HTTP, so keep it local to this host.
       - ${OUTSIDE_1:-0.0.0.0:25}:25 # Mail from the Internet.
-      - ${INSIDE_1:-127.0.0.1:2525}:2525 # Mail from your mail server, which is signed. Never open it to the Internet.
-      - ${LISTS_1:-0.0.0.0:80}:80 # Revocation lists.
+      - ${INSIDE_1:-127.0.0.1:2525}:2525 # Mail from your mail server, which gets signed. Never expose this port to the Internet.
+      - ${LISTS_1:-0.0.0.0:80}:80 # Certificate revocation lists (CRLs).
 
   gateway-2:
     <<: *sealgate

@@ -1,25 +1,25 @@
-/** The lower layer of the image: the least Debian that runs Node, with etcd and an init. It holds nothing of Sealgate. */
+/** The base layer of the image: a minimal Debian that can run Node, plus etcd and an init. It contains no Sealgate files. */
 import { execFileSync } from 'node:child_process';
 import { renameSync } from 'node:fs';
 import { SUITE, SUITE_SECONDS } from '../debian/debian-release.ts';
 
-/** High, so that it is nobody on the host. Volumes belong to it: it must never change. */
+/** High enough not to match a user on the host. It owns existing volumes, so it must never change. */
 export const USER_ID = 10025;
 export const VOLUME = '/var/lib/sealgate';
 const PACKAGES = ['etcd-server', 'libstdc++6', 'tini'];
-/** Below /usr/share; the licences stay. */
+/** Folders under /usr/share. Copyright files are kept. */
 const LEFT_OUT = ['doc', 'info', 'locale', 'man'];
 const HOOKS = [
   `chroot "$1" groupadd --gid ${USER_ID} sealgate`,
   `chroot "$1" useradd --uid ${USER_ID} --gid ${USER_ID} --home-dir ${VOLUME} --shell /usr/sbin/nologin --no-log-init sealgate`,
-  // A new named volume takes its owner from this folder.
+  // A new named volume inherits its owner from this folder.
   `chroot "$1" install -d -o sealgate -g sealgate -m 0700 ${VOLUME}`,
-  // The first two are copies of the building machine's.
+  // The first two are copied from the build machine.
   'rm -rf "$1"/etc/hostname "$1"/etc/resolv.conf "$1"/var/lib/etcd',
   'find "$1" -xdev -type f -perm /6000 -exec chmod ug-s {} +',
 ];
 
-/** Writes it as a tar file, from the packages that Debian has today. Needs root, or user namespaces. */
+/** Writes the layer as a tar file, using the current Debian packages. Requires root or user namespaces. */
 export function makeDebianLayer(file: string): void {
   const draft = `${file}.draft.tar`;
   const leftOut = LEFT_OUT.map((folder) => `--dpkgopt=path-exclude=/usr/share/${folder}/*`);

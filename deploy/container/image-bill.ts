@@ -1,4 +1,4 @@
-/** The bill of materials of the image: the parts of Sealgate, the packages of Debian, and an etcd of one's own. */
+/** The image's bill of materials: Sealgate's components, the Debian packages, and a custom etcd if there is one. */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkVersion, readEtcdVersion, writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
@@ -8,10 +8,10 @@ import { ROOT, runTool } from '../debian/run-tool.ts';
 
 const STATUS = 'var/lib/dpkg/status';
 
-/** Throws when the gateway would refuse it. */
+/** Describes a custom etcd binary. Throws if the gateway does not support its version. */
 export function ownEtcd(program: string): Component {
   const found = readEtcdVersion(runTool(ROOT, program, '--version'));
-  if (!found) throw new Error(`${program} does not tell a version of etcd`);
+  if (!found) throw new Error(`${program} does not report an etcd version`);
   const verdict = checkVersion(found);
   if (verdict.verdict === 'refused') throw new Error(verdict.reason);
   if (verdict.verdict === 'warned') console.error(verdict.reason);
@@ -25,7 +25,7 @@ export function ownEtcd(program: string): Component {
   };
 }
 
-/** `tree`: of the upper layer; `debian`: the file of the lower one; `scratch`: a folder that is not there yet. */
+/** `tree` is the upper layer's folder, `debian` the base layer's tar file, and `scratch` a folder that does not exist yet. */
 export function imageBill(
   tree: string,
   debian: string,

@@ -1,4 +1,4 @@
-/** `npm run container -- [--out FOLDER] [--debian FILE] [--etcd FILE] [--quick]`: its last line is the path of the archive. */
+/** `npm run container -- [--out FOLDER] [--debian FILE] [--etcd FILE] [--quick]`. The last line of output is the archive's path. */
 import { parseArgs } from 'node:util';
 import { buildImage } from './build-image.ts';
 

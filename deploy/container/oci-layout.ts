@@ -1,14 +1,14 @@
-/** Layers and settings ─▶ an OCI image layout, by `umoci`; and from it the archive that Docker and Podman load, by `skopeo`. */
+/** Writes an OCI image layout with `umoci`, and converts it with `skopeo` to an archive that Docker and Podman can load. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { USER_ID, VOLUME } from './debian-layer.ts';
 
-/** No registry has this name, so a missing image is never fetched from a stranger. */
+/** No registry has this name, so a missing image is never pulled from a third party. */
 const NAME = 'localhost/sealgate';
 const SECOND_NS = 1e9;
-/** Docker's field. The OCI configuration reserves the name, and runtimes that do not know it pass it by. */
+/** A Docker extension. The OCI specification reserves the field, and runtimes that do not support it ignore it. */
 const HEALTH_CHECK = {
   Test: ['CMD', 'sealgate-container', 'health'],
   Interval: 30 * SECOND_NS,
@@ -21,14 +21,14 @@ const CONFIGURATION = {
   env: [
     'PATH=/usr/local/bin:/usr/bin',
     `SEALGATE_CONFIG=${VOLUME}/sealgate.yaml`,
-    `TMPDIR=${VOLUME}`, // Nothing else can be written.
+    `TMPDIR=${VOLUME}`, // The only writable folder.
   ],
   entrypoint: ['/usr/bin/tini', '--'],
   cmd: ['sealgate-container', 'start'],
   workingdir: [VOLUME],
   volume: [VOLUME],
   stopsignal: ['SIGTERM'],
-  // No `exposedports`: `docker run -P` would open all of them to everybody.
+  // No `exposedports`, because `docker run -P` would publish them all on every interface.
 };
 
 export interface ImageParts {
@@ -36,9 +36,9 @@ export interface ImageParts {
   readonly architecture: string;
   /** ISO 8601. */
   readonly created: string;
-  /** Tar files, the lowest first. */
+  /** Tar files, base layer first. */
   readonly layers: readonly { readonly file: string; readonly about: string }[];
-  /** Without `org.opencontainers.image.` in front. */
+  /** Without the `org.opencontainers.image.` prefix. */
   readonly labels: Readonly<Record<string, string>>;
 }
 
@@ -50,7 +50,7 @@ interface Descriptor {
 const run = (program: string, ...words: string[]): unknown =>
   execFileSync(program, words, { stdio: ['ignore', 'ignore', 'inherit'] });
 
-/** `umoci` has no option for it. Returns the digest of the manifest. */
+/** `umoci` has no option for health checks. Returns the manifest's digest. */
 function addHealthCheck(layout: string): string {
   const fileOf = (digest: string): string => join(layout, 'blobs', digest.replace(':', '/'));
   function change<T>(descriptor: Descriptor, edit: (content: T) => void): void {
@@ -112,7 +112,7 @@ export function writeLayout(
   return digest;
 }
 
-/** In Docker's format: from an OCI archive Podman takes no health check. */
+/** Uses Docker's format, because Podman ignores the health check in an OCI archive. */
 export function writeArchive(layout: string, tag: string, file: string): void {
   rmSync(file, { force: true });
   const [from, to] = [`oci:${layout}:${tag}`, `docker-archive:${file}:${NAME}:${tag}`];

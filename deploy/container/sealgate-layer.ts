@@ -1,4 +1,4 @@
-/** The upper layer of the image: the files of the Debian package without its units and settings, and the program of the container. */
+/** The upper layer of the image: the Debian package's files without units and settings, plus the container's entry point. */
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,10 +10,10 @@ const HERE = import.meta.dirname;
 const PROGRAM = 'usr/lib/sealgate';
 const PAPERS = 'usr/share/doc/sealgate';
 
-/** One file, with `zod` and `yaml` inside as in `dist/`, beside which their licences lie. */
+/** A single file that bundles `zod` and `yaml`. `dist/` bundles them too, so their licences are already shipped. */
 async function containerProgram(): Promise<string> {
   const bundle = await rolldown({ cwd: ROOT, input: join(HERE, 'inside/main.ts'), platform: 'node' });
-  // The comments name the files that a piece came from, by paths of the building machine where packages are linked.
+  // Strip comments: they name source files, by build-machine paths if packages are symlinked.
   const { output } = await bundle.generate({
     format: 'esm',
     minify: { compress: false, mangle: false, codegen: { removeWhitespace: false } },
@@ -21,7 +21,7 @@ async function containerProgram(): Promise<string> {
   return output[0].code;
 }
 
-/** Fills the empty folder `tree`. `etcd`: a program that takes the place of Debian's. */
+/** Populates the empty folder `tree`. `etcd` is a binary to use instead of Debian's. */
 export async function fillSealgateTree(
   tree: string,
   packageFile: string,
@@ -37,7 +37,7 @@ export async function fillSealgateTree(
   for (const [name, file] of Object.entries({ sealgate: 'main.js', 'sealgate-container': 'container.js' })) {
     const lines = [
       '#!/bin/sh',
-      '# Without core dumps: an open mail or a key must not end up in one.',
+      '# Disable core dumps, which could contain keys or decrypted messages.',
       'ulimit -c 0',
       `exec /${node} /${PROGRAM}/dist/${file} "$@"\n`,
     ];
@@ -47,7 +47,7 @@ export async function fillSealgateTree(
   if (etcd !== undefined) putFile(tree, 'usr/bin/etcd', readFileSync(etcd), 0o755);
 }
 
-/** Order, owner, modes and time do not depend on this machine. */
+/** Packs reproducibly: order, owners, modes and timestamps do not depend on the build machine. */
 export function packTree(tree: string, file: string, seconds: number): void {
   normaliseTree(tree, seconds);
   runTool(

@@ -1,4 +1,7 @@
-/** What is inside a package or an image, as CycloneDX 1.6. Its number is made of its content, so the same parts give the same octets. */
+/**
+ * The bill of materials of a package or image, in CycloneDX 1.6. Its serial number is derived from its content, so it
+ * is reproducible.
+ */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,7 +29,7 @@ export interface Bill {
   readonly dependencies: readonly { ref: string; dependsOn: readonly string[] }[];
 }
 
-/** Something in the package that others have made. */
+/** A third-party component of the package. */
 export interface Part {
   readonly ref: string;
   readonly type: Component['type'];
@@ -35,15 +38,15 @@ export interface Part {
   readonly purl?: string;
   /** An SPDX expression. */
   readonly licence: string;
-  /** Its licence and notices; a part inside another may point to those of the other. */
+  /** Its licence and notices. An embedded component may refer to those of the component that contains it. */
   readonly text: string;
-  /** Where it is, below `/usr/lib/sealgate`. */
+  /** Relative to `/usr/lib/sealgate`. */
   readonly paths: readonly string[];
-  /** Of the archive that npm installed, as the lockfile has it. */
+  /** The hash of the npm tarball, from the lockfile. */
   readonly sha512?: string;
-  /** Of the file, where the part is one file. */
+  /** The file's hash, if the component is a single file. */
   readonly sha256?: string;
-  /** The `ref` of each part that it needs or has inside. */
+  /** The `ref` of each component that it depends on or embeds. */
   readonly needs: readonly string[];
 }
 
@@ -78,12 +81,13 @@ export function billOfMaterials(parts: readonly Part[], direct: readonly string[
   };
 }
 
-/** The bill of the package that is installed or unpacked in this root file system. */
+/** Reads the bill of materials of the package that is installed or unpacked under `root`. */
 export const installedBill = (root: string): Bill => JSON.parse(readFileSync(join(root, BILL_PATH), 'utf8'));
 
 /**
- * The bill of an image: Sealgate with its parts, and each package that `status` (the text of /var/lib/dpkg/status) has as
- * installed. Their licences are those that the copyright files below `root` name; where such a file is free text, the bill names it.
+ * The bill of materials of an image: Sealgate, its components, and every package that `status` (the content of
+ * /var/lib/dpkg/status) lists as installed. Licences come from the copyright files under `root`. If such a file is free
+ * text, the entry refers to the file.
  */
 export function withDebianPackages(
   bill: Bill,
@@ -103,7 +107,7 @@ export function withDebianPackages(
       return { 'bom-ref': purl, type: 'library', name, version, purl, licenses, properties };
     })
     .sort((a, b) => (a['bom-ref'] < b['bom-ref'] ? -1 : 1));
-  if (packages.length === 0) throw new Error('the status of dpkg has no installed package');
+  if (packages.length === 0) throw new Error('the dpkg status file lists no installed package');
   const { name, type } = image;
   const whole: Component = { 'bom-ref': `${type}:${name}`, type, name, version: sealgate.version };
   const dependsOn = [sealgate, ...packages].map((component) => component['bom-ref']);

@@ -1,9 +1,9 @@
 /**
- * The Debian package, with everything that the gateway runs on. The same commit gives the same octets.
+ * Builds the Debian package, including the gateway's runtime. The same commit gives an identical package.
  *
- *   built program + packages of the lockfile ─▶ /usr/lib/sealgate ─▶ OUT/sealgate_VERSION_ARCHITECTURE.deb
+ *   built program + packages from the lockfile ─▶ /usr/lib/sealgate ─▶ OUT/sealgate_VERSION_ARCHITECTURE.deb
  *
- * Needs git, npm, `dpkg-dev` and a C++ compiler. Times in the package are those of the commit.
+ * Requires git, npm, `dpkg-dev` and a C++ compiler. All timestamps in the package are the commit time.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -30,12 +30,12 @@ import { normaliseTree, putFile } from './tree.ts';
 import { type SystemFile, systemFiles } from './units/system-files.ts';
 
 export interface PackageOptions {
-  /** Of an earlier commit. Without it, of the checkout as it is. */
+  /** Package an earlier commit instead of the working tree. */
   readonly commit?: string;
   readonly version?: string;
   /** Default: `.build/packages`, or `.build/packages/quick`. */
   readonly out?: string;
-  /** For tests: the same files in seconds, hardly compressed, with npm packages from a cache. */
+  /** For tests: builds the same files in seconds, with minimal compression and cached npm packages. */
   readonly quick?: boolean;
 }
 
@@ -53,7 +53,7 @@ function fileOf({ out, quick }: PackageOptions, { version }: Source): string {
   return join(folder, `sealgate_${version}_${architecture()}.deb`);
 }
 
-/** All that decides what the package of this source is. An earlier program is packed by today's scripts. */
+/** All inputs that determine the package. An earlier commit is packaged with the current scripts. */
 function buildOf(options: PackageOptions, source: Source): Build {
   const scripts = globSync(['*.ts', 'preinst', 'lintian-overrides', '{one-service,licences}/*'], {
     cwd: HERE,
@@ -65,7 +65,7 @@ function buildOf(options: PackageOptions, source: Source): Build {
   return { kind: 'debian-package', source, parameters: { quick: options.quick ?? false, ...earlier }, tools };
 }
 
-/** The path of the package. One that is there is not built again if its provenance is true of it and of this clean commit. */
+/** Returns the package's path. An existing package is reused if the working tree is clean and its provenance matches. */
 export function debianPackage(options: PackageOptions = {}): string {
   const source = sourceOf(options);
   const file = fileOf(options, source);
@@ -77,10 +77,10 @@ export function debianPackage(options: PackageOptions = {}): string {
   return isBuilt ? file : buildPackage(options);
 }
 
-/** Beside the package lies a copy of its bill of materials. */
+/** A copy of the bill of materials is written next to the package. */
 const billFileOf = (file: string): string => `${file}.cdx.json`;
 
-/** Builds it in any case, and answers with its path. */
+/** Builds the package unconditionally and returns its path. */
 export function buildPackage(options: PackageOptions): string {
   const source = sourceOf(options);
   const file = fileOf(options, source);
@@ -98,7 +98,8 @@ export function buildPackage(options: PackageOptions): string {
     const packed = join(scratch, 'package.deb');
     execFileSync(
       'dpkg-deb',
-      // One thread compresses to other octets than several, and a machine may have one core.
+      // Single-threaded compression gives different output from multi-threaded, and a build machine may have only one
+      // core.
       ['--root-owner-group', '--threads-max=1', '-Zzstd', options.quick ? '-z1' : '-z9', '-b', tree, packed],
       {
         env: { ...process.env, SOURCE_DATE_EPOCH: String(source.seconds) },
@@ -106,7 +107,7 @@ export function buildPackage(options: PackageOptions): string {
       },
     );
     copyFileSync(packed, `${file}.${process.pid}`);
-    renameSync(`${file}.${process.pid}`, file); // Nobody finds half a package.
+    renameSync(`${file}.${process.pid}`, file); // Atomic, so a partial package is never visible.
     copyFileSync(join(tree, BILL_PATH), billFileOf(file));
     putProvenance([file, billFileOf(file)], build);
     return file;

@@ -1,4 +1,4 @@
-/** Finds the parts of others in the program as it is packed: npm packages, and what is bundled into `dist/` and into the page. */
+/** Finds the third-party components of the packaged program: npm packages, and code bundled into `dist/` and the admin UI. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Part } from './bill-of-materials.ts';
@@ -9,7 +9,7 @@ import { type Lockfile, lockfileOf, nameAt, neededBy } from './lockfile.ts';
 const PACKAGE = '(?:@[^/\\s]+/)?[^/@.\\s][^/\\s]*';
 const PACKAGE_FOLDER = `node_modules/${PACKAGE}(?:/node_modules/${PACKAGE})*`;
 
-/** By the files that are there, not by what the lockfile promises. */
+/** Lists the packages on disk, regardless of what the lockfile says. */
 export function packageFolders(root: string, below = ''): string[] {
   return globSync(['node_modules/[!@.]*', 'node_modules/@*/*'], { cwd: join(root, below) })
     .map((folder) => join(below, folder))
@@ -17,7 +17,7 @@ export function packageFolders(root: string, below = ''): string[] {
     .flatMap((folder) => [folder, ...packageFolders(root, folder)]);
 }
 
-/** rolldown writes the path of each module above its code, and some lines of its own. */
+/** rolldown writes each module's path above its code, and adds some runtime code of its own. */
 function bundledIntoProgram(program: string): string[] {
   const files = globSync('dist/**/*.js', { cwd: program });
   if (files.length === 0) return [];
@@ -29,19 +29,22 @@ function bundledIntoProgram(program: string): string[] {
   return [...folders, 'node_modules/rolldown'];
 }
 
-/** Vite lists them. It also adds some lines of its own, and of rolldown where it has that. */
+/** Vite lists the bundled packages. It also adds runtime code of its own, and of rolldown if it uses that. */
 function bundledIntoPage(program: string, lockfile: Lockfile): string[] {
   const list = readFileSync(join(program, 'admin-ui/dist/licenses.md'), 'utf8');
   const folders = [...list.matchAll(/^## (\S+) - (\d\S*)/gm)].map(([, name, version]) => {
     const found = Object.keys(lockfile).find((f) => nameAt(f) === name && lockfile[f]!.version === version);
-    if (!found) throw new Error(`the page has ${name} ${version}, and the lockfile has not`);
+    if (!found) throw new Error(`the admin UI bundles ${name} ${version}, which is not in the lockfile`);
     return found;
   });
-  if (folders.length === 0) throw new Error('the page does not say which packages are bundled into it');
+  if (folders.length === 0) throw new Error('the admin UI does not say which packages are bundled into it');
   return [...folders, ...['node_modules/vite', 'node_modules/rolldown'].filter((folder) => lockfile[folder])];
 }
 
-/** `direct`: the `ref` of those that Sealgate itself needs or has inside. `sources` has the lockfile and all that it installs. */
+/**
+ * `direct` holds the `ref` of each component that Sealgate itself depends on or bundles. `sources` must contain the
+ * lockfile and its installed packages.
+ */
 export function componentsOf(program: string, sources: string): { parts: Part[]; direct: string[] } {
   const lockfile = lockfileOf(sources);
   const parts = new Map<string, Part>();

@@ -1,4 +1,4 @@
-/** The folder DEBIAN: what dpkg knows of the package, and the scripts that it runs. */
+/** Writes the DEBIAN folder: the package's metadata and maintainer scripts. */
 import { createHash } from 'node:crypto';
 import { globSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,17 +8,20 @@ import { filesOf, putFile } from './tree.ts';
 
 const DEPENDS = ['adduser', 'init-system-helpers (>= 1.54)', 'debconf | debconf-2.0', 'systemd', 'acl'];
 const RECOMMENDS = ['etcd-server', 'iproute2'];
-/** They write no data: the manual, the admin page, and the file that has the version. */
+/** Files that cannot affect stored data: the manual, the admin UI and the file with the version number. */
 const BESIDE_PROGRAM = /^usr\/(share\/|lib\/sealgate\/(admin-ui\/|package\.json$|CHANGELOG\.md$))/;
 
 interface Control {
-  /** The folder that has postinst, prerm, postrm and the templates. */
+  /** The folder with postinst, prerm, postrm and the debconf templates. */
   readonly scripts: string;
   readonly version: string;
   readonly architecture: string;
 }
 
-/** By the symbols that the binaries use. The add-on is compiled here, so it asks for the libraries of this Debian. */
+/**
+ * Derives library dependencies from the symbols in use. The add-on is compiled here, so it depends on the build
+ * machine's library versions.
+ */
 function librariesFor(tree: string): string {
   const binaries = globSync('usr/lib/sealgate/node_modules/{node-linux-*/bin/node,**/*.node}', { cwd: tree });
   mkdirSync(join(tree, 'DEBIAN'), { recursive: true });
@@ -34,7 +37,7 @@ function librariesFor(tree: string): string {
   return output.trim().replace('shlibs:Depends=', '');
 }
 
-/** Comes last: it describes all that is in the tree. */
+/** Must run last, because it describes the whole tree. */
 export function putControl(tree: string, { scripts, version, architecture }: Control): void {
   const script = (name: string): string => readFileSync(join(scripts, name), 'utf8');
   const files = filesOf(tree);
@@ -43,7 +46,7 @@ export function putControl(tree: string, { scripts, version, architecture }: Con
   let kilobytes = 0;
   let sums = '';
   const count = (path: string, content: Buffer): void => {
-    kilobytes += Math.ceil(content.length / 1024); // Not by du, which depends on the file system.
+    kilobytes += Math.ceil(content.length / 1024); // Not du, whose result depends on the file system.
     if (!settings.includes(path)) sums += `${createHash('md5').update(content).digest('hex')}  ${path}\n`;
   };
   for (const path of files) {
@@ -51,7 +54,7 @@ export function putControl(tree: string, { scripts, version, architecture }: Con
     count(path, content);
     if (!BESIDE_PROGRAM.test(path)) program.update(`${path}\0${content.length}\0`).update(content);
   }
-  const programHash = program.digest('hex'); // preinst compares it.
+  const programHash = program.digest('hex'); // Compared by preinst.
   putFile(tree, 'usr/lib/sealgate/program.sha256', `${programHash}\n`);
   count('usr/lib/sealgate/program.sha256', Buffer.from(`${programHash}\n`));
   const control = `Package: sealgate
@@ -64,10 +67,10 @@ Recommends: ${RECOMMENDS.join(', ')}
 Suggests: chromium
 Section: mail
 Priority: optional
-Description: e-mail encryption gateway for S/MIME, OpenPGP, PDF and webmail
- Sealgate stands between a company's mail server and the Internet. Mail that
- leaves is signed and encrypted, and mail that comes in is decrypted and
- checked, by central rules. People keep the mail program that they have.
+Description: email encryption gateway for S/MIME, OpenPGP, PDF and webmail
+ Sealgate sits between an organisation's mail server and the Internet. It signs
+ and encrypts outgoing mail, and decrypts and verifies incoming mail, according
+ to a central policy. Users keep their existing mail clients.
 `;
   putFile(tree, 'DEBIAN/control', control);
   putFile(tree, 'DEBIAN/md5sums', sums);

@@ -1,7 +1,10 @@
-/** The Debian below the gateway in the container and on the disk image. */
+/** The Debian release on which the container image and the disk image are based. */
 
-/** Debian 13: the etcd of Debian 12 gets no fixes any more. */
+/** Debian 13, because the etcd in Debian 12 no longer receives fixes. */
 export const SUITE = 'trixie';
 
-/** For mmdebstrap. The day of the release, not that of the commit: what it makes stays the same until Debian changes a package. */
+/**
+ * The timestamp for mmdebstrap. Using the release date instead of the commit time keeps its output stable until Debian
+ * updates a package.
+ */
 export const SUITE_SECONDS = Date.UTC(2025, 7, 9) / 1000;

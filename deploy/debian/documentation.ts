@@ -1,4 +1,4 @@
-/** `/usr/share`: the manual, the licences, the bill of materials, and completion for shells. */
+/** Populates `/usr/share`: the manual, licences, bill of materials and shell completions. */
 import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -10,11 +10,14 @@ import { manualPage } from './manual-page.ts';
 import type { Source } from './source.ts';
 import { filesOf, putFile } from './tree.ts';
 
-/** The manual as it lies in `/usr/share/doc/sealgate`: `docs/` and the pages beside it in one folder, with links that lead somewhere. */
+/** Top-level pages that are installed in `/usr/share/doc/sealgate` together with the content of `docs/`. */
 const BESIDE = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md'];
 const LINK = /(!?\[[^\]]*\])\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/g;
 
-/** By their path in that folder. A link to source code, which the package has not, becomes the name of the file. */
+/**
+ * The manual's files by installed path, with links rewritten. A link to source code, which is not shipped, becomes the
+ * file's name.
+ */
 export function shippedDocs(sources: string): Map<string, string | Buffer> {
   const paths = [...BESIDE, ...filesOf(join(sources, 'docs')).map((path) => `docs/${path}`)];
   const placeOf = (path: string): string => path.replace(/^docs(\/|$)/, '');
@@ -55,7 +58,7 @@ export function putDocumentation(tree: string, sources: string, source: Source):
   const changes = `sealgate (${source.version}) stable; urgency=medium
 
   * Built from commit ${source.commit}.
-  * What is new: /usr/share/doc/sealgate/CHANGELOG.md
+  * Release notes: /usr/share/doc/sealgate/CHANGELOG.md
 
  -- ${MAINTAINER}  ${new Date(source.seconds * 1000).toUTCString().replace('GMT', '+0000')}
 `;
@@ -67,7 +70,7 @@ export function putDocumentation(tree: string, sources: string, source: Source):
   );
 }
 
-/** They describe the commands of this checkout, so the package of an earlier program has none. */
+/** These describe the current checkout's commands, so the package of an earlier commit omits them. */
 export function putCommandDocumentation(tree: string, source: Source): void {
   putFile(tree, 'usr/share/man/man1/sealgate.1.gz', packed(manualPage(source)));
   putFile(tree, 'usr/share/bash-completion/completions/sealgate', bashCompletion());

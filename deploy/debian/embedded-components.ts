@@ -1,11 +1,11 @@
-/** What is compiled into the binaries of npm packages, of which no lockfile knows. */
+/** Libraries that are compiled into the binaries of npm packages, and so appear in no lockfile. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Part } from './bill-of-materials.ts';
 import { sha256Of } from './provenance.ts';
 import { runTool } from './run-tool.ts';
 
-/** By the names of `process.versions`. A library that a newer Node brings stops the build until it stands here. */
+/** Licences, keyed as in `process.versions`. If a newer Node adds a library, the build fails until it is listed here. */
 const IN_NODE: Readonly<Record<string, string>> = {
   ...{
     acorn: 'MIT',
@@ -118,7 +118,7 @@ const KNOWN: Readonly<Record<string, (program: string, folder: string) => Part[]
   pkcs11js: inPkcs11,
 };
 
-/** Of the npm package `name` in `folder`. Throws when it has a binary of which nothing is known here. */
+/** The components embedded in the npm package `name` in `folder`. Throws if the package has a binary that is not described here. */
 export function embeddedComponents(program: string, folder: string, name: string): Part[] {
   if (Object.hasOwn(KNOWN, name)) return KNOWN[name]!(program, folder);
   const [binary] = globSync('**/*.{node,wasm,so}', {

@@ -1,14 +1,17 @@
-/** Which licences a part may have, and the file `copyright` with all their texts. */
+/** Checks the licences of third-party components and generates the `copyright` file with their texts. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Part } from './bill-of-materials.ts';
 
-/** They ask for no more than that their text goes along. */
+/** These only require that their text is distributed with the software. */
 const PERMISSIVE =
   `0BSD Apache-2.0 BlueOak-1.0.0 BSD-2-Clause BSD-3-Clause ISC MIT MIT-0 MIT-Modern-Variant OFL-1.1 Unicode-3.0 Zlib
   blessing LicenseRef-public-domain LicenseRef-RSA-Cryptoki`.split(/\s+/);
 
-/** Copyleft is allowed part by part. Each of these is shipped unchanged, in a folder of its own, where it can be replaced. */
+/**
+ * Copyleft licences are allowed case by case. Each of these packages is shipped unmodified in its own folder, where it
+ * can be replaced.
+ */
 const COPYLEFT: Readonly<Record<string, string>> = {
   openpgp: 'LGPL-3.0+',
   'mx-connect': 'EUPL-1.1+',
@@ -24,7 +27,7 @@ function isAllowed({ name, licence, paths }: Part): boolean {
     .some((choice) => choice.split(' AND ').every((id) => PERMISSIVE.includes(id)));
 }
 
-/** Throws with every part whose licence is unknown, is not allowed, or has no text. */
+/** Throws an error that lists every component whose licence is unknown, not allowed, or lacks its text. */
 export function checkLicences(parts: readonly Part[]): void {
   const problems = parts.flatMap((part) => {
     if (part.licence === '') return [`${part.name}: its licence is not known`];
@@ -34,7 +37,7 @@ export function checkLicences(parts: readonly Part[]): void {
   if (problems.length > 0) throw new Error(`licences (deploy/debian/licences.ts):\n${problems.join('\n')}`);
 }
 
-/** The licences and notices of the npm package in this folder. One that only names its licence gets the standard text. */
+/** The licences and notices of an npm package. A package that only names its licence gets the standard text. */
 export function licenceTextOf(folder: string, licence: string): string {
   const texts = readdirSync(folder, { withFileTypes: true })
     .filter(
@@ -48,17 +51,17 @@ export function licenceTextOf(folder: string, licence: string): string {
   const standard = join(import.meta.dirname, 'licences', `${licence}.txt`);
   if (!existsSync(standard)) return '';
   const { author = 'its authors' } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const notice = `By ${author.name ?? author}. The package names its licence and has no text of it; this is the standard text.`;
+  const notice = `By ${author.name ?? author}. The package names its licence but does not include it; this is the standard text.`;
   return `${notice}\n\n${readFileSync(standard, 'utf8').trim()}`;
 }
 
-/** Parts with the same text stand together. */
+/** Groups components that have the same licence text. */
 export function copyrightText(parts: readonly Part[]): string {
   const own = `Sealgate
 Copyright the Sealgate developers. Licensed under the Apache License, Version 2.0: /usr/share/common-licenses/Apache-2.0
 
-The package also has the parts of others that follow; sbom.cdx.json in this folder says where each is.
-Texts that they refer to: /usr/share/common-licenses/GPL-2, /usr/share/common-licenses/GPL-3, /usr/share/common-licenses/LGPL-3.
+The package also contains the following third-party components; sbom.cdx.json in this folder lists their locations.
+Licence texts that they refer to: /usr/share/common-licenses/GPL-2, /usr/share/common-licenses/GPL-3, /usr/share/common-licenses/LGPL-3.
 `;
   const sections = [...Map.groupBy(parts, ({ text }) => text.replaceAll('\r\n', '\n').trim())].map(
     ([text, same]) => {

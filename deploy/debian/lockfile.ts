@@ -1,4 +1,7 @@
-/** Which npm packages the program needs, by its lockfile. A package is known by its folder, as `node_modules/a/node_modules/b`. */
+/**
+ * Works out from the lockfile which npm packages the program needs. A package is identified by its folder, such as
+ * `node_modules/a/node_modules/b`.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -14,7 +17,7 @@ interface Locked {
 
 export type Lockfile = Readonly<Record<string, Locked>>;
 
-/** A peer of `@trpc/server` for its types alone. */
+/** A peer dependency of `@trpc/server`, needed only for type checking. */
 const NEVER_RUNS = ['typescript'];
 
 export const lockfileOf = (sources: string): Lockfile =>
@@ -22,7 +25,10 @@ export const lockfileOf = (sources: string): Lockfile =>
 
 export const nameAt = (folder: string): string => folder.split('node_modules/').at(-1)!;
 
-/** The folders of what the package in `folder` needs, where Node finds them. An optional one counts if it is installed in `root`. */
+/**
+ * Resolves the dependencies of the package in `folder` as Node does. An optional dependency counts if it is installed
+ * under `root`.
+ */
 export function neededBy(lockfile: Lockfile, folder: string, root: string): string[] {
   const {
     dependencies,
@@ -45,7 +51,10 @@ export function neededBy(lockfile: Lockfile, folder: string, root: string): stri
     });
 }
 
-/** All that the program can reach. npm installs more: what the build of the page shares with it, and optional peers. */
+/**
+ * The program's transitive dependencies. npm installs more than these: packages shared with the admin UI build, and
+ * optional peers.
+ */
 export function neededPackages(lockfile: Lockfile, root: string): Set<string> {
   const needed = new Set(neededBy(lockfile, '', root));
   for (const folder of needed) for (const next of neededBy(lockfile, folder, root)) needed.add(next);

@@ -1,4 +1,4 @@
-/** `npm run package -- [--out FOLDER] [--version V] [--commit COMMIT] [--quick]`: its last line is the path of the package. */
+/** `npm run package -- [--out FOLDER] [--version V] [--commit COMMIT] [--quick]`. The last line of output is the package's path. */
 import { parseArgs } from 'node:util';
 import { buildPackage } from './build-package.ts';
 

@@ -1,4 +1,4 @@
-/** `/usr/lib/sealgate/node_modules`: the packages of the lockfile that the program needs, without files that nothing reads. */
+/** Populates `/usr/lib/sealgate/node_modules` with the locked packages that the program needs, minus unused files. */
 import { createHash } from 'node:crypto';
 import {
   copyFileSync,
@@ -20,29 +20,29 @@ import { ROOT, runTool } from './run-tool.ts';
 const ADDON = join(ROOT, 'node/pki/hsm/addon.ts');
 const NODE = `node-linux-${process.arch}`;
 
-/** Below `node_modules`. */
+/** Relative to `node_modules`. */
 const LEFT_OUT = [
-  '.*', // npm's links to programs, and its notes.
+  '.*', // npm's links to executables, and its metadata.
   '**/node_modules/.bin',
   `${NODE}/{include,share}`,
-  // Of their makers' workshops.
+  // Upstream development files.
   '**/.{eslintrc*,npmignore,git*}',
   '{@fastify/*,fastify,pino}/{test,integration,index.html}',
-  // For other machines.
+  // Binaries for other platforms.
   `classic-level/prebuilds/!(linux-${process.arch})`,
   'classic-level/prebuilds/*/*.musl.node',
-  // `readSlice` in node/formats/pdf/text/typeface.ts reads two weights, as WOFF.
+  // `readSlice` in node/formats/pdf/text/typeface.ts reads only two weights, in WOFF.
   '@fontsource/*/{*.css,scss}',
   '@fontsource/*/files/!(*-[47]00-*.woff)',
 ];
 
-/** npm checks each archive against the hash in the lockfile. No script of a package runs. */
+/** npm verifies each tarball against the hash in the lockfile. Install scripts are disabled. */
 export function installNpmPackages(folder: string, ...words: string[]): void {
   const quietly = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
   runTool(folder, 'npm', 'ci', '--omit=dev', '--ignore-scripts', ...quietly, ...words);
 }
 
-/** From `sources`, where they were just installed; for the checkout itself from a cache. */
+/** Copies the packages from a fresh install in `sources`, or from a cache when building the checkout itself. */
 export function putNpmPackages(sources: string, program: string): void {
   const from = sources === ROOT ? cached() : join(sources, 'node_modules');
   runTool(ROOT, 'cp', '--archive', '--link', from, join(program, 'node_modules'));
@@ -68,20 +68,20 @@ function cached(): string {
       copyFileSync(join(ROOT, file), join(scratch, file));
     installNpmPackages(scratch, '--workspaces=false');
     finish(ROOT, scratch);
-    if (!existsSync(cache)) renameSync(join(scratch, 'node_modules'), cache); // Another build may have been faster.
+    if (!existsSync(cache)) renameSync(join(scratch, 'node_modules'), cache); // A concurrent build may have finished first.
     return cache;
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
 }
 
-/** Compiles the add-on for PKCS#11 as `sealgate hsm build` does, then takes away what is not needed. */
+/** Compiles the PKCS#11 add-on as `sealgate hsm build` does, then removes unneeded files. */
 function finish(sources: string, program: string): void {
   const modules = join(program, 'node_modules');
   const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
   const lockfile = lockfileOf(sources);
   if (lockfile['node_modules/pkcs11js']) {
-    copyFileSync(ADDON, join(program, 'addon.mts')); // It finds the package from its own place.
+    copyFileSync(ADDON, join(program, 'addon.mts')); // It resolves the package relative to its own location.
     const build = "(await import('./addon.mts')).buildAddon()";
     const file = join(modules, 'pkcs11js/build/Release/pkcs11.node');
     runTool(program, join(modules, NODE, 'bin/node'), '--input-type=module', '--eval', build);

@@ -1,18 +1,21 @@
-/** Builds the program and the page, and puts them into `/usr/lib/sealgate`. */
+/** Builds the program and the admin UI, and installs them in `/usr/lib/sealgate`. */
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installNpmPackages } from './npm-packages.ts';
 import { ROOT, runTool } from './run-tool.ts';
 import type { Source } from './source.ts';
 
-/** Fast, but it trusts `dist/` and `node_modules/` of the checkout. */
+/** Fast, but trusts the checkout's `dist/` and `node_modules/`. */
 export function builtCheckout(): string {
   const build = "const p = await import('./deploy/prepare.mjs'); p.ensurePageBuilt(); p.ensureProgramBuilt()";
   runTool(ROOT, process.execPath, '--input-type=module', '--eval', build);
   return ROOT;
 }
 
-/** Of nothing but what git knows and what the lockfile names. An earlier program runs as TypeScript, as it did in its checkouts. */
+/**
+ * Builds from a clean copy, using only files known to git and packages from the lockfile. Earlier commits run as
+ * TypeScript, as they did from a checkout.
+ */
 export function builtCopy({ commit, dirty }: Source, isEarlier: boolean, folder: string): string {
   mkdirSync(folder);
   if (dirty) {
@@ -40,7 +43,7 @@ export function builtCopy({ commit, dirty }: Source, isEarlier: boolean, folder:
   return folder;
 }
 
-/** What npm would install, without npm's launcher. `node/platform/runtime/version.ts` reads the version. */
+/** Installs the files of the npm package, except its launcher. `node/platform/runtime/version.ts` reads the version. */
 export function putProgram(
   sources: string,
   program: string,

@@ -1,6 +1,6 @@
 /**
- * How a file was made: an in-toto statement with SLSA provenance v1 beside it, and its line in SHA256SUMS. Nothing is signed. The
- * statement has no time and no name of a machine, so that a second build gives the same one.
+ * Records how an artefact was built: an in-toto statement with SLSA provenance v1 next to it, and a line in SHA256SUMS.
+ * Nothing is signed. The statement contains no build time or host name, so it is reproducible.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -12,11 +12,11 @@ export interface Build {
   /** `debian-package`, `container-image`, `disk-image`. */
   readonly kind: string;
   readonly source: Source;
-  /** What was asked for beside the source. */
+  /** Build parameters other than the source. */
   readonly parameters?: Readonly<Record<string, string | boolean>>;
-  /** Files that went into it, such as the package for an image. */
+  /** Input files, such as the package that goes into an image. */
   readonly inputs?: readonly string[];
-  /** By name, as `toolVersions` gives them. */
+  /** Versions by tool name, as returned by `toolVersions`. */
   readonly tools: Readonly<Record<string, string>>;
 }
 
@@ -25,7 +25,7 @@ export const sha256Of = (file: string): string =>
 
 export const statementFileOf = (file: string): string => `${file}.intoto.json`;
 
-/** The first line that each says to `--version`, and the Node that runs the build. */
+/** The first line of each tool's `--version` output, plus the version of the Node that runs the build. */
 export function toolVersions(...programs: string[]): Record<string, string> {
   const output = programs.map((name) => [name, runTool(ROOT, name, '--version').trim().split('\n')[0]!]);
   return { node: process.versions.node, ...Object.fromEntries(output) };
@@ -33,7 +33,7 @@ export function toolVersions(...programs: string[]): Record<string, string> {
 
 const described = (file: string) => ({ name: basename(file), digest: { sha256: sha256Of(file) } });
 
-/** `files` lie in one folder; the first is the product, the others go with it, as its bill of materials does. */
+/** All `files` are in one folder. The first is the artefact; the others accompany it, such as its bill of materials. */
 export function statementOf(
   files: readonly string[],
   { kind, source, parameters, inputs = [], tools }: Build,
@@ -65,7 +65,7 @@ export function statementOf(
   return `${JSON.stringify(statement, null, 2)}\n`;
 }
 
-/** Writes the statement beside the first file. In SHA256SUMS the lines of other files stay, as long as these are there. */
+/** Writes the statement next to the first file and updates SHA256SUMS, keeping the entries of other files that still exist. */
 export function putProvenance(files: readonly string[], build: Build): void {
   const statement = statementFileOf(files[0]!);
   writeFileSync(statement, statementOf(files, build));

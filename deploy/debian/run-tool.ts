@@ -1,11 +1,11 @@
-/** Runs a tool of the build, so that what it says does not depend on the language and the time zone of the machine. */
+/** Runs build tools with a fixed locale and time zone, so that their output does not depend on the machine. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-/** The checkout that this script belongs to. */
+/** The root of this checkout. */
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
 
-/** Throws at once, not after minutes of work, unless all are there. By program, its package of Debian. */
+/** Fails early if a tool is missing. `packages` maps each program to its Debian package. */
 export function needTools(packages: Readonly<Record<string, string>>): void {
   const lacking = Object.entries(packages)
     .filter(([program]) => spawnSync('sh', ['-c', 'command -v "$0"', program]).status !== 0)
@@ -13,7 +13,7 @@ export function needTools(packages: Readonly<Record<string, string>>): void {
   if (lacking.length > 0) throw new Error(`tools are missing: apt-get install ${lacking.join(' ')}`);
 }
 
-/** What it prints. Its errors go to ours; throws when it fails. */
+/** Returns the tool's standard output and passes its standard error through. Throws if the tool fails. */
 export function runTool(cwd: string, program: string, ...words: string[]): string {
   return execFileSync(program, words, {
     cwd,

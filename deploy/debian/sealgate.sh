@@ -1,5 +1,5 @@
 #!/bin/sh
-# Without core dumps: an open mail or a key must not end up in one.
+# Disable core dumps, which could contain keys or decrypted messages.
 ulimit -c 0
 SEALGATE_CONFIG="${SEALGATE_CONFIG:-/etc/sealgate/sealgate.yaml}"
 export SEALGATE_CONFIG

@@ -1,26 +1,26 @@
-/** What a package is made of, and the version that follows from that. */
+/** The source revision of a package, and the version derived from it. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT, runTool } from './run-tool.ts';
 
 export interface Source {
-  /** All 40 digits. */
+  /** The full 40-digit hash. */
   readonly commit: string;
-  /** The checkout has changes or new files that the commit has not. */
+  /** The working tree has uncommitted changes or untracked files. */
   readonly dirty: boolean;
-  /** Since 1970: SOURCE_DATE_EPOCH, or else the time of the commit. */
+  /** Unix time: SOURCE_DATE_EPOCH if set, otherwise the commit time. */
   readonly seconds: number;
   readonly version: string;
 }
 
-/** deb-version(7), of a native package without an epoch: it also is part of file names. */
+/** A deb-version(7) for a native package. Epochs are not allowed, because the version appears in file names. */
 const DEBIAN_VERSION = /^\d[A-Za-z0-9.+~]*$/;
 
 /**
- * The version is `RELEASE+COUNT.gHASH`. The number of commits rises with each one, also where two have the same time. Changes that
- * are not committed add `.dirty`, which comes after the commit and before the next.
+ * The version is `RELEASE+COUNT.gHASH`. The commit count always increases, even if two commits have the same timestamp.
+ * Uncommitted changes add `.dirty`, which sorts after the commit and before the next one.
  *
- * Without `commit` the source is the checkout as it is.
+ * Without `commit`, the source is the working tree.
  */
 export function sourceOf(given: { commit?: string; version?: string } = {}, root = ROOT): Source {
   const git = (...words: string[]): string => runTool(root, 'git', ...words).trim();
@@ -40,7 +40,7 @@ export function sourceOf(given: { commit?: string; version?: string } = {}, root
   const version = given.version ?? counted();
   if (!DEBIAN_VERSION.test(version))
     throw new Error(
-      `${version} is no version: it begins with a digit, and has letters, digits and . + ~ only`,
+      `${version} is not a valid version: it must start with a digit and contain only letters, digits and . + ~`,
     );
   return { commit, dirty, seconds, version };
 }

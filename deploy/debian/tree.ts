@@ -1,4 +1,4 @@
-/** The folder that becomes a package. */
+/** The staging folder from which a package is built. */
 import { chmodSync, lstatSync, lutimesSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
@@ -9,7 +9,7 @@ export function putFile(tree: string, to: string, content: string | Uint8Array, 
   chmodSync(path, mode);
 }
 
-/** The plain files below a folder, as paths from there, in an order that no locale changes. */
+/** The relative paths of the regular files under a folder, in locale-independent order. */
 export function filesOf(folder: string): string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -17,7 +17,10 @@ export function filesOf(folder: string): string[] {
     .sort();
 }
 
-/** Modes as Debian has them, whatever the umask here is; and one time for all, since `dpkg-deb` only lowers later ones. */
+/**
+ * Sets Debian's standard modes regardless of the umask, and one timestamp for all files, since `dpkg-deb` only clamps
+ * later ones.
+ */
 export function normaliseTree(path: string, seconds: number): void {
   const found = lstatSync(path);
   if (!found.isSymbolicLink()) chmodSync(path, found.isDirectory() || found.mode & 0o100 ? 0o755 : 0o644);

@@ -1,9 +1,9 @@
 /**
- * The disk image: Debian, the gateway and etcd. The same commit and the same packages of Debian give the same octets.
+ * Builds the disk image with Debian, the gateway and etcd. The same commit and Debian packages give an identical image.
  *
- *   Debian's packages + the package of Sealgate ─▶ a folder ─▶ OUT/sealgate_VERSION_amd64.raw
+ *   Debian packages + Sealgate's package ─▶ a folder ─▶ OUT/sealgate_VERSION_amd64.raw
  *
- * Needs root on an x86-64 machine, mmdebstrap, sfdisk and mtools.
+ * Requires root on an x86-64 machine, mmdebstrap, sfdisk and mtools.
  */
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -19,11 +19,11 @@ import { makeRootTree } from './root-tree.ts';
 import { writeDisk } from './write-disk.ts';
 
 export interface DiskImageOptions {
-  /** Default: that of this checkout. */
+  /** Default: the package built from this checkout. */
   readonly package?: string;
   /** Default: `.build/disk-image`. */
   readonly out?: string;
-  /** For tests: with a package that is built quickly. */
+  /** For tests: build from the quick package. */
   readonly quick?: boolean;
 }
 
@@ -37,10 +37,10 @@ function billOf(tree: string): string {
   return billText(withDebianPackages(installedBill(tree), status, image));
 }
 
-/** Answers with the path of the image. */
+/** Returns the image's path. */
 export async function buildDiskImage(options: DiskImageOptions): Promise<string> {
   if (process.getuid?.() !== 0 || process.arch !== 'x64')
-    throw new Error('the disk image is built by root, on an x86-64 machine');
+    throw new Error('the disk image must be built as root on an x86-64 machine');
   needTools({ mmdebstrap: 'mmdebstrap', sfdisk: 'fdisk', mcopy: 'mtools' });
   process.umask(0o022);
   const out = resolve(options.out ?? CACHE);
@@ -59,7 +59,7 @@ export async function buildDiskImage(options: DiskImageOptions): Promise<string>
     const bill = billOf(tree);
     putFile(tree, BILL_PATH, bill);
     writeDisk({ file, tree, scratch, identifiers, seconds });
-    renameSync(file, image); // Nobody finds half an image.
+    renameSync(file, image); // Atomic, so a partial image is never visible.
     const billFile = image.replace(/raw$/, 'cdx.json');
     writeFileSync(billFile, bill);
     const tools = toolVersions('mmdebstrap', 'sfdisk', 'mcopy');

@@ -1,4 +1,4 @@
-/** The Debian below the gateway, as a tar file. It is kept for a day, so that no image lacks the updates of yesterday. */
+/** Builds the Debian base system as a tar file. It is cached for one day only, so that every image includes yesterday's updates. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, globSync, readFileSync, renameSync, rmSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { SUITE, SUITE_SECONDS } from '../debian/debian-release.ts';
 
 const PACKAGES = [
-  // To boot by BIOS and UEFI, also with Secure Boot. `grub-cloud-amd64` keeps both loaders up to date.
+  // For booting with BIOS and UEFI, including Secure Boot. `grub-cloud-amd64` keeps both loaders up to date.
   ...[
     'linux-image-amd64',
     'initramfs-tools',
@@ -28,12 +28,12 @@ const PACKAGES = [
   ...['systemd-resolved', 'systemd-timesyncd', 'iproute2', 'netbase', 'ca-certificates', 'tzdata'],
   // For the gateway.
   ...['acl', 'adduser', 'libstdc++6', 'etcd-server'],
-  // For its owner.
+  // For the administrator.
   ...['login', 'openssh-server', 'bash-completion', 'curl', 'iputils-ping', 'less', 'nano', 'procps'],
   'whiptail',
 ];
 
-/** What the installation makes by chance, or takes from the machine that builds. mmdebstrap(1) removes the rest. */
+/** Files that are randomly generated or copied from the build machine. mmdebstrap(1) removes the others. */
 const OF_THIS_BUILD = ['etc/ssh/ssh_host_*', 'etc/hostname', 'etc/resolv.conf', 'etc/.resolv.conf.*'];
 
 export function debianBase(folder: string): string {

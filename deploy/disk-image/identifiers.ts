@@ -1,4 +1,4 @@
-/** The numbers that tools would choose by chance, made of what goes into the image instead. */
+/** Identifiers that the tools would pick at random, derived from the image's inputs to make the build reproducible. */
 import { createHash } from 'node:crypto';
 
 const NAMES = ['disk', 'bios', 'efi', 'rootPartition', 'root', 'hashSeed'] as const;

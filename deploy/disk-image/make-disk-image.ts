@@ -1,4 +1,4 @@
-/** `npm run disk-image -- [--package FILE] [--out FOLDER] [--quick]`: its last line is the path of the image. */
+/** `npm run disk-image -- [--package FILE] [--out FOLDER] [--quick]`. The last line of output is the image's path. */
 import { parseArgs } from 'node:util';
 import { buildDiskImage } from './build-disk-image.ts';
 

@@ -1,4 +1,4 @@
-/** The root file system as a folder: Debian, the package, the files of `files/` and the console's program. */
+/** Assembles the root file system in a folder: Debian, the package, the content of `files/` and the console program. */
 import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
@@ -29,12 +29,12 @@ const ENABLED = [
   'sealgate-console',
 ];
 const WEB_SETTINGS = `
-# The admin page, for other machines. To keep it to one network, name this machine's address there.
+# Makes the admin UI reachable from other machines. To limit it to one network, set this machine's address on it.
 web:
   address: 0.0.0.0
   tls: own-ca
 `;
-/** Backups and caches of the installation. */
+/** Backups and caches left by the installation. */
 const LEFT_OUT = [
   'tmp/*',
   'run/*',
@@ -52,7 +52,7 @@ interface Parts {
   readonly seconds: number;
 }
 
-/** `@NAME@` in a file is replaced. */
+/** Replaces each `@NAME@` placeholder in the files. */
 function putFiles(tree: string, names: Readonly<Record<string, string>>): void {
   for (const name of globSync('**', { cwd: join(HERE, 'files') })) {
     const from = join(HERE, 'files', name);
@@ -65,14 +65,14 @@ function putFiles(tree: string, names: Readonly<Record<string, string>>): void {
 async function putConsole(tree: string): Promise<void> {
   const folder = join(tree, 'usr/local/lib/sealgate-console');
   const output = { file: join(folder, 'console.mjs'), format: 'esm', minify: 'dce-only' } as const;
-  // Without the names of the sources: they would say where this checkout lies.
+  // Omit source paths, which would reveal the checkout's location.
   await build({
     input: join(HERE, 'console/main.ts'),
     platform: 'node',
     experimental: { attachDebugInfo: 'none' },
     output,
   });
-  // Not copied: a copy has the times of this checkout's file.
+  // Written rather than copied, because a copy would keep the checkout's timestamps.
   for (const name of ['rolldown', 'zod'])
     writeFileSync(
       join(folder, `${name}-license.txt`),
@@ -89,7 +89,7 @@ export async function makeRootTree(
     DEBIAN_FRONTEND: 'noninteractive',
     SOURCE_DATE_EPOCH: String(seconds),
   };
-  // Without a network, and nothing that is mounted or started there outlives the command.
+  // No network, and no mount or process outlives the command.
   const apart = ['--net', '--pid', '--fork', '--mount-proc', `--root=${tree}`];
   const inside = (...words: string[]): void =>
     void execFileSync('unshare', [...apart, ...words], { env, stdio: ['ignore', 'ignore', 'inherit'] });
@@ -104,17 +104,17 @@ export async function makeRootTree(
   inside('systemctl', '--quiet', 'enable', ...ENABLED);
   inside('systemctl', '--quiet', 'disable', 'etcd');
   inside('systemctl', '--quiet', 'mask', 'etcd'); // The gateway starts its own.
-  // It would offer SSH to the hypervisor, too.
+  // This generator would also expose SSH to the hypervisor.
   mkdirSync(join(tree, 'etc/systemd/system-generators'), { recursive: true });
   symlinkSync('/dev/null', join(tree, 'etc/systemd/system-generators/systemd-ssh-generator'));
   symlinkSync('../run/systemd/resolve/stub-resolv.conf', join(tree, 'etc/resolv.conf'));
-  // machine-id(5): an empty one is filled at boot, without the questions of systemd-firstboot.
+  // An empty machine-id(5) is filled in at boot, without systemd-firstboot's prompts.
   writeFileSync(join(tree, 'etc/machine-id'), '');
 
   for (const platform of ['i386-pc', 'x86_64-efi'])
     for (const name of globSync('*.{mod,lst}', { cwd: join(tree, 'usr/lib/grub', platform) }))
       cpSync(join(tree, 'usr/lib/grub', platform, name), join(tree, 'boot/grub', platform, name));
-  writeFileSync(join(tree, 'etc/grub.d/enable_cloud'), ''); // From now on an update of GRUB installs itself on the disk.
+  writeFileSync(join(tree, 'etc/grub.d/enable_cloud'), ''); // Makes future GRUB updates install themselves on the disk.
   mkdirSync(join(tree, 'boot/efi'), { recursive: true });
   for (const path of globSync(LEFT_OUT, { cwd: tree })) rmSync(join(tree, path), { recursive: true });
 }

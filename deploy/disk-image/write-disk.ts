@@ -1,5 +1,6 @@
 /**
- * A folder becomes a disk that boots by BIOS and by UEFI. Nothing is mounted, since a kernel would leave its traces.
+ * Turns a folder into a disk image that boots with BIOS and UEFI. Nothing is mounted, because the kernel would leave
+ * traces.
  *
  *   GPT │ GRUB for BIOS │ EFI system partition: shim and GRUB, signed by Debian │ root, ext4
  */
@@ -10,19 +11,19 @@ import type { Identifiers } from './identifiers.ts';
 
 const SECTOR_BYTES = 512;
 const MIB = 2 ** 20;
-const DISK_MIB = 3072; // Twice the content. It is to be copied to a larger disk.
+const DISK_MIB = 3072; // Twice the content. The image is meant to be copied to a larger disk.
 const BIOS = { startMib: 1, mib: 1 };
 const EFI = { startMib: 2, mib: 126 };
-const ROOT = { startMib: 128, mib: DISK_MIB - 128 - 1 }; // The copy of the GPT lies behind it.
+const ROOT = { startMib: 128, mib: DISK_MIB - 128 - 1 }; // The backup GPT follows it.
 
-/** GRUB's include/grub/i386/pc/boot.h, and the block list at the end of diskboot.S. */
+/** From GRUB's include/grub/i386/pc/boot.h and the block list at the end of diskboot.S. */
 const GRUB = { codeBytes: 440, coreSectorAt: 0x5c, driveCheckAt: 0x66, restSectorAt: 0x1f4 };
 const NO_OPERATION = 0x90;
 
 interface Disk {
   readonly file: string;
   readonly tree: string;
-  /** For files on the way. */
+  /** A folder for intermediate files. */
   readonly scratch: string;
   readonly identifiers: Identifiers;
   readonly seconds: number;
@@ -36,7 +37,7 @@ function run({ tree, seconds }: Disk, program: string, words: readonly string[],
   execFileSync(program, words, { env, input, stdio: ['pipe', 'ignore', 'inherit'] });
 }
 
-/** The image's own version of a tool: GRUB must fit its modules, and mke2fs obeys SOURCE_DATE_EPOCH only since 1.47.1. */
+/** Runs the image's own version of a tool. GRUB must match its modules, and mke2fs honours SOURCE_DATE_EPOCH only since 1.47.1. */
 function runOwn(disk: Disk, program: string, words: readonly string[]): void {
   const libraries = join(disk.tree, 'usr/lib/x86_64-linux-gnu');
   run(disk, join(libraries, 'ld-linux-x86-64.so.2'), [
@@ -71,7 +72,7 @@ function partition(disk: Disk): void {
   run(disk, 'sfdisk', ['--quiet', '--no-reread', '--no-tell-kernel', disk.file], `${table.join('\n')}\n`);
 }
 
-/** What grub-bios-setup does, which wants a mounted disk: each stage is told the sector of the next. */
+/** Does the work of grub-bios-setup, which requires a mounted disk: patches the sector of the next stage into each stage. */
 function putBiosLoader(disk: Disk): void {
   const [modules, created] = [join(disk.tree, 'usr/lib/grub/i386-pc'), join(disk.scratch, 'core.img')];
   const words = [
@@ -89,7 +90,7 @@ function putBiosLoader(disk: Disk): void {
   writeAt(disk, BIOS.startMib * MIB, core);
 }
 
-/** At the path that a firmware tries on a disk that it does not know. */
+/** Installs the loader at the fallback path, which firmware tries on an unknown disk. */
 function putEfiLoader(disk: Disk): void {
   const { tree, scratch, identifiers } = disk;
   const file = join(scratch, 'efi.img');

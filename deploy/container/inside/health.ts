@@ -1,6 +1,6 @@
 /**
- * Whether the container does its work. A gateway: `/readyz`, over the socket, so that address and TLS of the page do not matter.
- * A witness: its etcd answers, knows a leader, and can read with the majority.
+ * The container's health check. A gateway is checked with `/readyz` over the Unix socket, so the admin UI's address and
+ * TLS settings do not matter. A witness is healthy if its etcd responds, has a leader and can serve a quorum read.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { ContainerError, hasSettings, ownLayout } from './volume.ts';
 import { witnessIn } from './witness.ts';
 
-const ANSWER_MS = 10_000; // etcd gives up after 7 s; the engine that runs the container after 15.
+const ANSWER_MS = 10_000; // etcd times out after 7 s, the container runtime after 15 s.
 
 function askEngine({ cluster }: Layout, { etcdClient }: KnownMember, signal: AbortSignal): ClientRequest {
   const { hostname, port } = new URL(etcdClient);
@@ -26,7 +26,7 @@ function askEngine({ cluster }: Layout, { etcdClient }: KnownMember, signal: Abo
 }
 
 export async function checkHealth(): Promise<number> {
-  if (!hasSettings()) throw new ContainerError('It waits for an invitation: sealgate-container join');
+  if (!hasSettings()) throw new ContainerError('Waiting for an invitation: sealgate-container join');
   const layout = ownLayout();
   const witness = witnessIn(layout);
   const signal = AbortSignal.timeout(ANSWER_MS);
@@ -34,7 +34,7 @@ export async function checkHealth(): Promise<number> {
     ? askEngine(layout, witness, signal)
     : get({ socketPath: layout.webSocket, path: '/readyz', signal });
   const [response] = (await once(request, 'response').catch((error: Error) => {
-    throw new ContainerError(`${witness ? 'etcd' : 'The gateway'} does not answer: ${error.message}`);
+    throw new ContainerError(`${witness ? 'etcd' : 'The gateway'} is not responding: ${error.message}`);
   })) as [IncomingMessage];
   console.log(await text(response));
   return response.statusCode === 200 ? 0 : 1;

@@ -1,8 +1,10 @@
 /**
- * A cluster of containers by one pipe for each new member: `invite` on a gateway, `join` in a container that waits.
+ * Builds a cluster of containers with one shell pipe per new member: `invite` on a gateway, `join` in the waiting
+ * container.
  *
- * An invitation is a token and, for a gateway, the settings of the one that invites: a member delivers the mails of the others, so it
- * must have their routes from its first second on. `sealgate.yaml` gets its name last; that is what the container waits for.
+ * An invitation holds a join token and, for a gateway, the inviter's settings: a member delivers other members'
+ * messages, so it needs their routes from the start. `sealgate.yaml` is renamed into place last, because the container
+ * waits for that file.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, renameSync } from 'node:fs';
@@ -29,19 +31,19 @@ const invitationSchema = z.object({
 });
 type Invitation = z.infer<typeof invitationSchema>;
 
-/** What it prints; throws with its words when it fails. */
+/** Runs the CLI and returns its output. On failure, throws an error with that output. */
 function sealgate(words: readonly string[], input = ''): string {
   const { status, stdout, stderr } = spawnSync('sealgate', words, { input, encoding: 'utf8' });
   if (status !== 0) throw new ContainerError(`${stdout}${stderr}`.trim());
   return stdout;
 }
 
-/** The first invitation makes a cluster of this gateway. */
+/** The first invitation initialises a cluster on this gateway. */
 export async function invite(role: Role): Promise<number> {
   const { tryOut, cluster } = loadSettings(SETTINGS_FILE, undefined);
   if (tryOut)
     throw new ContainerError(
-      'This gateway is a try-out, which delivers nothing. Finish the set-up on its page first.',
+      'This gateway is in demo mode and delivers no mail. Finish the setup in the admin UI first.',
     );
   if (readClusterFile(ownLayout()) === null) {
     const engine = cluster.external ? ['--external'] : [];
@@ -49,7 +51,7 @@ export async function invite(role: Role): Promise<number> {
   }
   const request = ['--role', role === 'witness' ? role : 'auto', '--reason', `a ${role} is invited`];
   const { address, token } = JSON.parse(sealgate(['cluster', 'token', ...request, '--json'])) as Invitation;
-  // A witness is told nothing about the mail. The pace and size of etcd are the same on all that vote.
+  // A witness gets no mail settings. etcd's heartbeat and quota must be the same on all voting members.
   const { heartbeatMs, quotaBytes } = cluster.etcd;
   const settings =
     role === 'witness'
@@ -69,7 +71,7 @@ function invitationIn(given: string): Invitation {
   }
 }
 
-/** Throws when they name a file that is not in this container. */
+/** Throws if the settings refer to a file that does not exist in this container. */
 function writeDraft({ settings }: Invitation): void {
   const { node, data, cluster } = ownEntries();
   const document = parseDocument(settings);
@@ -84,7 +86,7 @@ function writeDraft({ settings }: Invitation): void {
     .map(({ entry, path }) => `\n  ${path} (${entry.join('.')})`);
   if (missing.length > 0)
     throw new ContainerError(
-      `The settings name files that are not here. Bring them, then join again:${missing.join('')}`,
+      `The settings refer to files that are missing here. Copy them in, then join again:${missing.join('')}`,
     );
 }
 
@@ -98,18 +100,18 @@ export async function acceptInvitation(): Promise<number> {
   const words = [role === 'witness' ? role : 'cluster', 'join', address, '--token-file', '-'];
   if (hasSettings()) {
     if (!witnessIn(ownLayout()))
-      throw new ContainerError('This volume belongs to a gateway already. To join, begin with an empty one.');
+      throw new ContainerError('This volume already belongs to a gateway. To join, start with an empty volume.');
     sealgate(words, token);
     console.log('The witness has new certificates.');
     return 0;
   }
-  // Otherwise a join was broken off just before its last step.
+  // If both exist, an earlier join was interrupted just before its last step.
   if (readClusterFile(ownLayout()) === null || !existsSync(DRAFT)) {
     writeDraft(invitation);
     sealgate([...words, '--config', DRAFT], token);
   }
   renameSync(DRAFT, SETTINGS_FILE);
   syncFolder(VOLUME);
-  console.log(`The ${role} has joined, and starts now. See: sealgate cluster, on a gateway`);
+  console.log(`The ${role} has joined and is starting. To check it, run on a gateway: sealgate cluster`);
   return 0;
 }

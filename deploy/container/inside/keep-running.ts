@@ -1,9 +1,10 @@
 /**
- * The life of a container, below `tini`, which collects the processes that have lost their parent.
+ * The container's main process. It runs under `tini`, which reaps orphaned processes.
  *
- *   lock ─▶ first settings, or wait for an invitation ─▶ sealgate start │ witness start ─▶ SIGTERM ─▶ its end ─▶ the end of etcd
+ *   lock ─▶ write initial settings, or wait for an invitation ─▶ sealgate start │ witness start ─▶ SIGTERM ─▶ exit ─▶ stop etcd
  *
- * On a machine etcd outlives its gateway. Here the kernel would kill it with the container, so it is ended in order.
+ * On a host, etcd outlives its gateway. Here the kernel would kill it with the container, so it is shut down cleanly
+ * first.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -30,14 +31,14 @@ function takeVolume(): void {
   try {
     accessSync(VOLUME, constants.W_OK);
   } catch {
-    throw new ContainerError(`${VOLUME} must be a volume that the user ${process.getuid?.()} can write.`);
+    throw new ContainerError(`${VOLUME} must be a volume that is writable by user ${process.getuid?.()}.`);
   }
-  // The kernel's: it ends with the container, however that ends.
+  // A kernel lock, which is released however the container stops.
   if (!takeLock(VOLUME, 'container', false))
-    throw new ContainerError('Another container runs on this volume. Each needs one of its own.');
+    throw new ContainerError('Another container is using this volume. Each container needs its own.');
 }
 
-/** A try-out: the ports for mail stay closed until the wizard has been told who is inside. */
+/** Starts in demo mode: the SMTP ports stay closed until the internal networks have been entered in the setup wizard. */
 function writeFirstSettings(): void {
   const entries = stringify({ ...ownEntries(), tryOut: true, web: { address: '0.0.0.0' } });
   const text = `# Settings of this container. All keys: /usr/share/doc/sealgate/reference/configuration.md\n${entries}`;
@@ -50,12 +51,12 @@ function writeFirstSettings(): void {
   writeDurable(SETTINGS_FILE, text);
 }
 
-/** No process of the container before lives, and its process ids are given out again. */
+/** No process of the previous container survives, and its PIDs will be reused. */
 function forgetEngine({ etcd }: Layout): void {
   for (const file of globSync('*/etcd.pid', { cwd: etcd })) rmSync(join(etcd, file));
 }
 
-/** It is refused while processes of a gateway that was stopped in its start are still ending. */
+/** Retries, because the command fails while processes of a gateway that was stopped during start-up are still exiting. */
 async function stopEngine(): Promise<boolean> {
   for (const endMs = performance.now() + STOP_WAIT_MS; performance.now() < endMs; await wait(POLL_MS))
     if (spawnSync('sealgate', ['cluster', 'stop-engine'], { stdio: ['ignore', 1, 1] }).status === 0)
@@ -70,7 +71,7 @@ export async function keepRunning(): Promise<number> {
   const isNew = !hasSettings();
   const role = joinsAs();
   if (isNew && role === null) writeFirstSettings();
-  else if (isNew) console.log(`This ${role} waits for an invitation: sealgate-container join`);
+  else if (isNew) console.log(`This ${role} is waiting for an invitation: sealgate-container join`);
   forgetEngine(ownLayout());
   while (!hasSettings()) {
     if (stopping.signal.aborted) return 0;
@@ -85,11 +86,11 @@ export async function keepRunning(): Promise<number> {
   stopping.signal.addEventListener('abort', () => child.kill('SIGTERM'));
   const [code] = (await once(child, 'exit')) as [number | null];
   const isEngineGone = readClusterFile(layout) === null || (await stopEngine());
-  // A witness has no end of its own: the signal ends it.
+  // A witness does not exit by itself; the signal terminates it.
   return isEngineGone ? (code ?? (stopping.signal.aborted ? 0 : 1)) : 1;
 }
 
-/** proc_net(5): one column of a table of routes, where it is hexadecimal and names a router. */
+/** The router addresses in one hexadecimal column of a routing table (proc_net(5)). */
 function routersIn(table: string, column: number): Buffer[] {
   return (readTextIfExists(`/proc/net/${table}`) ?? '')
     .split('\n')

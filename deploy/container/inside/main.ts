@@ -1,7 +1,8 @@
 /**
- * `sealgate-container`, the program of the image: what a service manager and an administrator do on a machine (docs/install/container.md).
+ * `sealgate-container`, the image's entry point. It does what the service manager and the administrator do on a host
+ * (docs/install/container.md).
  *
- * Exit codes: 0 done, 1 refused or not well, 2 wrong use; `start` ends with the code of the gateway.
+ * Exit codes: 0 success, 1 failed or unhealthy, 2 usage error. `start` exits with the gateway's exit code.
  */
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { checkHealth } from './health.ts';
@@ -10,9 +11,9 @@ import { keepRunning } from './keep-running.ts';
 import { ContainerError } from './volume.ts';
 
 const USAGE = `sealgate-container start                     runs the gateway or witness of this container
-sealgate-container health                    exit code 0 while it does its work
+sealgate-container health                    exits with code 0 if it is healthy
 sealgate-container invite gateway|witness    on a gateway: prints a secret invitation to its cluster
-sealgate-container join                      reads an invitation from standard input, and follows it`;
+sealgate-container join                      reads an invitation from standard input and joins the cluster`;
 
 const COMMANDS = new Map<string, () => Promise<number>>([
   ['start', keepRunning],

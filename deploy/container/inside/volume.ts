@@ -1,4 +1,4 @@
-/** The one folder that a container can write: `sealgate.yaml`, and `data/` beside it. And who the environment says that it is. */
+/** The container's only writable folder, which holds `sealgate.yaml` and `data/`, and the identity set by its environment. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { bracketed } from '#node/platform/config/bracketed.ts';
@@ -6,27 +6,27 @@ import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 
-/** The message is for the administrator. */
+/** An error whose message is shown to the administrator. */
 export class ContainerError extends Error {}
 
 export type Role = 'gateway' | 'witness';
 
 export const VOLUME = dirname(SETTINGS_FILE);
 
-/** False in a new volume, and in one that waits for its invitation. */
+/** False for a new volume, and while the container waits for an invitation. */
 export const hasSettings = (): boolean => existsSync(SETTINGS_FILE);
 
-/** Without settings it is `data/` in the working folder, which is the volume. */
+/** Without settings, the data folder is `data/` in the working directory, which is the volume. */
 export const ownLayout = (): Layout => layoutOf(loadSettings(undefined, undefined).data);
 
-/** Null: it begins as a gateway of its own. */
+/** Returns null if the container starts as a standalone gateway. */
 export function joinsAs(): Role | null {
   const role = process.env.SEALGATE_JOINS_AS || null;
   if (role === null || role === 'gateway' || role === 'witness') return role;
   throw new ContainerError(`SEALGATE_JOINS_AS: gateway or witness, not ${role}`);
 }
 
-/** The settings in which the members of a cluster differ. Only what the host publishes is reached from elsewhere. */
+/** The settings that differ between cluster members. Only ports that the host publishes are reachable from outside. */
 export function ownEntries() {
   const node = process.env.SEALGATE_NODE || 'gateway-1';
   const host = process.env.SEALGATE_CLUSTER_HOST || node;

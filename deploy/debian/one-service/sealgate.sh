@@ -1,8 +1,8 @@
 #!/bin/sh
-# Without core dumps: an open mail or a key must not end up in one.
+# Disable core dumps, which could contain keys or decrypted messages.
 ulimit -c 0
 [ $# -gt 0 ] || set -- help
-# This program looks for its settings only in the current folder, unless it is told.
+# Without --config, this version looks for its settings only in the current folder.
 case " $* " in
   *" --config "* | *" --config="*) ;;
   *) set -- "$@" --config "${SEALGATE_CONFIG:-/etc/sealgate/sealgate.yaml}" ;;

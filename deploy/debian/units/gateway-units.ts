@@ -1,4 +1,4 @@
-/** `sealgate.service`, the one that an administrator starts and stops, and the two that come and go with it. */
+/** `sealgate.service`, which the administrator starts and stops, and the two units that start and stop with it. */
 import { PACKAGE_DATA, UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import { SOCKET_UNITS, SUPERVISED } from './process-units.ts';
 import { sandbox } from './sandbox.ts';
@@ -6,7 +6,7 @@ import { sandbox } from './sandbox.ts';
 const WITNESS_MARK = `${PACKAGE_DATA}/cluster/witness.key`;
 
 const GATEWAY = `[Unit]
-Description=Sealgate e-mail encryption gateway
+Description=Sealgate email encryption gateway
 Documentation=man:sealgate(1)
 Wants=network-online.target sealgate-witness.service
 Requires=sealgate-rights.service
@@ -16,27 +16,27 @@ ConditionPathExists=!${WITNESS_MARK}
 StartLimitIntervalSec=0
 
 [Service]
-# The supervisor. Each process of the gateway is a service of its own, which it starts and ends.
+# The supervisor. It starts and stops the gateway's processes, each of which is a separate service.
 User=sealgate
 Environment=${UNIT_VARIABLE}=start
 ExecStart=/usr/bin/sealgate start
-# It tells by systemd-notify when the processes serve; after a minute it does in any case.
+# It reports readiness with systemd-notify once the processes are up, or after a minute at the latest.
 Type=notify
 NotifyAccess=all
 TimeoutStartSec=150
-# Wrong settings stay wrong.
+# Restarting does not fix invalid settings.
 RestartPreventExitStatus=2
-# After a crash none of them may be left while root sets the rights.
+# After a crash, no gateway process may still be running while root sets file permissions.
 ExecStopPost=-+/bin/sh -c 'systemctl kill --signal=KILL ${SUPERVISED.join(' ')} 2>/dev/null'
 Restart=always
 RestartSec=2
-# Sessions and deliveries under way end by themselves; then the gateway ends what is left.
+# Let active sessions and deliveries finish; the gateway then stops whatever remains.
 KillMode=mixed
 TimeoutStopSec=150
 WorkingDirectory=${PACKAGE_DATA}
 RuntimeDirectory=sealgate
 RuntimeDirectoryMode=0750
-# It sees and kills a process that does not end; the network is for a syslog server.
+# It must be able to see and kill a hung process. Network access is for remote syslog.
 ${sandbox({
   network: true,
   writes: '-/etc/sealgate',
@@ -47,13 +47,13 @@ WantedBy=multi-user.target
 `;
 
 const RIGHTS = `[Unit]
-Description=Sealgate: owners and ACLs of its files
+Description=Sealgate: file ownership and ACLs
 Documentation=man:sealgate(1)
 PartOf=sealgate.service
 RequiresMountsFor=${PACKAGE_DATA}
 
 [Service]
-# As root, but able to write nothing except the gateway's two folders.
+# Runs as root, but can only write to the gateway's two folders.
 Type=oneshot
 RemainAfterExit=yes
 ExecStartPre=+/usr/bin/mkdir -p -m 0700 ${PACKAGE_DATA}
@@ -72,7 +72,7 @@ ${sandbox({
 })}`;
 
 const WITNESS = `[Unit]
-Description=Sealgate: the witness of a cluster, in the place of a gateway
+Description=Sealgate: cluster witness (runs instead of a gateway)
 Documentation=man:sealgate(1)
 PartOf=sealgate.service
 Requires=sealgate-rights.service sealgate-etcd.socket

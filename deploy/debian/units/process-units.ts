@@ -1,4 +1,4 @@
-/** A service and the socket that starts it (node/platform/runtime/unit.ts): for each process, for the backup, and for etcd. */
+/** A service and its activation socket (node/platform/runtime/unit.ts) for each process, for the backup job and for etcd. */
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { PACKAGE_DATA, UNIT_SOCKETS, UNIT_VARIABLE, unitNameOf } from '#node/platform/runtime/unit.ts';
 import { type Needs, sandbox } from './sandbox.ts';
@@ -9,19 +9,20 @@ const CLEAR_UNPACKED = `/usr/bin/find ${PACKAGE_DATA}/unpacked -mindepth 1 -dele
 const SERVER: Needs = { network: true, lowPorts: true };
 
 const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
-  ledger: ['the event log', { network: true }],
-  // What a module needs, nobody knows: the network for a device there, shared memory for some libraries.
-  hsm: ['the hardware security module', { network: true, instead: { PrivateIPC: 'no' } }],
-  keys: ['the private keys', {}],
-  peer: ['the other gateways', SERVER],
-  mailbox: ['the mailbox of the try-out', { network: true }],
-  send: ['sends mail', { network: true }],
-  protect: ['encrypts and decrypts mail', {}],
-  fetch: ['fetches from other servers', { network: true }],
-  validate: ['checks certificates', SERVER],
-  // Chromium builds its own sandbox of namespaces, asks for its devices by netlink, and locks its profile by a link.
+  ledger: ['event log', { network: true }],
+  // A vendor's module may need anything: the network for a remote device, or shared memory.
+  hsm: ['hardware security module', { network: true, instead: { PrivateIPC: 'no' } }],
+  keys: ['private keys', {}],
+  peer: ['communication with other gateways', SERVER],
+  mailbox: ['demo mailbox', { network: true }],
+  send: ['mail delivery', { network: true }],
+  protect: ['mail encryption and decryption', {}],
+  fetch: ['requests to external servers', { network: true }],
+  validate: ['certificate validation', SERVER],
+  // Chromium creates namespaces for its own sandbox, enumerates devices over netlink, and locks its profile with a
+  // symbolic link.
   render: [
-    'prints HTML',
+    'HTML rendering',
     {
       instead: {
         RestrictNamespaces: 'user pid net',
@@ -31,7 +32,7 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
     },
   ],
   web: [
-    'the admin page',
+    'admin UI',
     {
       ...SERVER,
       writes: '-/etc/sealgate',
@@ -39,17 +40,17 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
       instead: { Environment: 'SEALGATE_NETWORK_SOCKET=/run/sealgate-network/network.sock' },
     },
   ],
-  portal: ['the reply portal', SERVER],
+  portal: ['reply portal', SERVER],
   webmail: ['webmail', { ...SERVER, links: true }],
-  publish: ['the key server', SERVER],
-  receive: ['accepts mail', SERVER],
+  publish: ['key server', SERVER],
+  receive: ['SMTP server', SERVER],
 };
 
 interface Started {
   readonly name: string;
-  readonly does: string;
+  readonly description: string;
   readonly user: string;
-  /** Who may start it. */
+  /** The user who may start the service. */
   readonly caller: string;
   readonly commands: string;
   readonly needs: Needs;
@@ -58,7 +59,7 @@ interface Started {
 const STARTED: readonly Started[] = [
   ...PROCESS_NAMES.map((name) => ({
     name,
-    does: PROCESSES[name][0],
+    description: PROCESSES[name][0],
     user: unitNameOf(name),
     caller: 'sealgate',
     commands: `ExecStart=${RUN_WORDS} /run/sealgate/${name}.words`,
@@ -66,7 +67,7 @@ const STARTED: readonly Started[] = [
   })),
   {
     name: 'backup',
-    does: 'makes one backup',
+    description: 'backup job',
     user: unitNameOf('backup'),
     caller: unitNameOf('web'),
     commands: `ExecStart=${NODE} --max-semi-space-size=4 /usr/lib/sealgate/dist/job.js\nExecStopPost=${CLEAR_UNPACKED}`,
@@ -74,7 +75,7 @@ const STARTED: readonly Started[] = [
   },
   {
     name: 'etcd',
-    does: 'etcd, which orders the changes of a cluster',
+    description: 'etcd for cluster consensus',
     user: unitNameOf('ledger'),
     caller: unitNameOf('ledger'),
     commands: `ExecStart=${RUN_WORDS} ${PACKAGE_DATA}/etcd/etcd.words`,
@@ -82,18 +83,18 @@ const STARTED: readonly Started[] = [
   },
 ];
 
-/** Those that end with the gateway. */
+/** The services that stop with the gateway. */
 export const SUPERVISED = [...PROCESS_NAMES, 'backup'].map((name) => `${unitNameOf(name)}.service`);
 export const SOCKET_UNITS = STARTED.map(({ name }) => `${unitNameOf(name)}.socket`);
 
-const serviceOf = ({ name, does, user, commands, needs }: Started): string => `[Unit]
-Description=Sealgate: ${does}
+const serviceOf = ({ name, description, user, commands, needs }: Started): string => `[Unit]
+Description=Sealgate: ${description}
 Documentation=man:sealgate(1)
 Requires=${unitNameOf(name)}.socket
 After=network.target
-# When the machine goes down, the gateway ends its processes itself, in order.
+# At shutdown, the gateway stops its processes itself, in the right order.
 Before=sealgate.service
-# The gateway starts it, by the socket, and waits between its attempts.
+# The gateway starts this service through its socket and applies its own back-off.
 StartLimitIntervalSec=0
 
 [Service]
@@ -114,12 +115,12 @@ Documentation=man:sealgate(1)
 ListenStream=${UNIT_SOCKETS}/${name}.sock
 SocketUser=${caller}
 SocketMode=0600
-# Who waits when the service ends is told so, and decides himself when to try again.
+# Drop pending connections when the service exits, so that the caller decides when to retry.
 FlushPending=yes
 TriggerLimitIntervalSec=0
 `;
 
-/** By name. */
+/** Unit file contents by file name. */
 export const processUnits = (): Record<string, string> =>
   Object.fromEntries(
     STARTED.flatMap((unit) => [

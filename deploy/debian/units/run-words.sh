@@ -1,5 +1,5 @@
 #!/bin/sh
-# Becomes the command in a file: variables and words as for env(1), one in each line. Whoever starts the service has written them.
+# Executes the command in a file: variables and arguments as for env(1), one per line. The service's caller writes the file.
 file=$1
 shift
 while IFS= read -r word; do set -- "$@" "$word"; done <"$file" || exit

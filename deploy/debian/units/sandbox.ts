@@ -1,17 +1,17 @@
-/** The part `[Service]` that all services of the gateway share, and the few ways in which one may need more (systemd.exec(5)). */
+/** The exceptions that a service may need from the `[Service]` sandbox that all gateway services share (systemd.exec(5)). */
 
 export interface Needs {
-  /** Without it the service has a network of its own, which is empty. */
+  /** Without this, the service runs in an empty network namespace. */
   readonly network?: true;
   /** Ports below 1024. */
   readonly lowPorts?: true;
-  /** Beside the data folder, in which ACLs decide. */
+  /** A writable path in addition to the data folder, where ACLs control access. */
   readonly writes?: string;
-  /** A link in a folder that processes share could make another one write over its own files. */
+  /** Allows creating symbolic links. One in a shared folder could trick another process into overwriting its own files. */
   readonly links?: true;
-  /** `ip` drops the capabilities that it inherits, and fails when it may not. */
+  /** `ip` drops its inherited capabilities, and fails if it is not allowed to. */
   readonly runsIp?: true;
-  /** Lines that take the place of those with the same names. */
+  /** Directives that override the defaults of the same name. */
   readonly instead?: Readonly<Record<string, string | readonly string[]>>;
 }
 
@@ -26,7 +26,7 @@ export function sandbox({ network, lowPorts, writes, links, runsIp, instead }: N
     AmbientCapabilities: capabilities,
     CapabilityBoundingSet: capabilities,
     PrivateNetwork: network ? 'no' : 'yes',
-    // The resolver asks by netlink which addresses the machine has.
+    // The resolver queries the host's addresses over netlink.
     RestrictAddressFamilies: network ? 'AF_UNIX AF_INET AF_INET6 AF_NETLINK' : 'AF_UNIX',
     ...Object.fromEntries(SWITCHED_ON.map((name) => [name, 'yes'])),
     ProtectProc: 'invisible',
@@ -44,7 +44,7 @@ export function sandbox({ network, lowPorts, writes, links, runsIp, instead }: N
     .join('');
 }
 
-/** Not MemoryDenyWriteExecute: Node compiles JavaScript while it runs. */
+/** MemoryDenyWriteExecute is omitted because Node compiles JavaScript at run time. */
 const SWITCHED_ON =
   `NoNewPrivileges ProtectHome PrivateTmp PrivateDevices PrivateIPC ProtectClock ProtectHostname ProtectKernelLogs
   ProtectKernelModules ProtectKernelTunables ProtectControlGroups RestrictNamespaces RestrictRealtime RestrictSUIDSGID

@@ -1,4 +1,4 @@
-/** All files of the package that systemd reads: units and users. */
+/** The package's systemd files: units and system users. */
 import { readFileSync } from 'node:fs';
 import { ALL_PROCESSES, userOf } from '#node/host/systemd/rights-table.ts';
 import { UPGRADE_FILES } from '../upgrade/upgrade-files.ts';
@@ -6,7 +6,7 @@ import { GATEWAY_UNITS } from './gateway-units.ts';
 import { processUnits, RUN_WORDS } from './process-units.ts';
 
 export interface SystemFile {
-  /** From the root of the machine, without the first slash. */
+  /** The absolute path without its leading slash. */
   readonly path: string;
   readonly text: string;
   readonly mode: number;
@@ -14,14 +14,17 @@ export interface SystemFile {
 
 const beside = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
 
-/** sysusers.d(5). All are in the supervisor's group, which may read the settings; the supervisor is in that of `web`, which may write them. */
+/**
+ * sysusers.d(5). All users are in the supervisor's group, which may read the settings. The supervisor is in the group
+ * of `web`, which may write them.
+ */
 const USERS = [
   ...ALL_PROCESSES.map((who) => `u ${userOf(who)} - "Sealgate${who === 'start' ? '' : ` ${who}`}"\n`),
   ...ALL_PROCESSES.filter((who) => who !== 'start').map((who) => `m ${userOf(who)} sealgate\n`),
   `m sealgate ${userOf('web')}\n`,
 ].join('');
 
-const DEBIANS_ETCD = `# Sealgate starts an etcd of its own, on the same ports. Debian's service runs only where somebody has used it before.
+const DEBIANS_ETCD = `# Sealgate runs its own etcd on the same ports. Start Debian's service only if it already has data.
 [Unit]
 ConditionDirectoryNotEmpty=/var/lib/etcd
 `;

@@ -1,14 +1,14 @@
 #!/bin/sh
 # install-newer.sh PACKAGES STATE: installs a newer version of the package `sealgate`, as root, and does nothing else.
 #
-# systemd starts it for each connection to sealgate-upgrade.socket. It reads one line; its answer ends with the line `end`.
+# systemd starts it for each connection to sealgate-upgrade.socket. It reads one line, and ends its response with the line `end`.
 #
-#   offers           offer VERSION …                            newer ones, in apt's sources or in the folder PACKAGES
-#   last             last VERSION BEGUN_MS running|done|failed  and `said TEXT` for the last lines of apt; nothing before the first
-#   install VERSION  begun, or: refused TEXT                    goes on after the answer, also when the caller is stopped
+#   offers           offer VERSION …                            newer versions in apt's sources or in the folder PACKAGES
+#   last             last VERSION BEGUN_MS running|done|failed  plus `said TEXT` for apt's last lines; empty before any install
+#   install VERSION  begun, or: refused TEXT                    continues after responding, even if the caller is stopped
 #
-# The caller's line is only compared with what is on offer. It never becomes a file, an option or a program.
-# It is a shell script so that it needs no file of the package that it replaces. Its client is node/host/upgrade/installer.ts.
+# The request is only compared with the available versions. It is never used as a file name, option or command.
+# This is a shell script so that it depends on no file of the package that it replaces. Its client is node/host/upgrade/installer.ts.
 set -eu
 export LC_ALL=C
 packages=$1
@@ -19,24 +19,24 @@ refuse() {
   exit 0
 }
 
-# Nobody else can change this file or folder, or put another one in its place.
-is_guarded() {
+# Succeeds if no other user can modify or replace this file or folder.
+is_protected() {
   [ -n "$(find "$1" -maxdepth 0 ! -type l \( -uid 0 -o -uid "$(id -u)" \) ! -perm /022)" ] || return 1
-  above=$1
-  while [ "$above" != / ]; do
-    above=$(dirname "$above")
-    [ -n "$(find -H "$above" -maxdepth 0 \( -uid 0 -o -uid "$(id -u)" \) \( ! -perm /022 -o -perm -1000 \))" ] || return 1
+  parent=$1
+  while [ "$parent" != / ]; do
+    parent=$(dirname "$parent")
+    [ -n "$(find -H "$parent" -maxdepth 0 \( -uid 0 -o -uid "$(id -u)" \) \( ! -perm /022 -o -perm -1000 \))" ] || return 1
   done
 }
 
-# One line for each version: the version, and what apt is told to install.
+# Prints one line per version: the version and the argument for apt-get install.
 candidates() {
   apt-cache policy sealgate | sed -n 's/^     \([0-9][^ ]*\) [1-9][0-9]*$/\1 sealgate=\1/p'
-  if [ ! -d "$packages" ] || ! is_guarded "$packages"; then return; fi
+  if [ ! -d "$packages" ] || ! is_protected "$packages"; then return; fi
   for file in "$packages"/*.deb; do
     case ${file##*/} in *[!A-Za-z0-9._+~%-]*) continue ;; esac
-    if [ ! -f "$file" ] || ! is_guarded "$file"; then continue; fi
-    # shellcheck disable=SC2016 # They are fields of dpkg.
+    if [ ! -f "$file" ] || ! is_protected "$file"; then continue; fi
+    # shellcheck disable=SC2016 # These are dpkg fields, not shell variables.
     dpkg-deb --show --showformat '${Package} ${Architecture} ${Version}\n' "$file" | while read -r name machine version; do
       if [ "$name" = sealgate ] && [ "$machine" = "$(dpkg --print-architecture)" ]; then echo "$version $file"; fi
     done
@@ -52,15 +52,15 @@ offers() {
   done
 }
 
-note() {
+record_state() {
   echo "$1" >"$state/last.new"
   sync "$state/last.new"
   mv "$state/last.new" "$state/last"
 }
 
-tell_last() {
+report_last() {
   [ -f "$state/last" ] || return 0
-  # While this holds the lock, no installation runs or begins.
+  # While this lock is held, no installation is running or can start.
   if flock --shared --nonblock 9; then is_over=yes; else is_over=no; fi
   read -r version begun end <"$state/last"
   if [ "$end" = running ] && [ $is_over = yes ]; then
@@ -83,14 +83,14 @@ install_offered() {
 
 install() {
   begun=$(date +%s%3N)
-  note "$1 $begun running"
-  echo "installs $2" >&2
-  (printf 'begun\nend\n') || true # Whether the caller is still there or not.
+  record_state "$1 $begun running"
+  echo "installing $2" >&2
+  (printf 'begun\nend\n') || true # Continue even if the caller has disconnected.
   end='done'
   DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get install --quiet --yes --only-upgrade --no-remove \
     --no-install-recommends -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confold \
     "$2" </dev/null >"$state/output" 2>&1 9>&- || end=failed
-  note "$1 $begun $end"
+  record_state "$1 $begun $end"
   cat "$state/output" >&2
   exit 0
 }
@@ -99,7 +99,7 @@ request=$(timeout 10 head -c 100 | head -n 1)
 exec 9>>"$state/lock"
 case $request in
 offers) offers | sed 's/ .*//; s/^/offer /' | sort -uV ;;
-last) tell_last ;;
+last) report_last ;;
 'install '*) install_offered ;;
 *) refuse "this is not understood" ;;
 esac

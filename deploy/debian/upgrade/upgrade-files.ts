@@ -1,4 +1,4 @@
-/** The files of the package by which operators install newer versions. They do nothing until the socket is enabled. */
+/** The package files that let operators install upgrades. They have no effect until the socket is enabled. */
 import { readFileSync } from 'node:fs';
 
 const file = (name: string, path: string, mode = 0o644) => ({

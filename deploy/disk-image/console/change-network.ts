@@ -1,6 +1,6 @@
 /**
- * Changes the network from a console. It writes the same files as the admin page does, but needs no gateway and makes no trial:
- * the console stays, whatever becomes of the network.
+ * Changes the network configuration from a console. It writes the same files as the admin UI, but needs no running
+ * gateway and no trial period, since a console stays reachable whatever happens to the network.
  */
 import { applyPlan, planChange, waitUntilApplied } from '#node/host/network/apply-network.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
@@ -9,7 +9,7 @@ import { readNetwork, runProgram } from '#node/host/network/read-network.ts';
 import { askNetwork, type Dialog } from './network-questions.ts';
 
 async function apply(change: NetworkChange): Promise<void> {
-  // That undoes a trial of the admin page now. Later it would undo this change, too.
+  // Revert any unconfirmed change from the admin UI now. If it were reverted later, this change would be lost too.
   await runProgram('/', 'systemctl', 'try-restart', 'sealgate-network');
   const { forth } = await planChange('/', change);
   const files = { [RESOLVED_FILE]: null, ...forth.files };
@@ -17,22 +17,22 @@ async function apply(change: NetworkChange): Promise<void> {
   await waitUntilApplied('/', change);
 }
 
-/** False: it has failed, and has said why. Rejects when the questions are broken off. */
+/** Returns false after printing the reason for a failure. Rejects if the user cancels. */
 export async function changeNetwork(dialogue: Dialog): Promise<boolean> {
   const { interfaces } = await readNetwork('/');
   if (interfaces.length === 0) {
     dialogue.say('No network card was found.');
     return false;
   }
-  dialogue.say('Ctrl-C leaves the network as it is.');
+  dialogue.say('Press Ctrl-C to leave the network unchanged.');
   const change = await askNetwork(dialogue, interfaces);
-  dialogue.say('One moment.');
+  dialogue.say('Please wait.');
   try {
     await apply(change);
   } catch (error) {
-    dialogue.say(`That did not work: ${(error as Error).message}`);
+    dialogue.say(`The change failed: ${(error as Error).message}`);
     return false;
   }
-  dialogue.say('The network is set.');
+  dialogue.say('The network is configured.');
   return true;
 }

@@ -1,6 +1,7 @@
 /**
- * Prepares a new gateway for its first visitor: a certificate for the admin page, and a password that must be changed at the first
- * sign-in. The password is kept until the log has another one for `admin`. After that none is ever made or shown here again.
+ * Prepares a new gateway for its first sign-in: a certificate for the admin UI, and an initial password that must be
+ * changed. The password is stored until the event log has a different one for `admin`. After that, no password is ever
+ * generated or shown here again.
  */
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -13,10 +14,10 @@ import { RUN_FOLDER } from './situation.ts';
 const FILE = '/var/lib/sealgate-console/first-visit.json';
 const STREAM = 'operator/admin';
 const REASON = 'first boot of the disk image';
-const CERTIFICATE_DAYS = '820'; // Apple's systems take at most 825.
+const CERTIFICATE_DAYS = '820'; // Apple systems accept at most 825.
 const DAY_MS = 86_400_000;
 
-/** `event`: the hash of the event that has set the password. */
+/** `event` is the hash of the event that set the password. */
 type Kept =
   | { stage: 'certificate' | 'password' | 'over' }
   | { stage: 'shown'; password: string; event: string };
@@ -24,7 +25,7 @@ type Kept =
 const kept = (): Kept => JSON.parse(readTextIfExists(FILE) ?? '{"stage":"certificate"}') as Kept;
 const keep = (next: Kept): void => writeDurable(FILE, JSON.stringify(next));
 
-/** The newest event that decides whether a password of `admin` is valid. */
+/** The latest event that affects the validity of the `admin` password. */
 async function newestEvent(): Promise<AuditRow | undefined> {
   const kinds = ['OperatorAdded', 'OperatorPasswordChanged', 'OperatorDisabled'];
   const rows = await gatewayCommand<AuditRow[]>('audit', '--search', STREAM, '--all');
@@ -32,12 +33,12 @@ async function newestEvent(): Promise<AuditRow | undefined> {
 }
 
 /**
- * Self-signed. One of the gateway's own authority would be replaced when the wizard sets host name and authority, and the browser
- * would drop the page in the middle of it.
+ * The certificate is self-signed. One from the gateway's own CA would be replaced when the wizard sets the host name
+ * and CA, and the browser would lose the page halfway through.
  */
 async function giveCertificate(): Promise<void> {
   const [certificate, key] = [`${RUN_FOLDER}/certificate.pem`, `${RUN_FOLDER}/key.pem`];
-  // Since yesterday: the clock of a new machine may be hours ahead.
+  // Backdated by a day, because a new machine's clock may be hours fast.
   const since = new Date(Date.now() - DAY_MS).toISOString().replace(/[-:T]|\.\d+/g, '');
   const extensions = [
     'subjectAltName=DNS:sealgate',
@@ -67,14 +68,17 @@ async function giveCertificate(): Promise<void> {
   }
 }
 
-/** Null: it is not valid any more. Rejects while the gateway is not ready; the next call goes on from there. */
+/**
+ * Returns null once the initial password is no longer valid. Rejects while the gateway is not ready; the next call
+ * resumes from there.
+ */
 export async function firstPassword(): Promise<string | null> {
   const now = kept();
   if (now.stage === 'over') return null;
   const event = await newestEvent();
   if (!event) throw new Error('the gateway has no operator yet');
   if (now.stage === 'shown' && event.hash === now.event) return now.password;
-  // Its own reason: the machine went off before it had kept the password.
+  // An event with our own reason means that the machine went down before the password was stored.
   const isUntouched = event.kind === 'OperatorAdded' || event.reason.startsWith(REASON);
   if (now.stage === 'shown' || !isUntouched) {
     keep({ stage: 'over' });
@@ -83,7 +87,7 @@ export async function firstPassword(): Promise<string | null> {
   if (now.stage === 'certificate') {
     await giveCertificate();
     keep({ stage: 'password' });
-    throw new Error('the admin page restarts with its certificate');
+    throw new Error('the admin UI is restarting with its new certificate');
   }
   const { password } = await gatewayCommand<{ password: string }>(
     'operators',

@@ -1,4 +1,4 @@
-/** `sealgate-console`: the screen and the serial console of the disk image. It runs as root (docs/install/disk-image.md). */
+/** `sealgate-console`: the disk image's screen and serial console. Runs as root (docs/install/disk-image.md). */
 import { changeNetwork } from './change-network.ts';
 import { showScreen } from './show-screen.ts';
 import { atTerminal } from './terminal.ts';
@@ -10,7 +10,7 @@ else if (word === 'screen') await showScreen();
 else if (word === 'network') process.exitCode = (await atTerminal(changeNetwork)) ? 0 : 1;
 else {
   console.error(
-    'sealgate-console network\n    asks for address, default gateway and DNS servers of this machine',
+    'sealgate-console network\n    prompts for the IP address, default gateway and DNS servers of this machine',
   );
   process.exitCode = 2;
 }

@@ -1,10 +1,10 @@
-/** The questions for the network. A wrong answer gets a message and the same question again. */
+/** Prompts for the network configuration. An invalid answer prints an error and repeats the prompt. */
 import { BlockList, isIPv4 } from 'node:net';
 import { type NetworkChange, networkChange } from '#node/host/network/network-change.ts';
 import type { LinkState } from '#node/host/network/read-network.ts';
 
 export interface Dialog {
-  /** Rejects when the questions are broken off. */
+  /** Rejects if the user cancels. */
   ask(query: string): Promise<string>;
   say(line: string): void;
 }
@@ -36,7 +36,7 @@ async function cardOf(dialogue: Dialog, cards: readonly Card[]): Promise<string>
   return chosen || usual;
 }
 
-/** The first and the last address of a network are no machine's, but in the smallest ones (RFC 3021). */
+/** The first and last address of a subnet are not host addresses, except in /31 and /32 networks (RFC 3021). */
 function isEdge(host: string, bits: number): boolean {
   const size = 2 ** (32 - bits);
   const place = host.split('.').reduce((sum, part) => sum * 256 + Number(part), 0) % size;
@@ -47,7 +47,7 @@ function addressProblem(name: string, range: string): string | null {
   const [host = '', bits] = range.split('/');
   const change = { interfaces: [{ name, dhcp: false, addresses: [range], routes: [] }] };
   if (!isIPv4(host) || !networkChange.safeParse(change).success)
-    return 'Type an IPv4 address of this machine with its prefix, as 192.0.2.10/24.';
+    return 'Type an IPv4 address of this machine with its prefix, such as 192.0.2.10/24.';
   return isEdge(host, Number(bits)) ? 'That is the address of the network, or its broadcast address.' : null;
 }
 
@@ -55,21 +55,21 @@ function routerProblem(range: string, router: string): string | null {
   const [host = '', bits] = range.split('/');
   const near = new BlockList();
   near.addSubnet(host, Number(bits));
-  if (!isIPv4(router)) return 'Type an IPv4 address, as 192.0.2.1.';
+  if (!isIPv4(router)) return 'Type an IPv4 address, such as 192.0.2.1.';
   if (router === host) return 'That is the address of this machine.';
   return near.check(router) && !isEdge(router, Number(bits))
     ? null
-    : `That is no machine in the network of ${range}.`;
+    : `That is not a host address in the network of ${range}.`;
 }
 
 const dnsOf = (response: string) => ({ servers: response.split(/[\s,]+/).filter(Boolean), search: [] });
 
-/** `cards`: at least one. Without `dns` in the answer, no DNS servers are wanted but those of DHCP. */
+/** `cards` must not be empty. If the result has no `dns`, only DNS servers from DHCP are used. */
 export async function askNetwork(dialogue: Dialog, cards: readonly Card[]): Promise<NetworkChange> {
   for (;;) {
     const name = await cardOf(dialogue, cards);
     const isDhcp = (response: string): boolean => response.toLowerCase() === 'dhcp';
-    const range = await answerTo(dialogue, 'Address (as 192.0.2.10/24, or dhcp)', (response) =>
+    const range = await answerTo(dialogue, 'Address (such as 192.0.2.10/24, or dhcp)', (response) =>
       isDhcp(response) ? null : addressProblem(name, response),
     );
     const dhcp = isDhcp(range);
@@ -80,7 +80,7 @@ export async function askNetwork(dialogue: Dialog, cards: readonly Card[]): Prom
         );
     const servers = await answerTo(
       dialogue,
-      `DNS servers (empty: ${dhcp ? 'those of DHCP' : 'none'})`,
+      `DNS servers (empty: ${dhcp ? 'from DHCP' : 'none'})`,
       (response) =>
         response === '' || networkChange.safeParse({ dns: dnsOf(response) }).success
           ? null

@@ -1,8 +1,8 @@
-/** The screen, for 80 columns and 24 lines of ASCII. Pure. */
+/** Renders the console screen as 80 columns by 24 lines of ASCII. Pure. */
 import type { AdminPage, Situation } from './situation.ts';
 
 const ADDRESSES_MAX = 4; // More would push the top off the screen.
-const HALF_CHARS = 48; // 16 of the fingerprint's 32 octets.
+const HALF_CHARS = 48; // 16 of the fingerprint's 32 bytes.
 
 function pageLines({ address, port, fingerprint }: AdminPage, addresses: readonly string[]): string[] {
   const hosts = ['0.0.0.0', '::'].includes(address) ? addresses.slice(0, ADDRESSES_MAX) : [address];
@@ -26,7 +26,7 @@ function situationLines(situation: Situation | null): string[] {
     return [
       `Address: ${addresses.slice(0, ADDRESSES_MAX).join(', ')}`,
       '',
-      'Waiting for the gateway. If this stays, log in and run:',
+      'Waiting for the gateway. If this persists, log in and run:',
       "    journalctl -u 'sealgate*'",
     ];
   if (!firstPassword) return pageLines(page, addresses);
@@ -34,15 +34,16 @@ function situationLines(situation: Situation | null): string[] {
     ...pageLines(page, addresses),
     '',
     `First sign-in: name admin, password ${firstPassword}`,
-    'You choose your own password there. Then the set-up wizard is offered.',
+    'You will be asked to choose a new password. The setup wizard follows.',
   ];
 }
 
 export function screenText(situation: Situation | null, hasRootPassword: boolean): string {
   const choices = hasRootPassword
-    ? ['l  log in (to change the network then: sealgate-console network)']
+    ? ['l  log in (to change the network, then run sealgate-console network)']
     : ['n  change the network', 'p  set a password for root, which locks this menu'];
-  const lines = ['Sealgate e-mail encryption gateway', '', ...situationLines(situation), '', ...choices, ''];
-  // The gateway's processes say some of it, and must not steer root's terminal.
+  const lines = ['Sealgate email encryption gateway', '', ...situationLines(situation), '', ...choices, ''];
+  // Some of this text comes from gateway processes, which must not be able to send control sequences to root's
+  // terminal.
   return lines.map((line) => `${line.replace(/[^ -~]/g, '?')}\n`).join('');
 }

@@ -1,6 +1,6 @@
 /**
- * A console: shows the situation, anew when it changes, and offers its menu. Until root has a password, whoever is at a console
- * owns the machine; afterwards the menu only leads to the login.
+ * Runs one console: shows the status, redraws it on changes, and offers a menu. Until root has a password, anyone at a
+ * console controls the machine. After that, the menu only leads to the login prompt.
  */
 import { changeNetwork } from './change-network.ts';
 import { hasRootPassword, setRootPassword } from './root-password.ts';
@@ -9,13 +9,13 @@ import { readSituation } from './situation.ts';
 import { atTerminal, type Terminal } from './terminal.ts';
 
 const POLL_MS = 1000;
-/** Screen and scrollback: a password that was shown is gone. */
+/** Clears the scrollback too, so that a displayed password cannot be recovered. */
 const CLEAR = '\x1b[H\x1b[2J\x1b[3J';
 
 const textNow = (): string => screenText(readSituation(), hasRootPassword());
 const needsAddress = (): boolean => readSituation()?.addresses.length === 0;
 
-/** Null: broken off, also as soon as `holds` is false. */
+/** Returns null if the user cancels, or as soon as `condition` becomes false. */
 async function asLongAs<T>(
   holds: () => boolean,
   talk: (terminal: Terminal) => Promise<T>,
@@ -35,7 +35,7 @@ async function networkDialogue(holds: () => boolean): Promise<void> {
   if ((await asLongAs(() => holds() && !hasRootPassword(), changeNetwork)) === false) await pause();
 }
 
-/** Resolves when somebody wants to log in. */
+/** Resolves when the user chooses to log in. */
 export async function showScreen(): Promise<void> {
   let hasAsked = false;
   for (;;) {
@@ -43,8 +43,8 @@ export async function showScreen(): Promise<void> {
     process.stdout.write(CLEAR);
     if (!hasAsked && needsAddress() && !hasRootPassword()) {
       hasAsked = true;
-      console.log('Sealgate e-mail encryption gateway\n\nThis machine has got no address by DHCP.');
-      // The other console may be quicker, or DHCP late.
+      console.log('Sealgate email encryption gateway\n\nThis machine did not get an address from DHCP.');
+      // The other console may finish first, or DHCP may respond late.
       await networkDialogue(needsAddress);
       continue;
     }

@@ -1,25 +1,25 @@
-/** What the consoles show. One process finds it out and writes it; each console reads it. */
+/** The status shown on the consoles. One process collects and writes it; each console reads it. */
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 
-/** In memory, and for root alone. */
+/** In memory, and accessible only to root. */
 export const RUN_FOLDER = '/run/sealgate-console';
 export const SITUATION_FILE = `${RUN_FOLDER}/situation.json`;
 
 export interface AdminPage {
   readonly address: string;
   readonly port: number;
-  /** SHA-256 of the certificate that it shows now; null: it speaks no TLS. */
+  /** The SHA-256 of the certificate currently served, or null without TLS. */
   readonly fingerprint: string | null;
 }
 
 export interface Situation {
-  /** IPv4, without the loopback. */
+  /** IPv4 addresses, excluding loopback. */
   readonly addresses: readonly string[];
-  /** Null: it does not answer, or is not ready for its first visitor. */
+  /** Null if the admin UI is not responding or not yet ready for the first sign-in. */
   readonly page: AdminPage | null;
   readonly firstPassword: string | null;
 }
 
-/** Null: the machine still waits for DHCP. */
+/** Returns null while the machine is waiting for DHCP. */
 export const readSituation = (): Situation | null =>
   JSON.parse(readTextIfExists(SITUATION_FILE) ?? 'null') as Situation | null;

@@ -1,14 +1,14 @@
-/** Questions at the terminal of this process. */
+/** Interactive prompts on this process's terminal. */
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import type { Dialog } from './network-questions.ts';
 
 export interface Terminal extends Dialog {
-  /** What is typed is not shown. */
+  /** Prompts without echoing the input. */
   askSecret(query: string): Promise<string>;
 }
 
-/** Null: broken off by Ctrl-C, Ctrl-D or `signal`. Afterwards the terminal is free for another program. */
+/** Returns null if cancelled by Ctrl-C, Ctrl-D or `signal`. Releases the terminal for other programs afterwards. */
 export async function atTerminal<T>(
   talk: (terminal: Terminal) => Promise<T>,
   signal?: AbortSignal,
@@ -27,14 +27,14 @@ export async function atTerminal<T>(
     historySize: 0,
     signal,
   });
-  // Keeps lines that are pasted before their question is asked.
+  // Buffers lines that are pasted before their prompt appears.
   const typed = lines[Symbol.asyncIterator]();
-  const brokenOff = new Error('broken off');
+  const brokenOff = new Error('cancelled');
   let isOpen = true;
   lines.once('close', () => {
     isOpen = false;
   });
-  lines.on('SIGTSTP', () => {}); // There is no shell that could bring it back.
+  lines.on('SIGTSTP', () => {}); // There is no shell to resume a suspended process.
   async function ask(query: string): Promise<string> {
     if (isOpen) {
       lines.setPrompt(query);

@@ -1,4 +1,7 @@
-/** Finds out what the consoles show. Once the first password is gone it starts no program and writes nothing, until something changes. */
+/**
+ * Collects the status for the consoles. Once the initial password is gone, it runs no commands and writes nothing until
+ * something changes.
+ */
 import { statSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -9,14 +12,14 @@ import { gatewayCommand } from './gateway-command.ts';
 import { type AdminPage, SITUATION_FILE, type Situation } from './situation.ts';
 
 const SETTINGS_FILE = '/etc/sealgate/sealgate.yaml';
-const SOON_MS = 3000; // While somebody waits for the screen.
+const SOON_MS = 3000; // While someone is waiting at the screen.
 const LATER_MS = 15_000;
 const ANSWER_MS = 20_000;
-const ASK_AGAIN_MS = 30_000; // A gateway that is starting needs the processor itself.
+const ASK_AGAIN_MS = 30_000; // A starting gateway needs the CPU.
 
 type Listener = Pick<AdminPage, 'address' | 'port'>;
 
-/** As the image comes. Where the page has moved, the gateway says so. */
+/** The image's default. If the admin UI has moved, the gateway reports its address. */
 const FIRST_LISTENER: Listener = { address: '0.0.0.0', port: 8080 };
 
 const ownAddresses = (): string[] =>
@@ -34,7 +37,7 @@ async function listenerOfPage(): Promise<Listener> {
   return { address: entry('web.address'), port: Number(entry('web.port')) };
 }
 
-/** Asks the page itself, so the fingerprint is the one that a browser gets. Null: it does not answer. */
+/** Connects to the admin UI, so that the fingerprint is the one a browser sees. Returns null if it does not respond. */
 function pageAt({ address, port }: Listener): Promise<AdminPage | null> {
   const host = ['0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address;
   return new Promise((resolve) => {

@@ -1,8 +1,9 @@
 /**
- * The proof of an erasure: a text for people, and below it the signed event that it is made of, as two lines of an export.
+ * A proof of erasure: a human-readable statement, followed by the signed event that it is generated from, as two export
+ * lines.
  *
- * The text is made anew from the event when it is checked, so not a word of it can be changed. Its frame is therefore a storage
- * format. That the event stands in the real log shows only a comparison with that log or an export of it.
+ * Verification regenerates the statement from the event, so no word of it can be changed. This makes its template a
+ * storage format. Only a comparison with the real log, or an export of it, shows that the event is part of that log.
  */
 import { createHash } from 'node:crypto';
 import { encodeCanonical, hashOf } from '#consensus/event-codec.ts';
@@ -19,7 +20,7 @@ export interface ProvenErasure {
   readonly event: StoredEvent;
 }
 
-/** `position`: of an AddressErased. */
+/** `position` must be that of an AddressErased event. */
 export async function erasureProof(
   ledger: Pick<LedgerPort, 'identity' | 'signers' | 'read'>,
   position: Position,
@@ -36,7 +37,7 @@ export async function erasureProof(
 
 function proofOf(clusterId: string, key: Uint8Array, event: StoredEvent): { address: string; text: string } {
   const erased = decodeEvent<ErasureEvent>(erasureDecider, event);
-  if (erased.type !== 'AddressErased') throw new Error('is not about an erasure that has ended');
+  if (erased.type !== 'AddressErased') throw new Error('is not about a completed erasure');
   const lines = [
     'Sealgate: statement of an erasure',
     '',
@@ -55,7 +56,7 @@ function proofOf(clusterId: string, key: Uint8Array, event: StoredEvent): { addr
   return { address: erased.address, text: lines.join('\n') };
 }
 
-/** What the file proves by itself, or in words what is wrong with it. */
+/** Returns what the file proves on its own, or a description of what is wrong with it. */
 export async function readErasureProof(text: string): Promise<ProvenErasure | { readonly problem: string }> {
   const [header = '', last = ''] = text.split(/(?<=\n)/).slice(-2);
   try {
@@ -66,7 +67,7 @@ export async function readErasureProof(text: string): Promise<ProvenErasure | { 
     const key = Buffer.from(keys[event.node] ?? '', 'base64url');
     const isWhole = hashOf(encodeCanonical(event)).equals(event.hash);
     if (!isWhole || !(await verifySignature(event, () => ed25519PublicKey(key))))
-      return { problem: 'its signature does not hold' };
+      return { problem: 'its signature is invalid' };
     const created = proofOf(clusterId, key, event);
     if (created.text !== text) return { problem: 'its text is not the one that was signed' };
     return { address: created.address, clusterId, event };

@@ -1,14 +1,14 @@
 /**
- * An exported log: JSON lines that say by themselves what they are, readable by a person and checkable by any program.
- * docs/reference/audit-export.md is its specification.
+ * The log export format: self-describing JSON lines that people can read and any program can verify. It is specified in
+ * docs/reference/audit-export.md.
  *
  *   {"format":"sealgate-log-export","version":1,"clusterId":…,"keys":{node: raw Ed25519 base64url}}
- *   {"event":{…}}                             one a line, in order
- *   {"checkpoint":{…}}                        behind the event it stands for
- *   {"end":{…}}                               the head as the ledger signed it for this export
+ *   {"event":{…}}                             one per line, in order
+ *   {"checkpoint":{…}}                        follows the event that it covers
+ *   {"end":{…}}                               the head, signed by the ledger for this export
  *
- * Every line is written in one way only (field order, no white space) and must read back to the same octets, so that a
- * changed octet cannot hide in the notation. A payload is text when it is UTF-8, base64url otherwise.
+ * Each line has one canonical form (fixed field order, no white space) and must round-trip to the same bytes, so that
+ * no change can hide in the notation. A payload is written as text if it is valid UTF-8, and as base64url otherwise.
  */
 import { z } from 'zod';
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -20,7 +20,7 @@ const FORMAT_VERSION = 1;
 const position = z.string().regex(/^\d{1,20}$/);
 const hex = z.string().regex(/^[0-9a-f]{64}$/);
 const bytes = z.string().regex(/^[A-Za-z0-9_-]*$/);
-/** Half a surrogate pair would be hashed as U+FFFD: two notations of one event. */
+/** A lone surrogate would be hashed as U+FFFD, giving one event two representations. */
 const wellFormed = z.string().refine((text) => text.isWellFormed());
 const count = z.number().int().nonnegative();
 
@@ -108,12 +108,12 @@ export function headLine(kind: 'checkpoint' | 'end', head: SignedHead): string {
   return `${JSON.stringify({ [kind]: written })}\n`;
 }
 
-/** Throws an Error that says what is wrong; `line` includes its line feed. */
+/** `line` includes its line feed. Throws an Error that describes the problem. */
 export function parseHeader(line: Buffer): ExportHeader {
   const header = headerSchema.safeParse(parsed(line));
   if (!header.success) throw new Error('is not the header of an exported log');
   const again = headerLine(header.data.clusterId, header.data.keys);
-  if (!Buffer.from(again).equals(line)) throw new Error('is not written as an exported log is');
+  if (!Buffer.from(again).equals(line)) throw new Error('is not in the canonical export format');
   return header.data;
 }
 
@@ -122,7 +122,7 @@ export function parseLine(line: Buffer): ExportLine {
   if (!read.success) throw new Error('is not a line of an exported log');
   const result = lineOf(read.data);
   const again = result.kind === 'event' ? eventLine(result.event) : headLine(result.kind, result.head);
-  if (!Buffer.from(again).equals(line)) throw new Error('is not written as an exported log is');
+  if (!Buffer.from(again).equals(line)) throw new Error('is not in the canonical export format');
   return result;
 }
 

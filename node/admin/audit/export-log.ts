@@ -1,7 +1,7 @@
 /**
- * Writes the whole log, up to the head of now, to a file for an auditor (export-format.ts).
+ * Exports the whole log, up to the current head, to a file for an auditor (export-format.ts).
  *
- * The file appears under its name when it is complete and synced. It holds what the log holds: secrets as ciphertext.
+ * The file appears under its final name only when it is complete and synced. As in the log, secrets are ciphertext.
  */
 import { open, rename, rm } from 'node:fs/promises';
 import type { Position } from '#consensus/event-log.ts';
@@ -13,12 +13,12 @@ import { readUntil } from './read-until.ts';
 const CHECKPOINTS_A_TIME = 100;
 const WRITE_CHARS = 1024 * 1024;
 
-/** What an export asks of the ledger. */
+/** The ledger operations that an export needs. */
 export type ExportSource = Pick<LedgerPort, 'identity' | 'signers' | 'read' | 'checkpoints' | 'signExport'>;
 
-/** Fit for JSON. */
+/** The JSON-serialisable result of an export. */
 export interface Exported {
-  /** Position of the last event, which is their number. */
+  /** The position of the last event, which equals the number of events. */
   readonly events: string;
   /** Hash of the last event, hex. */
   readonly head: string;
@@ -44,7 +44,7 @@ export async function exportLog(ledger: ExportSource, path: string): Promise<Exp
   }
 }
 
-/** The text of an export; in the end the head that it ends with. */
+/** Yields the export in chunks, and returns the signed head that ends it. */
 export async function* exportPieces(ledger: ExportSource): AsyncGenerator<string, SignedHead> {
   const { clusterId } = await ledger.identity();
   const head = await ledger.signExport();

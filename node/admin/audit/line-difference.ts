@@ -11,11 +11,12 @@ const EDITS_MAX = 4000;
 
 const linesOf = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));
 
-/** In the order of the texts. */
+/** Returns the changed lines in document order. */
 export function lineDifference(before: string, after: string): ChangedLine[] {
   const a = linesOf(before);
   const b = linesOf(after);
-  // Without the common ends, one large inserted block is reported exactly even beyond EDITS_MAX.
+  // Trim the common prefix and suffix first, so that one large inserted block is reported exactly even beyond
+  // EDITS_MAX.
   const shorter = Math.min(a.length, b.length);
   let head = 0;
   while (head < shorter && a[head] === b[head]) head += 1;

@@ -1,8 +1,8 @@
 /**
- * Read models that are folded from the first event up to a moment, and on to later ones. Between two pieces of the log the
- * process does its other work.
+ * Folds read models from the first event up to a given moment, and then on to later ones. Yields to the event loop
+ * between batches.
  *
- * Errors: `MomentError` when the log does not reach that far; EventFormatError when a newer program wrote the log.
+ * Throws `MomentError` if the log does not reach that far, and `EventFormatError` if a newer version wrote the log.
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -15,13 +15,13 @@ import { readUntil } from './read-until.ts';
 
 type ReadableLog = Pick<LedgerPort, 'read' | 'head'>;
 
-/** After each event: how many are folded, and how many there are at most. What it throws ends the fold. */
+/** Called after each event with the number folded and an upper bound on the total. Throwing aborts the fold. */
 type Tell = (progress: { readonly done: number; readonly total: number }) => void;
 
 export class LogFold {
   readonly models: ReadModels;
   readonly settings = new SettingStreams();
-  /** Of the last event that counts; null before the first. */
+  /** The time of the last event folded, or null before the first. */
   atMs: number | null = null;
   readonly #ledger: ReadableLog;
   readonly #tell: Tell;
@@ -32,7 +32,7 @@ export class LogFold {
     this.models = new ReadModels(texts);
   }
 
-  /** `on` is told each event after the models have it. */
+  /** `onEvent` is called for each event after it has been applied to the models. */
   async goOn(moment: Moment, on?: (event: StoredEvent) => void): Promise<void> {
     const head = (await this.#ledger.head()).position;
     const limit = moment ?? { position: head };

@@ -1,7 +1,7 @@
-/** A moment of the log, as the page, the API and the command line write it. */
+/** A point in the log's history, in the notation used by the admin UI, the API and the CLI. */
 import { z } from 'zod';
 
-/** With both: the log up to the position, and the clock at `atMs`. Null = now. */
+/** With both fields, the log is read up to `position` and the clock is set to `atMs`. Null means now. */
 export type Moment = { readonly position: bigint; readonly atMs?: number } | { readonly atMs: number } | null;
 
 export class MomentError extends Error {
@@ -11,18 +11,18 @@ export class MomentError extends Error {
 const POSITION = /^(?<position>\d{1,18})(?:@(?<time>.+))?$/;
 const TIME = z.union([z.iso.datetime({ offset: true }), z.iso.date()]);
 
-/** `now`, `812`, `2026-03-14` (its first moment in UTC), `2026-03-14T09:30:00Z` or `812@2026-03-14T09:30:00Z`. Throws MomentError. */
+/** Parses `now`, `812`, `2026-03-14` (midnight UTC), `2026-03-14T09:30:00Z` or `812@2026-03-14T09:30:00Z`. Throws MomentError. */
 export function readMoment(text: string): Moment {
   if (text === 'now') return null;
   const { position, time } = POSITION.exec(text)?.groups ?? { time: text };
   if (position !== undefined && time === undefined) return { position: BigInt(position) };
   if (time === undefined || !TIME.safeParse(time).success)
-    throw new MomentError('write a position of the log, or a time such as 2026-03-14T09:30:00Z');
+    throw new MomentError('enter a log position, or a time such as 2026-03-14T09:30:00Z');
   const atMs = Date.parse(time);
   return position === undefined ? { atMs } : { position: BigInt(position), atMs };
 }
 
-/** What `readMoment` reads. */
+/** The inverse of `readMoment`. */
 export function momentText(moment: Moment): string {
   if (moment === null) return 'now';
   const time = moment.atMs === undefined ? [] : [new Date(moment.atMs).toISOString()];

@@ -1,7 +1,7 @@
 /**
- * The gateway at a past moment, and what changed between two: folded from the log alone.
+ * The gateway's state at a past moment, and the changes between two moments, derived from the log alone.
  *
- * Errors: `MomentError` when the log does not reach that far; EventFormatError when a newer program wrote the log.
+ * Throws `MomentError` if the log does not reach that far, and `EventFormatError` if a newer version wrote the log.
  */
 import { setImmediate as othersFirst } from 'node:timers/promises';
 import {
@@ -16,14 +16,14 @@ import { type Moment, MomentError } from './moment.ts';
 import { type ChangeRow, RowCauses } from './row-causes.ts';
 
 export interface PastState extends GatewayState {
-  /** Of the last event that counts; null before the first. */
+  /** The time of the last event included, or null before the first. */
   readonly atMs: number | null;
 }
 
 export interface Changes {
   readonly from: PastState;
   readonly to: PastState;
-  /** `events`: those that made it, oldest first. */
+  /** `events` lists the events that caused each difference, oldest first. */
   readonly differences: readonly (RowDifference & { readonly events: readonly ChangeRow[] })[];
   /** The events after `from` up to `to`, grouped by stream, in the order in which the streams were first touched. */
   readonly streams: readonly { readonly stream: string; readonly events: readonly ChangeRow[] }[];
@@ -34,13 +34,13 @@ const stateOf = (fold: LogFold): PastState => ({
   atMs: fold.atMs,
 });
 
-/** `fold` has not passed that moment. */
+/** `fold` must not be past `moment`. */
 export async function stateAt(fold: LogFold, moment: Moment): Promise<PastState> {
   await fold.goOn(moment);
   return stateOf(fold);
 }
 
-/** `fold` has not passed `from`. */
+/** `fold` must not be past `from`. */
 export async function changesBetween(fold: LogFold, from: Moment, to: Moment): Promise<Changes> {
   const before = await stateAt(fold, from);
   if (to && !('position' in to) && to.atMs < (before.atMs ?? 0))

@@ -1,8 +1,8 @@
 /**
- * The log up to a point, as an auditor asks for it: up to a position, or up to a moment.
+ * Reads the log up to a position or a time.
  *
- * The moment is that of the commands. Gateways' clocks differ, so events are not strictly in their order: the answer
- * ends before the first event that is later than the moment.
+ * The time is that of the commands. Because gateway clocks differ, events are not strictly in time order. Reading stops
+ * before the first event that is later than the limit.
  */
 import type { Position, StoredEvent } from '#consensus/event-log.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

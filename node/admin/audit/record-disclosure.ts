@@ -1,10 +1,11 @@
 /**
- * Records that a secret was shown or data was taken out.
+ * Records that a secret was displayed or data was exported.
  *
- * It is given also while the log takes no changes: that is when an auditor needs an export, and an operator a token for another
- * gateway. The record then waits on stable storage, and is appended with its own time when the log takes it.
+ * Disclosures are allowed even while the log is read-only, since that is when an auditor needs an export or an operator
+ * needs a join token. The record is then kept on disk and appended, with its original time, once the log is writable.
  *
- * It also waits while the log has a format from before these records: a mere look must not close the way back to the older version.
+ * It is also kept on disk while the log's format predates these records, because merely viewing something must not
+ * prevent a downgrade.
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +23,7 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-const TIMEOUT_MS = 3000; // Somebody waits for the answer; a cluster that elects takes longer.
+const TIMEOUT_MS = 3000; // A user is waiting, and a leader election takes longer.
 const WAITING = /^unrecorded-[0-9a-f-]+\.json$/;
 
 export interface DisclosurePorts {
@@ -35,13 +36,13 @@ interface PendingDisclosure {
   readonly meta: CommandMeta;
 }
 
-/** The same request is recorded once. */
+/** Idempotent per request. */
 function append({ ledger }: DisclosurePorts, { disclosure, meta }: PendingDisclosure): Promise<void> {
   const draft = draftOf(disclosureDecider, disclosureStream(disclosure.what), disclosure, meta, 0);
   return appendWithRetry(ledger, [draft], 'any');
 }
 
-/** False: not now, or not for sure. */
+/** Returns false if the record was not appended, or if the outcome is unknown. */
 async function tryAppend(ports: DisclosurePorts, pending: PendingDisclosure): Promise<boolean> {
   try {
     if (!(await ports.ledger.status()).writable) return false;
@@ -55,7 +56,10 @@ async function tryAppend(ports: DisclosurePorts, pending: PendingDisclosure): Pr
   }
 }
 
-/** `meta.requestId`: a UUID. Rejects when neither the log nor the disk takes it: then nothing may be given. */
+/**
+ * `meta.requestId` must be a UUID. Rejects if neither the log nor the disk accepts the record; the caller must then
+ * disclose nothing.
+ */
 export async function recordDisclosure(
   ports: DisclosurePorts,
   output: Omit<Disclosure, 'at'>,
@@ -63,11 +67,11 @@ export async function recordDisclosure(
 ): Promise<void> {
   const pending = { disclosure: { ...output, at: meta.atMs }, meta };
   if (await Promise.race([tryAppend(ports, pending), wait(TIMEOUT_MS, false, { ref: false })])) return;
-  // Readable for `web`, also when root has given the command; the folder keeps others out.
+  // `web` must be able to read the file even if root ran the command. The folder's permissions keep others out.
   writeDurable(join(ports.layout.web, `unrecorded-${meta.requestId}.json`), JSON.stringify(pending), 0o644);
 }
 
-/** Appends the records that wait, if the log takes changes now. */
+/** Appends the pending records if the log is writable. */
 export async function recordWaitingDisclosures(ports: DisclosurePorts): Promise<void> {
   const { web } = ports.layout;
   const names = existsSync(web) ? readdirSync(web).filter((name) => WAITING.test(name)) : [];

@@ -1,8 +1,8 @@
 /**
- * Which events made a row of the gateway's state differ: who, when and why.
+ * Finds the events that changed a row of the gateway's state: who, when and why.
  *
- * Sections that grow with the company have a stream for each row, and get the events of that stream. All others are small: they
- * are looked at again after each event, and a row gets exactly the events that changed it.
+ * Sections that grow with the organisation have one stream per row, and a row gets that stream's events. The other
+ * sections are small. They are recomputed after each event, so a row gets exactly the events that changed it.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import {
@@ -26,7 +26,7 @@ export interface ChangeRow {
 const head = (id: string): string => id.slice(0, id.indexOf('/'));
 const tail = (id: string): string => id.slice(id.indexOf('/') + 1);
 
-/** The kind of stream of each large section, and the name below it for a row's id. */
+/** For each large section, its stream kind and a function that maps a row's id to the stream's name. */
 const LARGE: Partial<Record<StateSection, readonly [kind: string, nameOf?: (id: string) => string]>> = {
   mailDomains: ['mail-domain'],
   people: ['person'],
@@ -50,7 +50,7 @@ const LARGE: Partial<Record<StateSection, readonly [kind: string, nameOf?: (id: 
   pdfSignIns: ['pdf-access'],
   webmailAccounts: ['webmail-account'],
 };
-/** Streams that come by the thousand and are in no section: looking again after each would only cost time. */
+/** High-volume streams that affect no section. Recomputing after their events would only waste time. */
 const BUSY_KINDS = [
   'mail',
   'operator-session',
@@ -66,7 +66,7 @@ const BUSY_KINDS = [
 const LARGE_KINDS = new Set([...Object.values(LARGE).map(([kind]) => kind), ...BUSY_KINDS]);
 const SMALL = STATE_SECTIONS.filter((section) => !LARGE[section]);
 
-/** Made at the earlier moment, and told each event after it. */
+/** Create it at the earlier moment, then pass each later event to `note`. */
 export class RowCauses {
   /** Every event, by stream, in the order in which the streams were first touched. */
   readonly streams = new Map<string, ChangeRow[]>();
@@ -90,7 +90,7 @@ export class RowCauses {
     }
   }
 
-  /** Oldest first. */
+  /** The events that caused a difference, oldest first. */
   of({ section, id }: RowDifference): readonly ChangeRow[] {
     const large = LARGE[section];
     if (!large) return this.#exact.get(`${section} ${id}`) ?? [];

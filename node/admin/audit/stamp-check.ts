@@ -1,8 +1,8 @@
 /**
- * Checks the time stamps in an exported log, as its events come by: each has to be over a head that this very log has had.
+ * Verifies the timestamps in an exported log as its events are read. Each must cover a head that this log actually had.
  *
- * Anybody can make an authority of his own. So a stamp proves something only with `roots`, or when the auditor knows the
- * certificate that the report names. Revocation is not looked at: there is no network here.
+ * Anyone can run a timestamp authority, so a timestamp proves something only if `roots` is given or the auditor
+ * recognises the certificate in the report. Verification is offline, so revocation is not checked.
  */
 import { z } from 'zod';
 import { HASH_BYTES } from '#consensus/event-codec.ts';
@@ -23,9 +23,9 @@ const payloadSchema = z.object({
 });
 
 export interface StampOptions {
-  /** Certificates of the authorities whose stamps count; absent: any. */
+  /** The root certificates of trusted timestamp authorities. If absent, any authority is accepted. */
   readonly roots?: readonly X509Certificate[];
-  /** For each stamp that is right: the octets that it is over, and the token. */
+  /** Called for each valid timestamp with the text that it covers and its token. */
   onStamp?(position: string, text: string, token: Uint8Array): void;
 }
 
@@ -33,15 +33,15 @@ export interface StampsReport {
   readonly count: number;
   /** Events up to this position existed at that time. */
   readonly last: { readonly position: string; readonly atMs: number } | null;
-  /** With the SHA-256 of each one's certificate. */
+  /** The timestamp authorities, each with the SHA-256 of its certificate. */
   readonly authorities: readonly { readonly name: string; readonly fingerprint: string }[];
-  /** They were checked against roots. */
+  /** Whether the authorities were verified against trusted roots. */
   readonly areTrusted: boolean;
 }
 
 export class StampCheck {
   readonly #options: StampOptions;
-  /** Hashes of the events behind the last stamped head, by position / BLOCK_HASHES. */
+  /** The hashes of the events after the last timestamped head, keyed by position / BLOCK_HASHES. */
   readonly #blocks = new Map<number, Buffer>();
   readonly #authorities = new Map<string, string>();
   #count = 0;
@@ -51,7 +51,7 @@ export class StampCheck {
     this.#options = options;
   }
 
-  /** Every event, in order, when its hash is known to be right. Says what is wrong with it; null: nothing. */
+  /** Call for every event in order, once its hash is verified. Returns the problem, or null if there is none. */
   take(event: StoredEvent, clusterId: string): string | null {
     this.#placeOf(Number(event.position)).set(event.hash);
     return event.stream === STAMPS_STREAM && event.kind === 'CheckpointStamped'
@@ -71,7 +71,7 @@ export class StampCheck {
 
   #check(event: StoredEvent, clusterId: string): string | null {
     const output = payloadSchema.safeParse(jsonOf(event.payload)).data;
-    if (!output) return 'is no time stamp';
+    if (!output) return 'is not a time stamp';
     const position = Number(output.position);
     const isBetween = position > Number(this.#last?.position ?? 0) && position < event.position;
     if (!isBetween || this.#placeOf(position).toString('hex') !== output.hash)
@@ -79,7 +79,7 @@ export class StampCheck {
     const text = stampedText(clusterId, output);
     const token = Buffer.from(output.token, 'base64url');
     const stamp = readTimeStamp(token, Buffer.from(text));
-    if (!stamp) return 'has a time stamp that is not over this log';
+    if (!stamp) return 'has a time stamp that does not cover this log';
     const { certificate, certificates, atMs } = stamp;
     const name = nameText(certificate.subject);
     const { roots } = this.#options;
@@ -90,7 +90,7 @@ export class StampCheck {
       };
       const path = findPath(certificate, { ...pools, usage: 'time-stamp', atMs });
       if (!path.ok)
-        return `has a time stamp of ${name}, which the given authorities do not stand for (${path.problem})`;
+        return `has a time stamp from ${name}, which does not chain to the given CAs (${path.problem})`;
     }
     this.#authorities.set(certificate.sha256, name);
     this.#count += 1;
@@ -115,7 +115,7 @@ function readable(certificates: readonly Uint8Array[]): X509Certificate[] {
     try {
       return [readCertificate(der)];
     } catch {
-      return []; // Then no path leads through it.
+      return []; // No path can use an unparsable certificate.
     }
   });
 }

@@ -1,9 +1,9 @@
 /**
- * Checks an exported log, with nothing but the file: every hash, link and signature, every checkpoint and time stamp, and that it ends
- * where the ledger said it ends. Names the first position that is wrong.
+ * Verifies an exported log using only the file: every hash, link, signature, checkpoint and timestamp, and that it ends
+ * where the ledger said it does. Reports the first invalid position.
  *
- * Whoever holds a gateway's signing key can make another history. An auditor who knows the public keys from elsewhere
- * gives them as `publicKeys`; otherwise the report names the keys, to be compared by hand.
+ * Anyone with a gateway's signing key can forge a different history. An auditor who has the public keys from another
+ * source passes them as `publicKeys`. Otherwise the report lists the keys for manual comparison.
  */
 import { createHash, type KeyObject } from 'node:crypto';
 import { createReadStream } from 'node:fs';
@@ -14,22 +14,22 @@ import { ed25519PublicKey, type KeyRing, verifySignature } from '#consensus/sign
 import { type ExportHeader, parseHeader, parseLine } from './export-format.ts';
 import { StampCheck, type StampOptions, type StampsReport } from './stamp-check.ts';
 
-const LINE_BYTES_MAX = 16 * 1024 * 1024; // A payload of 1 MiB is at most six times as long in JSON.
+const LINE_BYTES_MAX = 16 * 1024 * 1024; // A 1 MiB payload grows at most sixfold in JSON.
 const ED25519_BYTES = 32;
 
-/** Fit for JSON: positions are decimal text. */
+/** JSON-serialisable: positions are decimal strings. */
 export interface AuditReport {
   readonly ok: boolean;
   readonly clusterId: string;
-  /** Node, and SHA-256 of its raw public key in hex: to be compared with what the gateway itself shows. */
+  /** Each node with the hex SHA-256 of its raw public key, for comparison with what the gateway shows. */
   readonly keys: readonly { readonly node: string; readonly fingerprint: string }[];
-  /** Events and checkpoints that were found right. */
+  /** The number of events and checkpoints that were verified. */
   readonly events: string;
   readonly checkpoints: number;
   readonly stamps: StampsReport;
-  /** When the ledger signed the end of this file; null when there is no such end. */
+  /** When the ledger signed the end of this file, or null if the signed end is missing. */
   readonly exportedAtMs: number | null;
-  /** Null when all is right. Position 0 is the header. */
+  /** Null if the export is valid. Position 0 is the header. */
   readonly firstWrong: {
     readonly position: string;
     readonly line: number;
@@ -38,9 +38,9 @@ export interface AuditReport {
 }
 
 export interface VerifyOptions extends StampOptions {
-  /** Node id → raw Ed25519 public key in base64url, known from elsewhere. */
+  /** Raw Ed25519 public keys in base64url by node id, obtained from another source. */
   readonly publicKeys?: Readonly<Record<string, string>>;
-  /** For each event that is right, as far as the file has been read. */
+  /** Called for each event that is valid so far; a later line may still fail. */
   onEvent?(event: StoredEvent): void;
 }
 
@@ -54,7 +54,7 @@ export async function verifyExport(path: string, options: VerifyOptions = {}): P
   return check.report();
 }
 
-/** What is wrong with an event or a head; without a position it is the one that was to come. */
+/** A problem with an event or head. Without a position, it refers to the next expected event. */
 class Wrong extends Error {
   readonly position: Position | undefined;
   constructor(problem: string, position?: Position) {
@@ -110,7 +110,7 @@ class ExportCheck {
     };
   }
 
-  /** What is wrong is at the position that was to come, or at the header. */
+  /** By default the problem is at the next expected position, or in the header. */
   #fail(problem: string, position: Position = this.#header ? this.#position + 1n : 0n): void {
     this.wrong = { position: String(position), line: this.#line, problem };
   }
@@ -119,10 +119,10 @@ class ExportCheck {
     const known = new Map<string, KeyObject>();
     for (const [node, raw] of Object.entries(header.keys)) {
       const expected = this.#options.publicKeys?.[node];
-      if (this.#options.publicKeys && expected !== raw) throw new Error(`holds another key of ${node}`);
+      if (this.#options.publicKeys && expected !== raw) throw new Error(`holds a different key for ${node}`);
       const bytes = Buffer.from(raw, 'base64url');
       if (bytes.length !== ED25519_BYTES || bytes.toString('base64url') !== raw) {
-        throw new Error(`holds no Ed25519 key of ${node}`);
+        throw new Error(`holds no Ed25519 key for ${node}`);
       }
       known.set(node, ed25519PublicKey(bytes));
     }
@@ -131,7 +131,7 @@ class ExportCheck {
   }
 
   async #take(bytes: Buffer): Promise<void> {
-    if (this.#end) throw new Wrong('something follows the signed end', this.#position);
+    if (this.#end) throw new Wrong('there is data after the signed end', this.#position);
     const line = parseLine(bytes);
     if (line.kind === 'event') await this.#takeEvent(line.event);
     else this.#takeHead(line.kind, line.head);
@@ -140,13 +140,13 @@ class ExportCheck {
   async #takeEvent(event: StoredEvent): Promise<void> {
     const expected = this.#position + 1n;
     if (event.position !== expected) {
-      throw new Wrong(`event ${expected} is not there, ${event.position} stands in its place`);
+      throw new Wrong(`event ${expected} is missing; found event ${event.position} instead`);
     }
     if (Buffer.compare(event.prev, this.#hash) !== 0) throw new Wrong('does not follow the event before it');
     if (Buffer.compare(hashOf(encodeCanonical(event)), event.hash) !== 0) {
-      throw new Wrong('does not have its hash');
+      throw new Wrong('does not match its hash');
     }
-    if (event.generation < this.#generation) throw new Wrong('is of an older generation');
+    if (event.generation < this.#generation) throw new Wrong('is from an older generation');
     if (!(await verifySignature(event, this.#keys))) throw new Wrong(`is not signed by ${event.node}`);
     const problem = this.#stamps.take(event, this.#header?.clusterId ?? '');
     if (problem !== null) throw new Wrong(problem);
@@ -159,7 +159,7 @@ class ExportCheck {
   #takeHead(kind: 'checkpoint' | 'end', head: SignedHead): void {
     const what = kind === 'end' ? 'the signed end' : 'a checkpoint';
     const at = this.#position;
-    // An end that is further on tells of events that are not in the file.
+    // A head beyond the current position refers to events that are not in the file.
     if (head.position > at)
       throw new Wrong(`events ${at + 1n} to ${head.position} are missing before ${what}`);
     const fits =
@@ -167,14 +167,14 @@ class ExportCheck {
       head.generation === this.#generation &&
       head.clusterId === this.#header?.clusterId &&
       Buffer.compare(head.hash, this.#hash) === 0;
-    if (!fits) throw new Wrong(`${what} is not of this log`, at);
+    if (!fits) throw new Wrong(`${what} does not belong to this log`, at);
     if (!verifySignedHead(head, this.#keys)) throw new Wrong(`${what} is not signed by ${head.node}`, at);
     if (kind === 'end') this.#end = head;
     else this.#checkpoints += 1;
   }
 }
 
-/** Lines with their line feed; the last one perhaps without. */
+/** Yields lines including their line feed, which the last line may lack. */
 async function* linesOf(path: string): AsyncGenerator<Buffer> {
   let parts: Buffer[] = [];
   let bytes = 0;
@@ -188,7 +188,7 @@ async function* linesOf(path: string): AsyncGenerator<Buffer> {
     }
     const rest = chunk.subarray(at);
     bytes += rest.length;
-    if (rest.length > 0 && bytes <= LINE_BYTES_MAX) parts.push(rest); // A longer one is cut, and wrong for it.
+    if (rest.length > 0 && bytes <= LINE_BYTES_MAX) parts.push(rest); // A longer line is truncated, and so fails verification.
   }
   if (parts.length > 0) yield Buffer.concat(parts);
 }

@@ -1,11 +1,12 @@
 /**
- * Which files of the data folder a backup takes, and in which order, while mail flows.
+ * Decides which files of the data folder go into a backup, and in what order, while mail is flowing.
  *
- * A mail moves hold ▶ spool ▶ hold or queue, and is in its next place before it leaves the last one. So the folders are read
- * in that order: a mail may be taken twice, but is not missed. The marks of delivery are read behind the queue, so that
- * what has left meanwhile is not sent again. Then all is looked through once more, for reports that those marks rely on.
+ * A message moves hold ▶ spool ▶ hold or queue, and reaches the next folder before it leaves the previous one. Reading
+ * the folders in that order may copy a message twice but never misses one. Delivery markers are read after the queue,
+ * so that messages delivered in the meantime are not sent again. The mail folders are then scanned once more, for
+ * reports that those markers depend on.
  *
- * Whatever is not named here as left out is taken: a new kind of file is in the backup without anybody thinking of it.
+ * Everything that is not explicitly excluded is included, so new kinds of file are backed up automatically.
  */
 import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +14,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 
 export const MAIL_FILE = '.sgf';
 
-/** In the direction in which mail flows. */
+/** In the order in which messages move through them. */
 export const mailFolders = (layout: Layout): string[] => [
   layout.portalReady,
   layout.webmailPosts,
@@ -28,29 +29,32 @@ export const mailFolders = (layout: Layout): string[] => [
 function leftOut(layout: Layout): ReadonlySet<string> {
   const { root, ledger, web } = layout;
   return new Set([
-    // Of the processes that run now, and of this machine.
+    // Specific to the running processes or to this machine.
     ...[join(root, 'run'), join(root, 'lost+found'), layout.owners, layout.unpacked, layout.restored],
     ...[layout.sendFence, layout.receivePolicyUntil],
     layout.queueRequests,
     layout.levels,
-    // The log comes from `ledger`, at one position. An old copy of the engine could undo changes.
+    // The log is copied through `ledger`, at a single position. A stale copy of etcd's data could undo changes.
     ...['log', 'head', 'open', 'snapshots', 'rebuilt'].map((name) => join(ledger, name)),
     layout.etcd,
-    // Made again.
+    // Can be rebuilt.
     ...[join(root, 'cache'), join(root, 'models'), join(web, 'trace-index'), join(web, 'trace-copies')],
-    // Not accepted yet, or ended.
+    // Messages that are not yet accepted, or already finished.
     ...[layout.spoolIncoming, layout.spoolSpare, layout.scratch, layout.queueIncoming, layout.queueSpare],
     ...[layout.webmailIncoming, layout.webmailSpare, layout.portalIncoming, layout.portalSpare],
     ...[layout.portalBackendIncoming, layout.webmailWritten],
-    // May hold keys that have been erased since.
+    // May contain keys that have since been erased.
     ...[join(root, 'diverged'), join(web, 'imports')],
   ]);
 }
 
-/** Drafts of files, and whole data folders that were put aside. */
+/** Temporary files, and whole data folders that were set aside. */
 const PASSING = /\.(tmp|new)$|^before-join-/;
 
-/** Paths; each folder is listed when its turn has come. Those of mails come again and again: the caller takes each once. */
+/**
+ * Yields paths, listing each folder only when it is reached. Message files can be yielded repeatedly; the caller copies
+ * each once.
+ */
 export function* dataFiles(layout: Layout): Generator<string> {
   const never = leftOut(layout);
   const messages = mailFolders(layout);
@@ -69,7 +73,7 @@ export function* filesBelow(folder: string, never: ReadonlySet<string> = new Set
   }
 }
 
-/** An operator may have put a part on another disk. A circle of links ends with ELOOP. */
+/** Follows a symbolic link, since an operator may have moved part of the data to another disk. A cycle fails with ELOOP. */
 function* linked(path: string, never: ReadonlySet<string>): Generator<string> {
   const target = statSync(path, { throwIfNoEntry: false });
   if (target?.isFile()) yield path;

@@ -1,9 +1,9 @@
-/** What `web` and the process of one backup (job.ts) tell each other, beside the encrypted octets on the pipes. */
+/** The messages between `web` and the backup process (job.ts). The encrypted data travels separately, over pipes. */
 import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
 
 export interface JobRequest {
   readonly data: string;
-  /** Null: a try-out without a file. */
+  /** Null in demo mode without a settings file. */
   readonly settingsFile: string | null;
   readonly name: string;
   readonly madeAtMs: number;
@@ -11,9 +11,9 @@ export interface JobRequest {
 }
 
 export type JobMessage =
-  /** Only of a service: it has the order. */
+  /** Sent only by the systemd service, to acknowledge the request. */
   | { readonly kind: 'begun' }
-  /** All of the backup is on standard output, which is closed. */
+  /** The whole backup has been written to standard output, which is now closed. */
   | { readonly kind: 'written' }
   | { readonly kind: 'proved'; readonly proof: BackupProof }
   | { readonly kind: 'problem'; readonly problem: string };

@@ -1,6 +1,7 @@
 /**
- * The process of one backup as `web` holds it: a child, or in the Debian package a service with a user of its own, so that `web`
- * itself can read no key. The service gets two connections: one for messages, one for the octets.
+ * The handle that `web` has on a backup process. The process is a child or, in the Debian package, a service with its
+ * own user, so that `web` itself cannot read any key. The service gets two connections: one for messages and one for
+ * data.
  */
 import { spawn } from 'node:child_process';
 import { EventEmitter, on, once } from 'node:events';
@@ -17,7 +18,7 @@ import { connectToUnit, isPackaged } from '#node/platform/runtime/unit.ts';
 import type { JobMessage, JobRequest } from './job-messages.ts';
 
 const PROGRAM = fileURLToPath(new URL('./job.ts', import.meta.url));
-/** A connection that comes while the service of the last backup is ending is closed unanswered. */
+/** A connection made while the previous backup's service is still exiting is closed without a response. */
 const TRIES = 20;
 const AGAIN_MS = 250;
 
@@ -25,11 +26,11 @@ export interface JobProcess {
   readonly news: AsyncIterator<[JobMessage]>;
   readonly output: Readable;
   readonly input: Writable;
-  /** Nothing of its test is left then. */
+  /** Stops the process and removes the files of its restore test. */
   end(): Promise<void>;
 }
 
-/** Of a test that a power cut has ended. The service's folder is cleared by systemd. */
+/** Removes what a restore test left behind after a power failure. For the service, systemd does this. */
 export function clearJobFolder(data: string): void {
   if (!isPackaged()) rmSync(layoutOf(data).unpacked, { recursive: true, force: true });
 }
@@ -49,9 +50,9 @@ async function jobChild(order: JobRequest, signal: AbortSignal): Promise<JobProc
     child.once('exit', resolve).on('error', () => child.pid ?? resolve(null)),
   );
   const notification = on(child, 'message', { close: ['disconnect'] }) as AsyncIterator<[JobMessage]>;
-  // At once: Node throws away the output of a child that has ended while nobody reads.
+  // Attach a listener immediately: Node discards the unread output of a child that has exited.
   const output = child.stdout!.on('readable', () => {});
-  child.send(order, () => {}); // If it has died, the missing news say so.
+  child.send(order, () => {}); // If the child has died, the missing response reveals it.
   return {
     news: notification,
     output,
@@ -67,7 +68,7 @@ async function jobChild(order: JobRequest, signal: AbortSignal): Promise<JobProc
 async function jobUnit(order: JobRequest, signal: AbortSignal): Promise<JobProcess> {
   for (let tries = 0; tries < TRIES; tries += 1) {
     const emitter = new EventEmitter();
-    const notification = on(emitter, 'news', { close: ['close'] }) as AsyncIterator<[JobMessage]>;
+    const notification = on(emitter, 'message', { close: ['close'] }) as AsyncIterator<[JobMessage]>;
     const messages = await called();
     const bytes = await called();
     const end = async (): Promise<void> => {
@@ -76,12 +77,12 @@ async function jobUnit(order: JobRequest, signal: AbortSignal): Promise<JobProce
       bytes.destroy();
     };
     signal.addEventListener('abort', end);
-    // Each half for itself: who has read a socket to its end has closed it.
+    // Decouple the two directions, because reading a socket to its end closes it.
     const output = bytes.pipe(new PassThrough());
     bytes.on('close', () => output.end());
     messages.on(
       'data',
-      frameReader((message) => emitter.emit('news', message)),
+      frameReader((message) => emitter.emit('message', message)),
     );
     messages.on('end', () => messages.destroy()).on('close', () => emitter.emit('close'));
     messages.write(encodeFrame(order));
@@ -90,13 +91,13 @@ async function jobUnit(order: JobRequest, signal: AbortSignal): Promise<JobProce
     await end();
     await wait(AGAIN_MS, null, { signal });
   }
-  throw new BackupError('The service of the backup does not start. See journalctl -u sealgate-backup.');
+  throw new BackupError('The backup service does not start. See journalctl -u sealgate-backup.');
 }
 
 async function called(): Promise<Socket> {
   const socket = connectToUnit('backup');
   await once(socket, 'connect').catch((error: Error) => {
-    throw new BackupError(`The service of the backup cannot be started: ${error.message}`);
+    throw new BackupError(`The backup service cannot be started: ${error.message}`);
   });
-  return socket.on('error', () => {}); // The close follows, and the missing news say so.
+  return socket.on('error', () => {}); // The socket then closes, and the missing response reveals the failure.
 }

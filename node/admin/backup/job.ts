@@ -1,10 +1,10 @@
 /**
- * The process of one backup. `web` starts it, and sees only encrypted octets: this one reads the gateway's keys, and opens no
- * connection but to `ledger`.
+ * The process that makes one backup. `web` starts it and sees only encrypted data. This process reads the gateway's
+ * keys, and connects to nothing but `ledger`.
  *
- *   order ─▶ backup to standard output ─▶ (`web` stores it, and fetches it back) ─▶ restore test from standard input ─▶ end
+ *   request ─▶ backup to standard output ─▶ (`web` stores it and fetches it back) ─▶ restore test from standard input ─▶ exit
  *
- * The backup is encrypted to one more key, which is made here and ends with this process. So the stored file can be
+ * The backup is also encrypted to an ephemeral key that exists only in this process. This allows the stored file to be
  * tested although the gateway never has an operator's private key.
  */
 import { once } from 'node:events';
@@ -35,7 +35,7 @@ interface Ends {
 
 async function run({ order, input, output, tell: notify }: Ends): Promise<void> {
   const { data, settingsFile, name, madeAtMs, publicKeys } = order;
-  // As the file is now: it may have been changed since the gateway started.
+  // Read the settings afresh, since they may have changed after the gateway started.
   const settings =
     settingsFile === null ? { ...settingsSchema.parse({}), data } : loadSettings(settingsFile, data);
   const own = await newAgeKey();
@@ -52,16 +52,16 @@ async function run({ order, input, output, tell: notify }: Ends): Promise<void> 
   await notify({ kind: 'proved', proof: await verifyBackup(unpackedLayout(unpacked), manifest) });
 }
 
-/** A test must not take the room that mail needs. */
+/** The restore test must not use up disk space that mail needs. */
 function refuseFullDisk({ data, receive }: Settings, plainBytes: number): void {
   const { bavail, bsize } = statfsSync(data);
   const neededBytes = plainBytes + 2 * receive.freeBytesMin;
   if (bavail * bsize >= neededBytes) return;
   const megabytes = Math.ceil(neededBytes / MEGABYTE);
-  throw new BackupError(`The test needs ${megabytes} MB of free space in ${data}. Make room.`);
+  throw new BackupError(`The test needs ${megabytes} MB of free space in ${data}. Free up some space.`);
 }
 
-/** What is unpacked holds keys that may be erased later: it goes also when `web` has died. */
+/** The unpacked files contain keys that may be erased later, so they are removed even if `web` dies. */
 async function asChild(): Promise<Ends> {
   const [order] = (await once(process, 'message')) as [JobRequest];
   process.once('disconnect', () => {
@@ -73,7 +73,7 @@ async function asChild(): Promise<Ends> {
   return { order, input: process.stdin, output: process.stdout, tell: notify };
 }
 
-/** systemd removes what is unpacked. */
+/** systemd removes the unpacked files. */
 async function asUnit(): Promise<Ends> {
   const [messages, bytes] = (await unitCallers(2)) as [Socket, Socket];
   messages.once('end', () => process.exit(0)).once('close', () => process.exit(0));

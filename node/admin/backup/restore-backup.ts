@@ -1,7 +1,7 @@
 /**
- * Makes a gateway's data folder and its settings of a backup.
+ * Restores a gateway's data folder and settings from a backup.
  *
- * All is unpacked and proved in a folder of its own first. Only then is anything put in place, so a backup that is refused
+ * Everything is first unpacked and verified in a staging folder, and only then moved into place, so a rejected backup
  * leaves nothing behind.
  */
 
@@ -22,7 +22,7 @@ import { type SealedBackup, unpackBackup, unpackedLayout } from './unpack-backup
 import { verifyBackup } from './verify-backup.ts';
 
 export interface RestoreRequest extends SealedBackup {
-  /** The fingerprint that the backup must be signed by; null: any, and the caller shows it. */
+  /** The fingerprint of the required signer. If null, any signer is accepted and the caller displays it. */
   readonly signer: string | null;
 }
 
@@ -33,14 +33,14 @@ export interface VerifiedBackup {
   readonly isMember: boolean;
 }
 
-/** The file `restored` of the layout. */
+/** The content of the layout's `restored` file. */
 export interface RestoreNote {
   readonly name: string;
   readonly atMs: number;
   readonly withMail: boolean;
 }
 
-/** Unpacks it into `folder`, which the caller removes. */
+/** Unpacks the backup into `folder` and verifies it. The caller removes the folder. */
 export async function verifiedBackup(
   order: RestoreRequest,
   folder: string,
@@ -50,7 +50,7 @@ export async function verifiedBackup(
   const signer = signerFingerprint(Buffer.from(manifest.publicKey, 'base64url'));
   if (order.signer !== null && order.signer !== signer) {
     throw new BackupError(
-      `This backup is signed by ${signer}, not by ${order.signer}. It is of another gateway, or somebody else made it.`,
+      `This backup is signed by ${signer}, not by ${order.signer}. It belongs to another gateway, or someone else created it.`,
     );
   }
   const layout = unpackedLayout(folder);
@@ -83,10 +83,10 @@ export async function restoreBackup(
   }
 }
 
-/** Holds the lock of `sealgate start` until this process ends. */
+/** Takes the lock of `sealgate start` and holds it until this process exits. */
 function takeEmptyFolder({ root, owners, unpacked }: Layout): void {
   const inUse = new BackupError(
-    `Sealgate runs on the data folder ${root}. Stop it, or name an empty folder: --data`,
+    `Sealgate is running on the data folder ${root}. Stop it, or specify an empty folder with --data.`,
   );
   if (isLocked(root, 'start') || isLocked(root, 'ledger')) throw inUse;
   mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
@@ -94,7 +94,7 @@ function takeEmptyFolder({ root, owners, unpacked }: Layout): void {
   const [found] = readdirSync(root).filter((name) => !harmless.includes(name));
   if (found !== undefined) {
     throw new BackupError(
-      `The data folder ${root} is not empty (${found}). Move what is in it away, or name an empty folder: --data`,
+      `The data folder ${root} is not empty (${found}). Move its contents elsewhere, or specify an empty folder with --data.`,
     );
   }
   if (statSync(root).uid !== process.getuid?.()) {
@@ -105,7 +105,7 @@ function takeEmptyFolder({ root, owners, unpacked }: Layout): void {
   if (!takeLock(root, 'start', false)) throw inUse;
 }
 
-/** Also the copies of other gateways' mails, which this one would deliver after `cluster recover`. */
+/** Also drops the shadow copies of other gateways' messages, which this one would deliver after `cluster recover`. */
 function dropMail(layout: Layout): void {
   const copies = existsSync(layout.shadow) ? readdirSync(layout.shadow, { withFileTypes: true }) : [];
   const folders = [

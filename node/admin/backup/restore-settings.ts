@@ -1,8 +1,8 @@
 /**
- * Puts `sealgate.yaml` of an unpacked backup in place, with the files that it names.
+ * Restores `sealgate.yaml` from an unpacked backup, along with the files that it references.
  *
- * A backup never says where something is written. A named file that this machine has already, with the same content, stays
- * where it is. Any other goes into a new folder beside the settings, and its entry is changed.
+ * A backup never controls where a file is written. A referenced file that already exists here with the same content
+ * stays in place. Any other goes into a new folder next to the settings, and its setting is updated.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -14,13 +14,13 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 export interface RestoredSettings {
   readonly file: string;
-  /** Where the file is kept that was there before. */
+  /** Where the previous settings file was saved. */
   readonly before: string | null;
-  /** Entries that name another path than in the backup. */
+  /** Settings whose path differs from the one in the backup. */
   readonly changed: readonly { readonly entry: string; readonly path: string }[];
 }
 
-/** Null: the backup is of a try-out, which has no file. */
+/** Returns null for a backup made in demo mode without a settings file. */
 export function restoreSettings(
   unpacked: string,
   { named }: Manifest,
@@ -31,7 +31,7 @@ export function restoreSettings(
   const folder = dirname(settingsFile);
   mkdirSync(folder, { recursive: true });
   const { text } = readSettingsText(saved, ENTRY.settings);
-  // A copy without anchors takes a change of one entry, wherever its value came from.
+  // Expand YAML anchors, so that a single setting can be changed wherever its value came from.
   const written = parseDocument(yamlSource(text));
   const hasAnchors = /(^|\s)\*[\w-]+\s*($|[,\]}#])/m.test(text);
   const document = hasAnchors ? parseDocument(JSON.stringify(written.toJS(), null, 2)) : written;
@@ -44,7 +44,7 @@ export function restoreSettings(
   let filesFolder: string | null = null;
   for (const [at, { entry, path, inData }] of named.entries()) {
     const now = resolve(folder, String(document.getIn(entry)));
-    // It comes back with the data folder, and is renewed only there: an uploaded certificate, or one by ACME.
+    // An uploaded or ACME certificate is restored with the data folder, and is renewed only there.
     if (inData !== undefined && existsSync(join(unpacked, ENTRY.data, inData))) {
       if (now !== join(data, inData)) change(entry, join(data, inData));
       continue;

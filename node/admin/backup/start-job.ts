@@ -1,4 +1,4 @@
-/** Starts the process of one backup (job.ts), and passes its encrypted octets on. */
+/** Starts a backup process (job.ts) and relays its encrypted output. */
 import { pipeline } from 'node:stream/promises';
 import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
@@ -6,11 +6,11 @@ import type { JobMessage, JobRequest } from './job-messages.ts';
 import { jobProcess } from './job-process.ts';
 
 export interface BackupJob {
-  /** Ends without an error only when the backup is complete. */
+  /** Finishes without an error only if the backup is complete. */
   written(): AsyncIterable<Uint8Array>;
-  /** Restores what has come back from the store into a scratch folder. */
+  /** Restores the backup, as fetched from the store, into a scratch folder. */
   test(stored: AsyncIterable<Uint8Array>): Promise<BackupProof>;
-  /** Ends the process, and removes the scratch folder. */
+  /** Stops the process and removes the scratch folder. */
   end(): Promise<void>;
 }
 
@@ -20,7 +20,7 @@ export async function startJob(order: JobRequest, signal: AbortSignal): Promise<
   async function notification(): Promise<JobMessage> {
     const [message] = ((await messages.next()).value ?? []) as [JobMessage?];
     if (!message)
-      throw new BackupError('The process of the backup ended early. Read the log messages of web.');
+      throw new BackupError('The backup process exited early. See the log of the web process.');
     if (message.kind === 'problem') throw new BackupError(message.problem);
     return message;
   }
@@ -40,11 +40,11 @@ export async function startJob(order: JobRequest, signal: AbortSignal): Promise<
           throw error;
         }
       }
-      // A pipe breaks when the process has found a fault, which it tells.
+      // The pipe breaks if the process finds a fault, which it then reports in a message.
       await pipeline(watched(), input).catch(() => {});
       if (storeError) throw storeError;
       const message = await notification();
-      if (message.kind !== 'proved') throw new Error(`the process of the backup said ${message.kind}`);
+      if (message.kind !== 'proved') throw new Error(`unexpected message from the backup process: ${message.kind}`);
       return message.proof;
     },
     end,

@@ -1,7 +1,8 @@
 /**
- * Unpacks a backup into a folder of its own: `data/` as a data folder, `settings/` beside it.
+ * Unpacks a backup into a staging folder: `data/` as a data folder, and `settings/` next to it.
  *
- * Until the manifest at its end is checked, the content is a stranger's: it is only written, and only below that folder.
+ * The content is untrusted until the manifest at its end has been verified. It is only written, and only inside that
+ * folder.
  */
 
 import { createWriteStream, mkdirSync, rmSync, utimesSync } from 'node:fs';
@@ -16,7 +17,7 @@ import { type TarEntry, TarReader } from '#node/admin/backup/format/tar.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
-const WHOLE_BYTES_MAX = 64 * 1024 * 1024; // Of what is read into memory. A piece of the log has little more than a megabyte.
+const WHOLE_BYTES_MAX = 64 * 1024 * 1024; // For entries read into memory. A log chunk is just over a megabyte.
 const FILE_ENTRY = /^(data\/(?!ledger\/log\/)|settings\/)/;
 
 export const unpackedLayout = (folder: string): Layout => layoutOf(join(folder, ENTRY.data));
@@ -26,7 +27,7 @@ export interface SealedBackup {
   readonly privateKeys: readonly string[];
 }
 
-/** `durable`: each file is synced. The caller removes the folder when this rejects. */
+/** With `durable`, each file is synced. If this rejects, the caller removes the folder. */
 export async function unpackBackup(
   backup: SealedBackup,
   folder: string,
@@ -62,7 +63,7 @@ async function unpackEntries(
     if (!entry) throw damagedBackup('it has no manifest');
     if (entry.name === ENTRY.manifest) {
       const manifest = checkedManifest(await whole(entry), digest);
-      if (await tar.next()) throw damagedBackup('something stands behind its manifest');
+      if (await tar.next()) throw damagedBackup('there is data after its manifest');
       return manifest;
     }
     if (entry.name.startsWith(ENTRY.log)) await log.add(await whole(entry));
@@ -80,6 +81,6 @@ async function unpackEntries(
 
 function pathOf(folder: string, name: string): string {
   const isPlain = name.split('/').every((step) => !['', '.', '..'].includes(step) && !step.includes('\0'));
-  if (!isPlain || !FILE_ENTRY.test(name)) throw damagedBackup('an entry has a name that no gateway gives');
+  if (!isPlain || !FILE_ENTRY.test(name)) throw damagedBackup('an entry has an invalid name');
   return join(folder, name);
 }

@@ -1,4 +1,7 @@
-/** Shows that a gateway could start from an unpacked backup: its whole log is verified, and one of its private keys signs. */
+/**
+ * Checks that a gateway could start from an unpacked backup, by verifying its whole log and signing with one of its
+ * private keys.
+ */
 import { createPublicKey, randomBytes, sign, verify } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
@@ -21,7 +24,7 @@ import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import { filesBelow, MAIL_FILE } from './data-files.ts';
 
-/** Only `keys` speaks to the security module; here a key that lives there is known by its id, and never used. */
+/** Only `keys` talks to the HSM. Here an HSM key is known by its id and never used. */
 const NO_MODULE = new TokenKeys({} as never);
 
 export async function verifyBackup(layout: Layout, manifest: Manifest): Promise<BackupProof> {
@@ -56,7 +59,7 @@ async function proveLog(layout: Layout, manifest: Manifest): Promise<BackupProof
   }
 }
 
-/** The whole way that `keys` goes: node key, cluster key, data key, private key. */
+/** Exercises the same chain as `keys`: node key, cluster key, data key, private key. */
 async function useKey(layout: Layout, log: LevelEventLog, node: string): Promise<BackupProof['key']> {
   if (!existsSync(nodeKeyFile(layout.keys))) throw new Error('its node key is missing');
   const holder = { vault: log.vault, node, nodeKey: loadNodeKey(layout.keys), tokens: NO_MODULE };
@@ -76,7 +79,7 @@ async function useKey(layout: Layout, log: LevelEventLog, node: string): Promise
     const recorded = createPublicKey({ key: await keys.publicKeyOf(keyId), format: 'der', type: 'spki' });
     const message = randomBytes(32);
     if (verify('sha256', message, recorded, sign('sha256', message, opened.key))) return 'used';
-    throw new Error(`the private key ${keyId} does not fit its public key`);
+    throw new Error(`the private key ${keyId} does not match its public key`);
   }
   return found;
 }

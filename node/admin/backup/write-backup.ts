@@ -1,7 +1,7 @@
 /**
- * Writes the backup of a running gateway as a tar stream: files of the data folder, settings, the log, the manifest.
+ * Writes the backup of a running gateway as a tar stream: data folder, settings, log, manifest.
  *
- * The log comes last, so it has every key and password that the mails before it need.
+ * The log is copied after the files, so that it has every key and password that the copied messages need.
  */
 import { createHash } from 'node:crypto';
 import { type Stats, statSync } from 'node:fs';
@@ -22,7 +22,7 @@ import { dataFiles, MAIL_FILE, mailFolders } from './data-files.ts';
 
 const READ_BYTES = 256 * 1024;
 
-/** A program of the vendor; the PIN, which must not lie beside what it guards; a folder that others fill. */
+/** The vendor's library; the PIN, which must not be stored with what it protects; and a folder that is filled externally. */
 const NOT_TAKEN = ['hsm.module', 'hsm.pin.file', 'validate.listsFolder'];
 
 type Write = (bytes: Uint8Array) => Promise<void>;
@@ -33,7 +33,7 @@ export interface BackupRequest {
   readonly madeAtMs: number;
 }
 
-/** Answers how many octets it has written. */
+/** Returns the number of bytes written. */
 export async function writeBackup({ settings, name, madeAtMs }: BackupRequest, out: Write): Promise<number> {
   const layout = layoutOf(settings.data);
   const hash = createHash('sha256');
@@ -62,7 +62,7 @@ export async function writeBackup({ settings, name, madeAtMs }: BackupRequest, o
   return writtenBytes;
 }
 
-/** Answers the paths whose entries do not count. */
+/** Returns the paths whose entries must be ignored. */
 async function writeData(layout: Layout, write: Write): Promise<string[]> {
   const folders = mailFolders(layout);
   const taken = new Set<string>();
@@ -84,7 +84,7 @@ async function writeData(layout: Layout, write: Write): Promise<string[]> {
   return [...withdrawn];
 }
 
-/** As long as it was when it was opened. False: what was written is not its content. */
+/** Writes the file at the size it had when opened. Returns false if what was written is not its true content. */
 async function writeFile(file: FileHandle, path: string, name: string, write: Write): Promise<boolean> {
   const before = await file.stat();
   await write(headOf({ name, sizeBytes: before.size, changedAtMs: before.mtimeMs }));
@@ -97,7 +97,7 @@ async function writeFile(file: FileHandle, path: string, name: string, write: Wr
   }
   const padding = paddingOf(before.size);
   if (padding.length > 0) await write(padding);
-  // The file of a mail that has moved on is written over by the next mail (node/storage/spool/spare-files.ts).
+  // Once a message has moved on, its file is reused for the next one (node/storage/spool/spare-files.ts).
   return isWhole && (!path.endsWith(MAIL_FILE) || isStillThere(path, before));
 }
 
@@ -115,7 +115,7 @@ async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifes
   await add(ENTRY.settings, await readFile(settings.file));
   for (const { entry, path } of pathsIn(settingsSchema, settings)) {
     if (entry.join('.') === 'data') continue;
-    // Under systemd a file may be for the user of one process alone.
+    // Under systemd, a file may be readable only by one process's user.
     const bytes = NOT_TAKEN.includes(entry.join('.')) ? null : await readFile(path).catch(() => null);
     if (!bytes) {
       leftOut.push({ entry: [...entry], path });
@@ -128,7 +128,7 @@ async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifes
   return { named, leftOut };
 }
 
-/** Answers its position. */
+/** Returns the position at which the log was copied. */
 async function writeLog({ ledgerSocket }: Layout, add: Add): Promise<string> {
   const ledger = ipcClient(ledgerSocket, tokenFileOf(ledgerSocket));
   let chunks = 0;

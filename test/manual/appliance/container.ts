@@ -152,8 +152,8 @@ describe('the container image', { timeout: 3_600_000 }, () => {
   });
 
   it('lets no second container on its volume, and invites nobody to a try-out', () => {
-    assert.match(services.runOnce(FIRST).stderr, /Another container runs on this volume/);
-    assert.match(attempt(FIRST, 'sealgate-container invite gateway').stderr, /is a try-out/);
+    assert.match(services.runOnce(FIRST).stderr, /Another container is using this volume/);
+    assert.match(attempt(FIRST, 'sealgate-container invite gateway').stderr, /is in demo mode/);
   });
 
   it('refuses a set-up in which the port mapping counts as inside', () => {
@@ -215,7 +215,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     for (const name of [SECOND, WITNESS]) {
       services.up(name);
       await until(
-        () => /waits for an invitation/.test(services.logs(name)),
+        () => /is waiting for an invitation/.test(services.logs(name)),
         WAIT_MS,
         () => services.logs(name),
       );
@@ -235,7 +235,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     await threeVote(FIRST);
     for (const name of [FIRST, SECOND, WITNESS]) await becomes(name, true);
     assert.doesNotMatch(exec(WITNESS, 'cat sealgate.yaml'), /firm\.example/);
-    assert.match(invite('gateway', SECOND).stderr, /belongs to a gateway already/);
+    assert.match(invite('gateway', SECOND).stderr, /already belongs to a gateway/);
     await signs(SECOND, 'by the second');
   });
 

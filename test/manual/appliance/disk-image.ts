@@ -238,15 +238,15 @@ describe('a machine with BIOS and without DHCP', () => {
   after(() => machine.remove());
 
   it('asks for the network, and again after a wrong answer', async () => {
-    await machine.sees(/no address by DHCP/);
+    await machine.sees(/did not get an address from DHCP/);
     await answer(machine, /Address \(.*: /, '10.0.2.500/24');
     await answer(machine, /Type an IPv4 address[\s\S]*Address \(.*: /, '10.0.2.50/24');
     await answer(machine, /Default gateway.*: /, '192.0.2.1');
-    await answer(machine, /no machine in the network[\s\S]*Default gateway.*: /, '10.0.2.2');
+    await answer(machine, /not a host address in the network[\s\S]*Default gateway.*: /, '10.0.2.2');
     await answer(machine, /DNS servers.*: /, '10.0.2.3');
     if (SCREENSHOTS) await machine.photograph(resolve(SCREENSHOTS, 'questions.png'));
     await answer(machine, /\(yes, no\): /, 'yes');
-    await machine.sees(/The network is set/);
+    await machine.sees(/The network is configured/);
     first = await screenOf(machine);
     assert.equal(first.address, '10.0.2.50');
     await machine.plugIn();

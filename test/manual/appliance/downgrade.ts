@@ -9,7 +9,7 @@ import { until } from '../../support/gateway/until.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 
 const READY_MS = 300_000;
-const REFUSED = /The older one may not read its data/;
+const REFUSED = /The older version may be unable to read its data/;
 
 describe('an older package', { timeout: 3_600_000 }, () => {
   let machine: DebianMachine;

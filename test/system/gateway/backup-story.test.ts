@@ -191,7 +191,7 @@ describe('a running gateway', () => {
     assert.ok(!(await alarms()).includes('backup-failed'));
     await gateway.admin.change('backups.start', { reason: 'test' });
     await soon(async () => (await alarms()).includes('backup-failed'));
-    assert.match(JSON.stringify((await state()).failed?.end), /Make the folder, or mount it/);
+    assert.match(JSON.stringify((await state()).failed?.end), /Create the folder, or mount it/);
   });
 
   it('gives a support bundle without secrets and without people', async () => {
@@ -225,7 +225,7 @@ describe('a running gateway', () => {
 
 describe('a restore', () => {
   it('is refused while the gateway runs, and into a folder that is not empty', async () => {
-    assert.match((await cli('restore', newest, '--key', keyFile)).text, /Sealgate runs on the data folder/);
+    assert.match((await cli('restore', newest, '--key', keyFile)).text, /Sealgate is running on the data folder/);
     const { code, text } = await cli('restore', newest, '--key', keyFile, '--data', folder);
     assert.deepEqual([code, /is not empty/.test(text)], [1, true]);
   });

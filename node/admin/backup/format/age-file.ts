@@ -1,4 +1,7 @@
-/** The outside of a backup: gzip, encrypted in the format of age (age-encryption.org/v1) to X25519 keys. Both ways as streams. */
+/**
+ * The outer layers of a backup: gzip, encrypted to X25519 keys in the age format (age-encryption.org/v1). Streams in
+ * both directions.
+ */
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { ReadableStream as NodeReadableStream } from 'node:stream/web';
@@ -6,7 +9,7 @@ import { constants, createGunzip, createGzip } from 'node:zlib';
 import { BackupError, damagedBackup } from './backup-error.ts';
 
 const MAGIC = Buffer.from('age-encryption.org/v1\n');
-const PIECE_BYTES = 64 * 1024; // As a chunk of age.
+const PIECE_BYTES = 64 * 1024; // The chunk size of age.
 
 const age = () => import('age-encryption');
 
@@ -20,7 +23,7 @@ export async function newAgeKey(): Promise<{ privateKey: string; publicKey: stri
   return { privateKey, publicKey: await identityToRecipient(privateKey) };
 }
 
-/** With its checksum right, and usable. Only X25519: every version of age opens that. */
+/** Checks that the key has a valid checksum and is usable. Only X25519 is accepted, because every version of age supports it. */
 export async function isAgePublicKey(text: string): Promise<boolean> {
   if (!/^age1[02-9ac-hj-np-z]{58}$/.test(text)) return false;
   const encrypter = new (await age()).Encrypter();
@@ -33,18 +36,18 @@ export async function isAgePublicKey(text: string): Promise<boolean> {
   }
 }
 
-/** Those of a file as `age-keygen` writes it. */
+/** Extracts the private keys from a file written by `age-keygen`. */
 export const agePrivateKeysIn = (text: string): string[] =>
   text.match(/^AGE-SECRET-KEY-1[0-9A-Z]{58}\b/gm) ?? [];
 
-/** `fill` writes the content; each `write` waits while the reader is behind. What `fill` throws is thrown to the reader. */
+/** `fill` writes the content, and `write` applies backpressure. An error thrown by `fill` is rethrown to the reader. */
 export async function* sealed(
   publicKeys: readonly string[],
   fill: (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
 ): AsyncGenerator<Uint8Array> {
   const encrypter = new (await age()).Encrypter();
   for (const key of publicKeys) encrypter.addRecipient(key);
-  // Sealed mails do not shrink at all, and traces do at the lowest level.
+  // Encrypted messages do not compress at all, and traces compress well even at the lowest level.
   const gzip = createGzip({ level: constants.Z_BEST_SPEED, chunkSize: PIECE_BYTES });
   const encrypted = await encrypter.encrypt(toWebStream(gzip));
   const write = (bytes: Uint8Array): Promise<void> =>
@@ -56,7 +59,7 @@ export async function* sealed(
   yield* encrypted;
 }
 
-/** Only what is authenticated comes out. That nothing is missing at the end is known when the last piece has come. */
+/** Yields only authenticated data. Truncation is ruled out only once the last chunk has been read. */
 export async function* opened(
   source: AsyncIterable<Uint8Array>,
   privateKeys: readonly string[],
@@ -65,7 +68,7 @@ export async function* opened(
   try {
     for (const key of privateKeys) decrypter.addIdentity(key);
   } catch {
-    throw new BackupError('The private key has a typing error. Take another copy of it.');
+    throw new BackupError('The private key contains a typo. Use another copy of it.');
   }
   let readBytes = 0;
   let sourceError: unknown = null;
@@ -74,7 +77,7 @@ export async function* opened(
       for await (const chunk of source) {
         const expected = MAGIC.subarray(readBytes, readBytes + chunk.length);
         if (!expected.equals(chunk.subarray(0, expected.length)))
-          throw new BackupError('This is not a backup of Sealgate: it is not encrypted with age.');
+          throw new BackupError('This is not a Sealgate backup: it is not encrypted with age.');
         readBytes += chunk.length;
         yield chunk;
       }
@@ -86,14 +89,14 @@ export async function* opened(
   try {
     const packed = await decrypter.decrypt(toWebStream(watched()));
     const gunzip = createGunzip({ chunkSize: PIECE_BYTES });
-    pipeline(Readable.from(packed, { objectMode: false }), gunzip).catch(() => {}); // `gunzip` throws it below.
+    pipeline(Readable.from(packed, { objectMode: false }), gunzip).catch(() => {}); // `gunzip` throws the error below.
     yield* gunzip;
   } catch (error) {
     if (sourceError) throw sourceError;
     if (!(error as Error).message.startsWith('no identity matched'))
       throw damagedBackup(`found within its first ${readBytes} bytes`);
     throw new BackupError(
-      'This key does not open the backup. Take the private key of a public key that was set when the backup was made.',
+      'This key does not decrypt the backup. Use the private key for one of the public keys that were configured when the backup was made.',
     );
   }
 }

@@ -1,5 +1,5 @@
-/** A backup cannot be made, stored or opened. The message is for the operator, says what to do, and holds no secret. */
+/** A backup cannot be created, stored or read. The message tells the operator what to do and contains no secrets. */
 export class BackupError extends Error {}
 
 export const damagedBackup = (what: string): BackupError =>
-  new BackupError(`The backup is cut off or damaged (${what}). Fetch it again, or take an older one.`);
+  new BackupError(`The backup is truncated or damaged (${what}). Fetch it again, or use an older one.`);

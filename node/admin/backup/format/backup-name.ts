@@ -1,13 +1,13 @@
-/** The name of a backup's file says whose it is and when it was begun: `sealgate-gateway-1-5f3a09c2-20260301T020000Z.tar.gz.age`. */
+/** A backup's file name holds the gateway and the start time: `sealgate-gateway-1-5f3a09c2-20260301T020000Z.tar.gz.age`. */
 
 const NAME = /^sealgate-([a-z0-9-]{3,80})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.tar\.gz\.age$/;
 
-/** `node`: the gateway's id in the log, which no other installation has. */
+/** `node` is the gateway's id in the log, which is unique across installations. */
 export function backupName(node: string, atMs: number): string {
   return `sealgate-${node}-${new Date(atMs).toISOString().replace(/[-:]|\.\d+/g, '')}.tar.gz.age`;
 }
 
-/** Null: the name of something else. */
+/** Returns null if this is not the name of a backup. */
 export function readBackupName(name: string): { node: string; madeAtMs: number } | null {
   const [, node, year, month, day, hour, minute, second] = NAME.exec(name) ?? [];
   const madeAtMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`);

@@ -1,8 +1,8 @@
 /**
- * The entries of a backup, and its last one: the manifest, signed by the gateway.
+ * The entries of a backup. The last one is the manifest, which the gateway signs.
  *
- * Anybody can encrypt to a public key, so age alone does not say who made a backup. The manifest holds the digest of all
- * entries before it, and is signed with the key that signs the gateway's events.
+ * Anyone can encrypt to a public key, so age alone does not prove who made a backup. The manifest holds the digest of
+ * all preceding entries and is signed with the gateway's event signing key.
  */
 import { createHash, verify } from 'node:crypto';
 import { z } from 'zod';
@@ -10,19 +10,19 @@ import { ed25519PublicKey, type Signer } from '#consensus/signing.ts';
 import { BackupError, damagedBackup } from './backup-error.ts';
 
 export const ENTRY = {
-  /** Files of the data folder, by their path in it. */
+  /** Files of the data folder, by relative path. */
   data: 'data/',
-  /** Pieces of the log (consensus/log-copy.ts), numbered. */
+  /** Numbered chunks of the log (consensus/log-copy.ts). */
   log: 'log/',
   settings: 'settings/sealgate.yaml',
-  /** Files that the settings name, numbered as in the manifest. */
+  /** Files referenced by the settings, numbered as in the manifest. */
   named: 'settings/files/',
   manifest: 'manifest.json',
 } as const;
 
 export const BACKUP_FORMAT = 1;
-const FINGERPRINT_CHARS = 32; // 128 bits: nobody finds a second key with the same.
-/** No event and no checkpoint begins like this, so the signature passes for nothing else. */
+const FINGERPRINT_CHARS = 32; // 128 bits, enough to rule out a second preimage.
+/** Domain separation: no event or checkpoint starts with this prefix, so the signature is valid for nothing else. */
 const SIGNED_AS = 'sealgate backup manifest\n';
 
 const namedFile = z.object({ entry: z.array(z.union([z.string(), z.number()])).min(1), path: z.string() });
@@ -39,11 +39,11 @@ const manifestSchema = z.object({
   publicKey: z.base64url().length(43),
   /** SHA-256 of the tar stream before the manifest, hex. */
   digest: z.string(),
-  /** Paths below `data/` whose files changed while they were read: they count as absent. */
+  /** Paths under `data/` whose files changed while being read. They are treated as absent. */
   withdrawn: z.array(z.string()),
-  /** `inData`: its path below the data folder, if it lies there. */
+  /** Files referenced by the settings. `inData` is the path relative to the data folder, if the file is inside it. */
   named: z.array(namedFile.extend({ inData: z.string().optional() })),
-  /** Named by the settings, and not in the backup. */
+  /** Files referenced by the settings but not included in the backup. */
   leftOut: z.array(namedFile),
 });
 
@@ -57,7 +57,7 @@ export function signedManifest(manifest: Manifest, signer: Signer): Buffer {
   return Buffer.from(JSON.stringify({ manifest: text, signature }));
 }
 
-/** `digest`: of what was read before it. */
+/** Parses and verifies the manifest. `digest` is the hash of everything read before it. */
 export function checkedManifest(bytes: Buffer, digest: string): Manifest {
   const signed = signedSchema.safeParse(jsonOf(bytes.toString('utf8')));
   if (!signed.success) throw damagedBackup('its manifest cannot be read');
@@ -84,7 +84,7 @@ function jsonOf(text: string): unknown {
   }
 }
 
-/** What an operator notes down, to know this gateway's backups later. */
+/** The fingerprint that an operator notes down to authenticate this gateway's backups later. */
 export function signerFingerprint(publicKey: Uint8Array): string {
   return createHash('sha256').update(publicKey).digest('hex').slice(0, FINGERPRINT_CHARS);
 }

@@ -1,7 +1,7 @@
 /**
- * Plain files as a tar stream (POSIX.1-2001 ustar, with a pax record for a long name), written and read piece by piece.
+ * A streaming tar writer and reader for regular files (POSIX.1-2001 ustar, with a pax record for long names).
  *
- * The reader takes only what the writer makes: no links, no devices, no folders.
+ * The reader accepts only what the writer produces: no links, devices or directories.
  */
 
 import { createHash } from 'node:crypto';
@@ -26,12 +26,12 @@ export const paddingOf = (sizeBytes: number): Buffer =>
 
 export const TAR_END = Buffer.alloc(2 * BLOCK_BYTES);
 
-/** What stands before the content; `paddingOf` stands behind it. */
+/** The header that precedes an entry's content. `paddingOf` follows the content. */
 export function headOf(entry: TarEntry): Buffer {
   if (entry.sizeBytes > SIZE_BYTES_MAX) throw new BackupError(`${entry.name} is larger than 8 GB.`);
   if (Buffer.byteLength(entry.name) <= NAME_BYTES_MAX) return blockOf(entry, FILE);
   const rest = Buffer.byteLength(` path=${entry.name}\n`);
-  const length = rest + String(rest + String(rest).length).length; // It counts its own digits.
+  const length = rest + String(rest + String(rest).length).length; // The length includes its own digits.
   return Buffer.concat([
     blockOf({ ...entry, name: 'pax', sizeBytes: length }, PAX),
     Buffer.from(`${length} path=${entry.name}\n`),
@@ -67,12 +67,12 @@ export class TarReader {
     this.#source = source[Symbol.asyncIterator]();
   }
 
-  /** SHA-256 of all that was read so far, hex. */
+  /** The hex SHA-256 of everything read so far. */
   digest(): string {
     return this.#hash.copy().digest('hex');
   }
 
-  /** Null at the end, when the source has ended, too. The content of the entry before must have been read. */
+  /** Returns null at the end of the archive, after draining the source. The previous entry's content must have been read. */
   async next(): Promise<TarEntry | null> {
     const block = await this.whole(BLOCK_BYTES);
     if (block.every((byte) => byte === 0)) {
@@ -85,7 +85,7 @@ export class TarReader {
     const changedAtMs = Number.parseInt(text(136, 12), 8) * 1000;
     if (!(sizeBytes >= 0 && changedAtMs >= 0)) throw damagedBackup('an entry cannot be read');
     if (text(156, 1) === FILE) return { name: text(0, NAME_BYTES_MAX), sizeBytes, changedAtMs };
-    if (text(156, 1) !== PAX || sizeBytes > RECORD_BYTES_MAX) throw damagedBackup('an entry is no file');
+    if (text(156, 1) !== PAX || sizeBytes > RECORD_BYTES_MAX) throw damagedBackup('an entry is not a file');
     const [, name] = /^\d+ path=(.*)\n$/s.exec((await this.whole(sizeBytes)).toString('utf8')) ?? [];
     const entry = name === undefined ? null : await this.next();
     if (name === undefined || !entry) throw damagedBackup('a long name cannot be read');

@@ -1,19 +1,19 @@
-/** Where backups lie. Every method rejects with a `BackupError` that says what to do, or with the error of `content`. */
+/** Storage for backups. Every method rejects with a `BackupError` that says what to do, or with the error thrown by `content`. */
 import { readBackupName } from '#node/admin/backup/format/backup-name.ts';
 
 export interface StoredBackup {
   readonly name: string;
-  /** The id of the gateway, and the time, as the name says. */
+  /** The gateway's id and the time, parsed from the name. */
   readonly node: string;
   readonly madeAtMs: number;
   readonly sizeBytes: number;
 }
 
 export interface BackupStore {
-  /** Under this name there is all of it or nothing; nothing when `content` throws. */
+  /** Atomic: stores the whole content or nothing. Stores nothing if `content` throws. */
   put(name: string, content: AsyncIterable<Uint8Array>): Promise<void>;
   get(name: string): AsyncIterable<Uint8Array>;
-  /** Newest first; other files are not told. */
+  /** Lists backups, newest first, ignoring other files. */
   list(): Promise<StoredBackup[]>;
   remove(name: string): Promise<void>;
 }

@@ -1,4 +1,7 @@
-/** Backups in a folder. The folder is never made: where a mount is missing, they would end on the gateway's own disk. */
+/**
+ * Stores backups in a folder. The folder is never created: if a mount were missing, backups would end up on the
+ * gateway's own disk.
+ */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,11 +13,11 @@ import { isPackaged } from '#node/platform/runtime/unit.ts';
 import { type BackupStore, backupsAmong } from './backup-store.ts';
 
 const REMEDIES: Readonly<Record<string, string>> = {
-  ENOENT: 'It is not there. Make the folder, or mount it.',
+  ENOENT: 'It does not exist. Create the folder, or mount it.',
   ENOTDIR: 'It is not a folder.',
-  EACCES: `Give it to the user ${isPackaged() ? 'sealgate-web' : 'of the gateway'}.`,
+  EACCES: `Change its owner to ${isPackaged() ? 'sealgate-web' : "the gateway's user"}.`,
   EROFS: `It is read-only. Under systemd, add it to ReadWritePaths of the unit${isPackaged() ? ' sealgate-web' : ''}.`,
-  ENOSPC: 'Its disk is full. Make room, or keep backups for fewer days.',
+  ENOSPC: 'Its disk is full. Free up space, or keep backups for fewer days.',
 };
 
 export function folderStore(folder: string): BackupStore {
@@ -25,7 +28,7 @@ export function folderStore(folder: string): BackupStore {
   };
   return {
     async put(name, content) {
-      // One name for each gateway: what a crash has left is written over by the next backup.
+      // One temporary name per gateway, so the next backup overwrites whatever a crash left behind.
       const draft = join(folder, `.${readBackupName(name)?.node}.part`);
       try {
         await rm(draft, { force: true });

@@ -1,8 +1,8 @@
 /**
- * Backups in a store that speaks the API of Amazon S3, with the bucket in the path. Each request is signed (Signature
- * Version 4) with the digest of its body. A backup of more than one part goes as a multipart upload, one part in memory.
+ * Stores backups in S3-compatible storage, using path-style URLs. Each request is signed (Signature Version 4) with the
+ * digest of its body. A backup larger than one part uses a multipart upload, with one part in memory at a time.
  *
- * Of the store's answers only the status and the code of an error are told. A redirect is not followed.
+ * Only the status and error code of the store's responses are ever reported. Redirects are not followed.
  */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -16,19 +16,21 @@ import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import { type BackupStore, backupsAmong } from './backup-store.ts';
 
-/** One request to an S3 store, by the gateway's HTTP client; rejects as that does. */
-const SILENCE_MS = 5 * 60_000; // A store may think for minutes before it has joined the parts of an upload.
+const SILENCE_MS = 5 * 60_000; // A store can take minutes to assemble the parts of an upload.
 
-/** Link-local, and where the clouds of Amazon, Google, Alibaba, Oracle and Microsoft tell a machine its credentials. */
+/**
+ * Link-local ranges, and the instance metadata endpoints of Amazon, Google, Alibaba, Oracle and Microsoft, which serve
+ * credentials.
+ */
 const NEVER = allowedRanges([
   ...['169.254.0.0/16', 'fe80::/10'],
   ...['fd00:ec2::254', 'fd20:ce::254', '100.100.100.200', '192.0.0.192', '168.63.129.16'],
 ]);
 
 export interface S3Connection extends HttpSettings {
-  /** Ranges of the own network in which the store may be, as `fetch.allowPrivate` has them. */
+  /** Private ranges in which the store may be located, in the format of `fetch.allowPrivate`. */
   readonly allowPrivate: readonly string[];
-  /** PEM; whom its certificate must be from, instead of the built-in authorities. */
+  /** CA certificates in PEM to trust instead of the built-in ones. */
   readonly trust?: string | undefined;
 }
 
@@ -41,13 +43,13 @@ export interface SignedRequest {
 }
 
 export function mayBeStore(address: string, allowPrivate: readonly string[]): boolean {
-  const [bare = ''] = address.split('%'); // Without the name of an interface.
+  const [bare = ''] = address.split('%'); // Strip the zone identifier.
   return (
     mayConnect(bare, allowedRanges(allowPrivate)) && !NEVER?.check(bare, bare.includes(':') ? 'ipv6' : 'ipv4')
   );
 }
 
-/** No redirect is followed: the signature holds for one host and path. */
+/** Sends one request with the gateway's HTTP client. Redirects are not followed, because the signature covers one host and path. */
 function sendToStore(
   { allowPrivate, trust, proxy, tlsCaFile }: S3Connection,
   request: SignedRequest,
@@ -58,22 +60,22 @@ function sendToStore(
   );
 }
 
-const PART_BYTES = 16 * 1024 * 1024; // S3 takes 10,000 parts: 160 GB.
-const REQUEST_MS = 10 * 60_000; // A part at 30 kB/s.
-const ABORT_MS = 10_000; // It may hold up the end of the process.
-const ANSWER_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects has a tenth of it.
+const PART_BYTES = 16 * 1024 * 1024; // S3 allows 10,000 parts: 160 GB.
+const REQUEST_MS = 10 * 60_000; // Enough for one part at 30 kB/s.
+const ABORT_MS = 10_000; // Short, because it can delay process exit.
+const ANSWER_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects is a tenth of this.
 const PAGES_MAX = 1000;
-const RETRIES = 3; // Of an answer 5xx or 429.
-const RETRY_MS = 100; // Before the first; it doubles.
-const RETRY_AFTER_MS_MAX = 2 * 60_000; // A store that asks for more fails this backup.
-/** A bucket and a prefix of characters that need no escape in a path, in a query or in XML. */
+const RETRIES = 3; // For 5xx and 429 responses.
+const RETRY_MS = 100; // The first delay, which doubles on each retry.
+const RETRY_AFTER_MS_MAX = 2 * 60_000; // A longer Retry-After fails the backup.
+/** A bucket and prefix, limited to characters that need no escaping in a path, a query or XML. */
 const PATH = /^\/([a-z0-9][a-z0-9._-]{1,62})((?:\/[\w.-]+)*)\/?$/;
 
 const REMEDIES: Readonly<Record<string, string>> = {
   SignatureDoesNotMatch: 'Check the secret key and the region.',
   InvalidAccessKeyId: 'Check the access key ID.',
   AccessDenied: 'The key must be allowed to list, read, write and delete there.',
-  NoSuchBucket: 'Make the bucket, or correct its name.',
+  NoSuchBucket: 'Create the bucket, or correct its name.',
   RequestTimeTooSkewed: 'Set the clock of this machine.',
 };
 
@@ -112,7 +114,7 @@ export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
   return {
     put: (name, content) => upload(ask, name, partsOf(content)),
     async *get(name) {
-      // No time limit for the whole; a connection ends after five minutes of silence.
+      // There is no overall timeout; the connection is closed after five idle minutes.
       const response = await ask({ method: 'GET', name, signal: stop });
       try {
         yield* response;
@@ -194,17 +196,17 @@ async function upload(
       body = (await parts.next()).value ?? Buffer.alloc(0);
     }
     const all = Buffer.from(`<CompleteMultipartUpload>${listed.join('')}</CompleteMultipartUpload>`);
-    // This answer begins with 200 before the store knows whether it succeeds.
+    // The store sends status 200 before it knows whether this request will succeed.
     const xml = await textOf(await ask({ method: 'POST', name, query: { uploadId }, body: all }));
     if (!xml.includes('<CompleteMultipartUploadResult')) throw refusal(200, xml);
   } catch (error) {
     const signal = AbortSignal.timeout(ABORT_MS);
-    await ask({ method: 'DELETE', name, query: { uploadId }, signal }).catch(() => {}); // The first error counts.
+    await ask({ method: 'DELETE', name, query: { uploadId }, signal }).catch(() => {}); // Report the original error.
     throw error;
   }
 }
 
-/** All but the last are full, and that one comes only when `content` has ended well. Each is valid until the next. */
+/** Yields full parts, then a final one only if `content` ends without error. Each buffer is valid until the next is requested. */
 async function* partsOf(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer<ArrayBuffer>, undefined> {
   const part = Buffer.alloc(PART_BYTES);
   let filled = 0;
@@ -241,7 +243,7 @@ async function textOf(response: IncomingMessage): Promise<string> {
 const tagIn = (xml: string, tag: string): string =>
   (new RegExp(`<${tag}>([^<]*)<`).exec(xml)?.[1] ?? '').replaceAll('&amp;', '&');
 
-const notS3 = (): BackupError => new BackupError('The answer is not that of an S3 store. Check the address.');
+const notS3 = (): BackupError => new BackupError('The response is not from an S3 store. Check the address.');
 
 function refusal(status: number, xml: string): BackupError {
   const code = /^\w{1,60}$/.exec(tagIn(xml, 'Code'))?.[0] ?? '';
@@ -254,14 +256,14 @@ function refusal(status: number, xml: string): BackupError {
 function unreachable(error: unknown): BackupError {
   if (error instanceof Refused) {
     return new BackupError(
-      `The S3 store is not asked (${error.message}). A store in your own network has to stand in fetch.allowPrivate. Link-local and metadata addresses are never allowed.`,
+      `The S3 store was not contacted (${error.message}). A store in your own network must be listed in fetch.allowPrivate. Link-local and metadata addresses are never allowed.`,
     );
   }
   if (error instanceof ProxyError)
     return new BackupError(`The S3 store cannot be reached: ${error.message}.`);
   const { name, code = name } = error as NodeJS.ErrnoException;
   const remedy = isUnknownCa(code)
-    ? 'If its certificate is from your own authority, name that authority (--trust).'
+    ? 'If its certificate is from your own CA, specify that CA (--trust).'
     : 'Check its address, its certificate and the network.';
   return new BackupError(`The S3 store cannot be reached (${code}). ${remedy}`);
 }

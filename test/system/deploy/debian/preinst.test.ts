@@ -48,7 +48,7 @@ describe('an older package', () => {
         env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', ...env },
         encoding: 'utf8',
       });
-      if (status !== 0) assert.match(stderr, /may not read its data/);
+      if (status !== 0) assert.match(stderr, /may be unable to read its data/);
       return status === 0;
     };
     assert.ok(dpkg(['-i', newest]));

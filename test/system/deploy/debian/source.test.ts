@@ -37,7 +37,7 @@ describe('the version of a package', () => {
 
   it('is refused where dpkg, a file name or a script could not hold it', () => {
     for (const given of ['v1', '1 2', '1/../2', '1"$(x)', ''])
-      assert.throws(() => sourceOf({ version: given }, root), /is no version/);
+      assert.throws(() => sourceOf({ version: given }, root), /is not a valid version/);
   });
 
   it('is not guessed in a shallow clone', () => {

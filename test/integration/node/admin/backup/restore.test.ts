@@ -187,14 +187,14 @@ describe('a restore', () => {
   });
 
   it('refuses a wrong key', async () => {
-    await refused(/This key does not open the backup/, good, { privateKey: (await newAgeKey()).privateKey });
+    await refused(/This key does not decrypt the backup/, good, { privateKey: (await newAgeKey()).privateKey });
   });
 
   it('refuses a file that is cut off, damaged, or something else', async () => {
     for (const bytes of [0, 100, 70_000, good.length - 1])
-      await refused(/cut off or damaged/, good.subarray(0, bytes));
+      await refused(/truncated or damaged/, good.subarray(0, bytes));
     const at = good.length >> 1;
-    await refused(/cut off or damaged/, Buffer.from(good.with(at, good[at]! ^ 1)));
+    await refused(/truncated or damaged/, Buffer.from(good.with(at, good[at]! ^ 1)));
     await refused(/not encrypted with age/, Buffer.from('PK\x03\x04 some archive'));
   });
 
@@ -207,7 +207,7 @@ describe('a restore', () => {
 
   it('writes nothing outside of its folder', async () => {
     const head = headOf({ name: 'data/../../../outside', sizeBytes: 0, changedAtMs: 0 });
-    await refused(/a name that no gateway gives/, await sealedOf(head));
+    await refused(/an entry has an invalid name/, await sealedOf(head));
     assert.ok(!existsSync(join(folder, 'outside')));
   });
 
@@ -236,7 +236,7 @@ describe('the process of a backup', () => {
     const job = await start(null);
     try {
       const file = await buffer(job.written());
-      await assert.rejects(job.test(Readable.from([file.subarray(0, -1)])), /cut off or damaged/);
+      await assert.rejects(job.test(Readable.from([file.subarray(0, -1)])), /truncated or damaged/);
     } finally {
       await job.end();
     }

@@ -68,7 +68,7 @@ describe('a folder', () => {
 
   it('is not made when it is missing, as a mount may be', async () => {
     const put = folderStore(join(folder, 'missing')).put(nameAt(3), pieces(randomBytes(10)));
-    await assert.rejects(put, /Make the folder, or mount it/);
+    await assert.rejects(put, /Create the folder, or mount it/);
   });
 });
 
@@ -88,7 +88,7 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
   it('is believed by its root or its issuing authority, by no other, and only under its own name', async () => {
     const list = (change: object) => s3Store({ ...server.access, ...change }, NEVER).list();
     assert.equal((await list({ trust: readFileSync(server.tls.issuing, 'utf8') })).length, 1);
-    await assert.rejects(list({ trust: undefined }), /name that authority/);
+    await assert.rejects(list({ trust: undefined }), /specify that CA/);
     await assert.rejects(
       list({ url: server.access.url.replace('127.0.0.1', 'localhost') }),
       /ALTNAME_INVALID/,

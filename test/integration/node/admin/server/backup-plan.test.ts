@@ -72,7 +72,7 @@ describe('the plan for backups', () => {
 
   it('takes no folder that is missing, or that would be lost with the data folder', async () => {
     const at = (path: string) => set({ target: { kind: 'folder', path } });
-    await assert.rejects(at(join(folder, 'missing')), /Make the folder/);
+    await assert.rejects(at(join(folder, 'missing')), /Create the folder/);
     await assert.rejects(at(stage.parts.layout.keys), /lies in the data folder/);
     await assert.rejects(at('backups'), /whole path/);
   });
@@ -97,7 +97,7 @@ describe('the plan for backups', () => {
     await assert.rejects(set({ target: { ...store, secretKey: 'wrong' } }), /Check the secret key/);
     await set({ target: { ...store, secretKey } });
     await set({ target: store, keepDays: 7 });
-    await assert.rejects(set({ target: { ...store, trust: '' } }), /name that authority/);
+    await assert.rejects(set({ target: { ...store, trust: '' } }), /specify that CA/);
     assert.deepEqual(await backups.stored(), []);
     const told = JSON.stringify(await backups.state());
     const recorded = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();

@@ -104,7 +104,7 @@ describe('time stamps of the log', () => {
     const stranger = opensslPartner('clock@stranger.example');
     stranger.remove();
     const report = await verifyExport(file, { roots: certificatesInFile(stranger.certificate) });
-    assert.match(report.firstWrong?.problem ?? '', /do not stand for/);
+    assert.match(report.firstWrong?.problem ?? '', /does not chain to the given CAs/);
     writeFileSync(join(clock.folder, 'stranger.pem'), stranger.certificate);
     assert.match(secondVerifier(file, join(clock.folder, 'stranger.pem')).out, /OpenSSL does not accept/);
   });
@@ -119,7 +119,7 @@ describe('time stamps of the log', () => {
       'any',
     );
     const file = await exported();
-    assert.match((await verifyExport(file)).firstWrong?.problem ?? '', /not over this log/);
+    assert.match((await verifyExport(file)).firstWrong?.problem ?? '', /does not cover this log/);
     assert.match(secondVerifier(file).out, /^WRONG.*not over this log/);
   });
 });

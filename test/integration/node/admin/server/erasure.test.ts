@@ -114,7 +114,7 @@ describe('an erasure', () => {
     assert.match(proof, /serve another address \(1\)[\s\S]*distrusted certificates and keys \(1\)/);
     assert.doesNotMatch(proof, /Deleted from the disk/, 'there was no secret');
     assert.deepEqual(await readErasureProof(proof.replaceAll('(1)', '(0)')), {
-      problem: 'its signature does not hold',
+      problem: 'its signature is invalid',
     });
 
     await erase(alias);
