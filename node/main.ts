@@ -8,19 +8,19 @@
  * by a user, and so is `webmail` followed by a subcommand.
  */
 
-import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
-import { DataFolderInUseError, claimProcess } from '#node/host/supervisor/claim-data-folder.ts';
+import { parseArgs } from 'node:util';
 import { ExtensionError } from '#node/formats/extensions/extension-error.ts';
-import { STOP_WAIT_MS, isAbandoned, isSupervised, isUnit } from '#node/platform/runtime/started-by.ts';
+import { claimProcess, DataFolderInUseError } from '#node/host/supervisor/claim-data-folder.ts';
+import type { ProcessName } from '#node/host/supervisor/process-table.ts';
+import { type SupervisorLink, supervisorLink } from '#node/host/supervisor/supervisor-link.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { followLogLevel } from '#node/platform/levels/log-level.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { parseArgs } from 'node:util';
+import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
 import { processLog, writeLogLine } from '#node/platform/runtime/log.ts';
-import { supervisorLink, type SupervisorLink } from '#node/host/supervisor/supervisor-link.ts';
-import { type ProcessContext, type RunningProcess, type StartProcess } from '#node/platform/runtime/running-process.ts';
-import { type ProcessName } from '#node/host/supervisor/process-table.ts';
-import { type Settings } from '#node/platform/config/settings.ts';
+import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
+import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 
 /** Each process loads only its own code, so `receive` cannot be tricked into using code that it never imports. */
 const PROCESSES: Record<ProcessName, () => Promise<{ start: StartProcess }>> = {

@@ -1,4 +1,4 @@
-/** Start of the page: languages, colours, data, routes. */
+/** The entry point of the admin UI. */
 import './app/components.css';
 import './app/app.css';
 import './app/focus.css';

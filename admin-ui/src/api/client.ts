@@ -1,15 +1,13 @@
-/**
- * Calls to the gateway: typed by the server's router, the only thing of the server that the page imports.
- */
+/** The API client. It is typed by the server's router, which is the only thing the admin UI imports from the server. */
 
 import { createTRPCClient, httpBatchLink, TRPCClientError } from '@trpc/client';
 import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
 import { confirmationLink } from './confirmation.ts';
 import { AT } from './past.ts';
 
-const IDLE_AFTER_MS = 60_000; // Nobody touched the page: its own refreshing does not keep the session alive.
-const BATCH_CALLS_MAX = 20; // The server takes no more.
-const URL_CHARS_MAX = 3_500; // The server reads 4,000 characters of a path parameter.
+const IDLE_AFTER_MS = 60_000; // After this long without input, background refreshes no longer keep the session alive.
+const BATCH_CALLS_MAX = 20; // The server's limit.
+const URL_CHARS_MAX = 3_500; // The server accepts up to 4,000 characters in a path parameter.
 
 let lastInputMs = Date.now();
 function recordInput(): void {
@@ -28,7 +26,7 @@ export const api = createTRPCClient<AdminRouter>({
       maxURLLength: URL_CHARS_MAX,
       headers: ({ opList }) => ({
         'x-sealgate-request': 'page',
-        // Signing in and out happens now, whatever moment is shown.
+        // Session calls always apply to the present, whichever moment is being viewed.
         ...(AT === null || opList.every(({ path }) => path.startsWith('session.'))
           ? {}
           : { 'x-sealgate-at': AT }),

@@ -1,9 +1,9 @@
-/** A call that the gateway refuses until the operator has proven again who they are: asks once, then repeats it. */
+/** Handles calls that require re-authentication: prompts the operator once, then repeats the call. */
 import type { TRPCLink } from '@trpc/client';
 import { observable } from '@trpc/server/observable';
 import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
 
-/** Resolves with whether they have. */
+/** Resolves to whether the operator has re-authenticated. */
 let prompt = (): Promise<boolean> => Promise.resolve(false);
 
 export function setConfirmationPrompt(handler: typeof prompt): void {

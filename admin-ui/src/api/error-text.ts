@@ -1,8 +1,8 @@
-/** An error in the reader's words: what happened, and where it helps what to do. */
+/** Turns an error into a translated message. */
 import type { TFunction } from 'i18next';
 import { isApiError } from './client.ts';
 
-/** One that the page itself makes; its message is a key of the texts. */
+/** An error raised by the UI itself. Its message is a translation key. */
 export class TextError extends Error {}
 
 export function errorText(error: unknown, t: TFunction): string {

@@ -1,9 +1,9 @@
 /**
- * The past moment that this page shows: `?at=` in its address. Going there and back loads the page anew, so that no answer of one
- * moment is ever shown for another.
+ * The past moment being viewed, taken from `?at=` in the URL. Changing it reloads the page, so a response for one
+ * moment is never shown for another.
  */
 
-/** A position of the log, a time, or both as `position@time`; null: the present. */
+/** A log position, a time, or both as `position@time`. Null for the present. */
 export const AT: string | null = new URLSearchParams(location.search).get('at') || null;
 
 let pastMs: number | null = null;
@@ -12,10 +12,10 @@ export function stopClockAt(atMs: number): void {
   pastMs = atMs;
 }
 
-/** The time of what is shown: what was valid then has not expired. */
+/** The time being viewed, so that items that were valid then do not appear expired. */
 export const shownNowMs = (): number => pastMs ?? Date.now();
 
-/** The address of a page at a moment; null: in the present. By default the page that is shown. */
+/** The URL of a page (by default the current one) at a moment, or in the present if `at` is null. */
 export function urlAt(at: string | null, page: string = location.pathname + location.search): string {
   const { pathname, searchParams } = new URL(page, location.origin);
   if (at === null) searchParams.delete('at');

@@ -1,11 +1,11 @@
-/** Answers of the gateway, kept for as long as they are shown. An ended session leads back to the sign-in. */
+/** The cache of API responses. An expired session leads back to the sign-in page. */
 import { MutationCache, QueryCache, QueryClient, type QueryKey } from '@tanstack/react-query';
 import { isApiError, isSignedOut } from '../api/client.ts';
 
 export const SESSION_KEY = ['session'];
 const STALE_MS = 5_000;
 const RETRIES = 2;
-const RETRY_MS = 5_000; // The gateway starts anew, or the way to it is cut.
+const RETRY_MS = 5_000; // While the gateway is restarting or unreachable.
 
 const isNetworkError = (error: unknown): boolean => isApiError(error) && !error.data;
 
@@ -19,7 +19,7 @@ export const queryClient: QueryClient = new QueryClient({
   defaultOptions: {
     queries: {
       staleTime: STALE_MS,
-      // What the gateway answered is an answer; only a lost connection is tried again, at last until it is there.
+      // Only network errors are retried: a few times at once, then periodically until the gateway is back.
       retry: (count, error) => count < RETRIES && isNetworkError(error),
       refetchInterval: ({ state }) => (isNetworkError(state.error) ? RETRY_MS : false),
     },

@@ -1,4 +1,4 @@
-/** Names for what the gateway answers, derived from its router. */
+/** Names for the API's response types, derived from the router. */
 import type { api } from './client.ts';
 
 type Output<T extends { query: (...args: never[]) => Promise<unknown> }> = Awaited<ReturnType<T['query']>>;

@@ -1,4 +1,4 @@
-/** Nothing before the sign-in; then a password of one's own, and a second factor where it is demanded; then the pages. */
+/** Guards all pages. The operator must sign in, replace an initial password and, if required, set up two-factor authentication. */
 
 import { Center, Loader, Stack } from '@mantine/core';
 import { Outlet } from '@tanstack/react-router';
@@ -54,7 +54,7 @@ export function AuthGate() {
 }
 
 function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
-  // The gateway is content as soon as there is a factor; the page stays until the recovery codes have been seen.
+  // The server is satisfied once a factor exists, but the setup page must stay until the recovery codes have been seen.
   const [isSettingUp, setSettingUp] = useState(false);
   if (mustSetUpFactor && !isSettingUp) setSettingUp(true);
   if (isSettingUp)
@@ -78,7 +78,7 @@ function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
 
 const ConfirmDialog = lazy(() => import('../auth/confirm-dialog.tsx'));
 
-/** Shows the one dialog in which operators prove again who they are, whenever a call is waiting for that. */
+/** Shows a single re-authentication dialog while any call is waiting for one. */
 function Confirmations() {
   const [dialog, setDialog] = useState<{ settle(isConfirmed: boolean): void } | null>(null);
   useEffect(() => {
@@ -98,7 +98,7 @@ function Confirmations() {
   return <Suspense>{dialog && <ConfirmDialog onAnswer={dialog.settle} />}</Suspense>;
 }
 
-/** The first password was made by the machine and seen by others: before anything else the operator sets another. */
+/** An initial password is generated and may have been seen by others, so the operator must change it first. */
 function NewPasswordPage() {
   const { t } = useTranslation();
   return (

@@ -6,7 +6,6 @@ import { PageHeader } from '../components/layout.tsx';
 import { ButtonLink } from '../components/links.tsx';
 import { Notice } from '../components/notice.tsx';
 
-/** An address that leads nowhere. */
 export function NotFound() {
   const { t } = useTranslation();
   return (
@@ -18,7 +17,7 @@ export function NotFound() {
   );
 }
 
-/** A fault of the page itself: said plainly, with the one thing that helps. */
+/** Reports a bug in the UI and offers to reload. */
 export function UnexpectedError({ error }: { error: unknown }) {
   const { t } = useTranslation();
   return (

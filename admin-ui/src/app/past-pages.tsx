@@ -1,4 +1,4 @@
-/** The pages at a past moment: marked as such, and with only those rights of the operator that mean something there. */
+/** Shows the pages at a past moment, with a banner and only those permissions that apply to the past. */
 import { Anchor, Stack } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -13,7 +13,7 @@ import { Shell } from './shell.tsx';
 import './past.css';
 import { Caption, RowTitle } from '../components/text.tsx';
 
-const RETRY_MS = 100; // The gateway itself waits a second before it says that it is still reading.
+const RETRY_MS = 100; // The server already waits a second before it reports that it is still reading.
 
 export default function PastPages({ at }: { at: string }) {
   const { t, i18n } = useTranslation();

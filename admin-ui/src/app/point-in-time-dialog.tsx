@@ -1,4 +1,4 @@
-/** Asks for a moment, and shows this page as it was then. */
+/** Prompts for a moment and shows the current page as it was then. */
 import { Button, Group } from '@mantine/core';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,4 @@
-/** The addresses of the page; the pages are fetched after the sign-in, when the first of them is opened. */
+/** The UI's routes. Pages are loaded lazily, after sign-in. */
 
 import {
   createRootRoute,
@@ -42,7 +42,8 @@ type SetupSearch = Search<'step' | 'from' | 'to'> & { since?: number | undefined
 const root = createRootRoute({
   component: AuthGate,
   notFoundComponent: NotFound,
-  // Every link keeps the past moment that is shown. As a text, a position would get quotes.
+  // Every link preserves the past moment being viewed. A position is passed as a number, because the router would quote
+  // a string.
   search: {
     middlewares: [
       ({ search, next }) => ({ ...next(search), ...(AT && { at: /^\d+$/.test(AT) ? Number(AT) : AT }) }),

@@ -1,4 +1,4 @@
-/** The frame around every page: where one is, where one can go, who one is. */
+/** The frame around every page: navigation, preferences and the signed-in operator. */
 
 import { AppShell, Box, Burger, FocusTrap, Group, ScrollArea, Stack } from '@mantine/core';
 import { useMediaQuery, useWindowEvent } from '@mantine/hooks';
@@ -55,7 +55,7 @@ const NAV_ITEMS = [
   { to: '/mailbox', name: 'mailbox', icon: IconInbox, needs: 'mailbox.list' },
 ] as const;
 
-/** Pages below these can be drawn without a call that is refused, so nothing else would tell that they are closed. */
+/** Pages in these sections can render without making a forbidden call, so nothing else would show that access is denied. */
 const RESTRICTED_SECTIONS: readonly string[] = ['/log', '/operators'];
 const isAt = (item: string, path: string): boolean =>
   path === item || (RESTRICTED_SECTIONS.includes(item) && path.startsWith(`${item}/`));
@@ -68,10 +68,11 @@ export function Shell({ children }: { children: ReactNode }) {
   const isOffered = ({ needs }: (typeof NAV_ITEMS)[number]): boolean =>
     [needs].flat().some((one) => session.allowed.includes(one));
   const items = NAV_ITEMS.filter((item) => isOffered(item) && (item.name !== 'mailbox' || session.mailbox));
-  // The overview is of the whole gateway: who sees one organisation only begins with the first page that is theirs.
+  // The overview covers the whole gateway, so an operator limited to one organisation starts at their first available
+  // page.
   const [home] = items;
   const path = useLocation({ select: ({ pathname }) => pathname });
-  // In the past a page is also closed when it has nothing of the log: that is said there.
+  // At a past moment, a page is also unavailable if none of its data is in the log. The page reports that itself.
   const closed = AT === null && NAV_ITEMS.find((item) => isAt(item.to, path) && !isOffered(item));
   const shown = closed ? <Forbidden title={t(`${closed.name}.nav`)} /> : children;
   return (
@@ -158,9 +159,9 @@ export function Shell({ children }: { children: ReactNode }) {
   );
 }
 
-const DESKTOP_QUERY = '(min-width: 48em)'; // The library's `sm`.
+const DESKTOP_QUERY = '(min-width: 48em)'; // Mantine's `sm` breakpoint.
 
-/** On a phone the menu lies over the page or is out of sight. Escape closes it, and the focus goes back to its button. */
+/** On a phone the menu is either hidden or overlays the page. Escape closes it and returns the focus to its button. */
 function usePhoneMenu() {
   const isPhone = !useMediaQuery(DESKTOP_QUERY, true, { getInitialValueInEffect: false });
   const [isRequested, setRequested] = useState(false);
@@ -176,7 +177,7 @@ function usePhoneMenu() {
 
 const PointInTimeDialog = lazy(() => import('./point-in-time-dialog.tsx'));
 
-/** In the menu, for those who may look at the past. */
+/** The menu button for viewing a past state, shown to operators who have that permission. */
 function PastButton() {
   const { t } = useTranslation();
   const [opened, setOpened] = useState(false);
@@ -191,7 +192,7 @@ function PastButton() {
   );
 }
 
-/** In place of a page that the menu does not offer to this operator. */
+/** Shown instead of a page that the operator may not access. */
 function Forbidden({ title }: { title: string }) {
   const { t } = useTranslation();
   return (

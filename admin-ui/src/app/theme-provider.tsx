@@ -1,4 +1,4 @@
-/** The component library with our colours, and with the words for those of its buttons that have none, or only English ones. */
+/** Configures Mantine with our theme, and with translated labels for buttons that have none or only English ones. */
 import { MantineProvider, mergeThemeOverrides } from '@mantine/core';
 import { type ReactNode, useMemo } from 'react';
 import { useTranslation } from 'react-i18next';

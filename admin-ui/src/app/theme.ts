@@ -1,6 +1,4 @@
-/**
- * Colours and forms of the page. Text on every ground has a contrast of at least 4.5 to 1 (WCAG 2.2, 1.4.3).
- */
+/** The UI's theme. Text has at least 4.5:1 contrast on every background (WCAG 2.2, 1.4.3). */
 import {
   type CSSVariablesResolver,
   createTheme,
@@ -8,7 +6,7 @@ import {
   type MantineColorsTuple,
 } from '@mantine/core';
 
-/** The green of old seals. */
+/** The brand green. */
 const seal: MantineColorsTuple = [
   '#eef7f5',
   '#d8edea',
@@ -48,7 +46,7 @@ export const theme = createTheme({
   components: {
     Anchor: { defaultProps: { underline: 'hover' } },
     InputError: { defaultProps: { role: 'alert' } },
-    // Its placeholder for the first focus is no menu item, which a menu may not hold (ARIA 1.2).
+    // Mantine's initial focus placeholder is not a menu item, and ARIA 1.2 does not allow it in a menu.
     Menu: { defaultProps: { withInitialFocusPlaceholder: false } },
     Modal: { defaultProps: { centered: true, radius: 'lg' } },
     // A typed thousands separator would be read as a decimal point: 1.000 and 1,000 would both be 1.
@@ -100,7 +98,7 @@ export const colourScheme = localStorageColorSchemeManager({ key: 'sealgate-colo
 
 const nonce = document.querySelector<HTMLMetaElement>('meta[name="style-nonce"]')?.content ?? '';
 
-/** The policy of the page allows only style elements that carry the nonce of this load. */
+/** The Content Security Policy allows only style elements that carry this page load's nonce. */
 export const styleNonce = (): string => nonce;
 
 declare global {

@@ -1,4 +1,4 @@
-/** One's own account: password, second factors, sessions. */
+/** The operator's own account: password, two-factor authentication and sessions. */
 import { Stack, Text, Title } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';

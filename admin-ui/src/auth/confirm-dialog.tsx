@@ -1,4 +1,4 @@
-/** Asks the operator to prove again who they are, the way they signed in. */
+/** Asks the operator to re-authenticate, using the method they signed in with. */
 import { Button, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
@@ -37,7 +37,7 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
   );
 }
 
-/** In another tab: this one keeps what was typed, and the call that waits. */
+/** Uses a new tab, so that this one keeps its form input and the pending call. */
 function ConfirmAtProvider({ onAuthenticated }: { onAuthenticated(): void }) {
   const { t } = useTranslation();
   const [isRedirected, setRedirected] = useState(false);

@@ -1,4 +1,4 @@
-/** Password, then code or passkey; or a passkey alone. For the sign-in, and for proving again who one is. */
+/** The form for sign-in and re-authentication: a password followed by a code or passkey, or a passkey alone. */
 import { Button, PasswordInput, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -15,7 +15,7 @@ type SignInResult = Awaited<ReturnType<typeof api.session.signIn.mutate | typeof
 type SecondStep = Extract<SignInResult, { kind: 'second-step' }>;
 
 interface CredentialsFormProps {
-  /** False: the operator is signed in already. */
+  /** False when an operator who is already signed in re-authenticates. */
   readonly signsIn: boolean;
   readonly offersPasskey: boolean;
   onAuthenticated(): unknown;

@@ -1,4 +1,4 @@
-/** The way from a certificate, key, person, rule or operator to all that happened to it; nothing for those who may not see it. */
+/** Links a certificate, key, user, rule or operator to its history. Hidden from operators who may not view it. */
 import { ActionIcon } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';

@@ -1,4 +1,4 @@
-/** Pages that belong together, as tabs above each of them: those that this operator may see. */
+/** Tabs that link related pages, limited to those the operator may view. */
 import { Stack, Tabs, type TabsProps } from '@mantine/core';
 import { Link, type LinkProps, Navigate } from '@tanstack/react-router';
 import type { ComponentType } from 'react';
@@ -7,9 +7,9 @@ import { useCan } from './use-session.ts';
 
 export interface PageTab {
   readonly to: NonNullable<LinkProps['to']>;
-  /** Its text is `<topic>.tab.<name>`. */
+  /** The label's translation key is `<topic>.tab.<name>`. */
   readonly name: string;
-  /** The procedure without which the page is empty. */
+  /** The procedure that the page requires. */
   readonly needs: string;
 }
 
@@ -35,7 +35,7 @@ export function PageTabs({ topic, tabs }: { topic: string; tabs: readonly PageTa
   );
 }
 
-/** Where the menu leads: the first page that this operator may see. */
+/** Redirects to the first tab that the operator may view. */
 export function FirstTab({ tabs }: { tabs: readonly PageTab[] }) {
   const can = useCan();
   return <Navigate to={tabs.find(({ needs }) => can(needs))?.to ?? '/'} replace />;

@@ -1,4 +1,4 @@
-/** A new password for the signed-in operator; the present one is asked for again. */
+/** Changes the signed-in operator's password. Requires the current one. */
 import { Button, PasswordInput, Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -6,7 +6,7 @@ import { api } from '../api/client.ts';
 import { ErrorNotice } from '../components/notice.tsx';
 import { useForm } from '../components/use-form.ts';
 
-const PASSWORD_CHARS_MIN = 12; // The server's own limit; said before it refuses.
+const PASSWORD_CHARS_MIN = 12; // The server's limit, checked here for earlier feedback.
 
 export function PasswordForm({ onChanged }: { onChanged(): void }) {
   const { t } = useTranslation();

@@ -1,13 +1,16 @@
-/** To the identity provider and back. The ticket stays in this browser meanwhile, so nobody can slip it another's sign-in. */
+/**
+ * The round trip to the identity provider. The ticket stays in this browser, so an attacker cannot inject another
+ * user's sign-in.
+ */
 import { api } from '../api/client.ts';
 import { TextError } from '../api/error-text.ts';
 
 const KEY = 'sealgate-provider';
 
-/** As the provider sent it, before the router writes it anew; null: this is not the way back. */
+/** The provider's query string, captured before the router rewrites it. Null if this is not the callback URL. */
 export const CALLBACK_QUERY: string | null = location.pathname === '/sign-in/return' ? location.search : null;
 
-/** Where the browser has to go. */
+/** Returns the URL to send the browser to. */
 export async function beginProviderRedirect(confirms: boolean): Promise<string> {
   const enrolment = await api.session.beginAtProvider.mutate({ page: location.origin, confirms });
   if (enrolment.kind !== 'go') throw new TextError(`provider.${enrolment.kind}`);

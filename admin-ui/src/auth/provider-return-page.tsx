@@ -1,4 +1,4 @@
-/** Where the identity provider sends the browser back to: goes on, or says why not. */
+/** The identity provider's callback page. Completes the sign-in or explains why it failed. */
 import { Anchor, Center, Loader, Stack, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -8,7 +8,7 @@ import { finishProviderRedirect } from './provider-redirect.ts';
 
 export default function ProviderReturnPage({ query }: { query: string }) {
   const { t } = useTranslation();
-  // The answer of the provider is good once.
+  // The provider's response can be used only once.
   const redirect = useQuery({
     queryKey: ['trip'],
     queryFn: () => finishProviderRedirect(query),

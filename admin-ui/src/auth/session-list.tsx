@@ -1,4 +1,4 @@
-/** Sessions of operators, each with the way to end it. */
+/** A list of operator sessions, each with a button to end it. */
 import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../api/client.ts';

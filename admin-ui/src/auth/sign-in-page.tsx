@@ -1,4 +1,4 @@
-/** Sign-in: with a password, a passkey, or at the company's identity provider. */
+/** Sign-in with a password, a passkey or the organisation's identity provider. */
 import { Center, Group, Stack, Text, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';

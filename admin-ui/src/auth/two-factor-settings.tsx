@@ -1,4 +1,4 @@
-/** One's own second factors: which there are, another one, one less, new recovery codes. */
+/** Lists, adds and removes the operator's own second factors, and renews the recovery codes. */
 import { Button, Code, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
@@ -22,7 +22,7 @@ import { useSession } from './use-session.ts';
 
 type Factors = NonNullable<ReturnType<typeof useFactors>['data']>;
 
-/** `onSetUp`: a factor is there, and its recovery codes have been seen. */
+/** `onSetUp` is called once a factor exists and its recovery codes have been seen. */
 export function TwoFactorSettings({ onSetUp }: { onSetUp?(): void }) {
   const { t } = useTranslation();
   return (
@@ -173,7 +173,7 @@ function AddDialog({ title, label, children, add, onAdded, onClose }: AddDialogP
 
 type AppEnrolment = Awaited<ReturnType<typeof api.session.beginApp.mutate>>;
 
-/** Setting up an authenticator app or a passkey, and the recovery codes that come with the first of them. */
+/** Sets up an authenticator app. */
 function AppDialog({ enrolment, ...props }: AddingProps & { enrolment: AppEnrolment }) {
   const { t } = useTranslation();
   const add = (code: string) => api.session.addApp.mutate({ ticket: enrolment.ticket, code });

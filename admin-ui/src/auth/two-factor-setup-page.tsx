@@ -1,4 +1,4 @@
-/** The policy demands a second factor, and this operator has none: nothing else comes first. */
+/** Shown before any other page if two-factor authentication is required and the operator has not set it up. */
 import { Button, Center, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { PageHeader } from '../components/layout.tsx';

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { api } from '../api/client.ts';
 
-/** Own factors and own sessions: a change of the first ends some of the second. */
+/** Covers both factors and sessions, because changing a factor ends some sessions. */
 export const ACCOUNT_KEY = ['account'];
 
 export const useFactors = () =>

@@ -1,4 +1,4 @@
-/** The signed-in operator, and what the server lets them call. */
+/** The signed-in operator and their permissions. */
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { createContext, useContext } from 'react';
 import { api } from '../api/client.ts';
@@ -12,16 +12,16 @@ export function useSessionQuery() {
   });
 }
 
-/** Given by the gate to what is inside the sign-in, so that an ending session never pulls it from under a page. */
+/** Provided by `AuthGate`, so that a page never sees the session disappear while it is mounted. */
 export const SessionContext = createContext<SessionState | null>(null);
 
 export function useSession(): SessionState {
   const session = useContext(SessionContext);
-  if (!session) throw new Error('used outside the sign-in');
+  if (!session) throw new Error('useSession must be used inside AuthGate');
   return session;
 }
 
-/** Whether the server would take this call from this operator: what would fail is not offered. */
+/** Returns a check for whether the operator may call a procedure. Used to hide actions that would fail. */
 export function useCan(): (procedure: string) => boolean {
   const { allowed } = useSession();
   return (procedure) => allowed.includes(procedure);
@@ -31,7 +31,7 @@ export function useSignOut(): () => Promise<void> {
   const client = useQueryClient();
   return async () => {
     await api.session.signOut.mutate();
-    // The session's own query stays: the gate listens to it, and would not hear of a new one.
+    // Keep the session query: `AuthGate` observes it and would not notice a replacement.
     client.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== SESSION_KEY[0] });
     client.getMutationCache().clear();
     client.setQueryData(SESSION_KEY, null);

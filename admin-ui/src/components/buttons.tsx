@@ -55,7 +55,7 @@ export function ActionButton({ action, ...props }: Props & { action: RunnableAct
   );
 }
 
-/** Puts a text into the clipboard, and says so for a moment. */
+/** Copies text to the clipboard and briefly confirms it. */
 export function CopyTextButton({ text }: { text: string }) {
   const { t } = useTranslation();
   return (

@@ -1,4 +1,4 @@
-/** A dialog over the page. Escape closes the uppermost one only: the one below keeps what was typed. */
+/** A modal dialog. Escape closes only the topmost one, so the dialog below keeps its input. */
 import { Modal } from '@mantine/core';
 import { useWindowEvent } from '@mantine/hooks';
 import { type ReactNode, useEffect, useId } from 'react';
@@ -12,7 +12,7 @@ interface DialogProps {
   onClose(): void;
 }
 
-/** In the order in which they were opened. */
+/** The ids of the open dialogs, topmost last. */
 const open = new Set<string>();
 
 export function Dialog({ opened, title, size = 'md', children, onClose }: DialogProps) {
@@ -24,7 +24,7 @@ export function Dialog({ opened, title, size = 'md', children, onClose }: Dialog
   }, [opened, id]);
   const closeOnEscape = (event: KeyboardEvent): void => {
     if (event.key !== 'Escape' || event.isComposing || [...open].at(-1) !== id) return;
-    // A field whose list of choices is open closes that first.
+    // If a field's dropdown is open, Escape closes that first.
     if ((event.target as Element).matches('[data-mantine-stop-propagation=true]')) return;
     event.stopImmediatePropagation();
     onClose();

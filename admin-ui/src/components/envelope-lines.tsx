@@ -1,11 +1,11 @@
-/** Two lines of a mail in a list: its sender and how long ago it was, and to whom it goes. */
+/** The two lines that show a message in a list: sender and age, then recipients. */
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { RowTime } from './format.tsx';
 import { BodyText, RowTitle } from './text.tsx';
 
 interface EnvelopeLinesProps {
-  /** Empty or null: a mail without one. */
+  /** Empty or null for the null sender. */
   readonly sender: string | null;
   readonly recipients: readonly string[];
   readonly atMs: number;

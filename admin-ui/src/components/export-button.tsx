@@ -1,7 +1,7 @@
 /**
- * Saves a list as a file for spreadsheets: all that fits its search, not only the page that is shown.
+ * Exports a list as CSV, including all rows that match the search and not just the visible page.
  *
- * A very long list becomes several files. One that does not hold everything says so in its name, which stays with it.
+ * A very long list is split into several files. An incomplete file says so in its name, so the warning travels with it.
  */
 import { Box } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
@@ -14,13 +14,13 @@ import { type Column, type PartialRows, toCsv } from './list-view.ts';
 import { ErrorNotice, Notice } from './notice.tsx';
 
 interface ExportButtonProps<Row> {
-  /** Of the list, and of the file. */
+  /** The name of the list, also used for the file. */
   readonly name: string;
   readonly columns: readonly Column<Row>[];
   rows(): readonly Row[] | PartialRows<Row> | Promise<readonly Row[] | PartialRows<Row>>;
 }
 
-/** The last file. It is kept while the next is asked for, which may fail and be tried again. */
+/** The last file saved. It is kept while the next part is fetched, so that a failed fetch can be retried. */
 interface Saved<Row> {
   readonly part: number;
   readonly count: number;

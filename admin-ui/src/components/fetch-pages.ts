@@ -1,7 +1,7 @@
-/** All rows of a list that the gateway gives page by page, for a file. */
+/** Fetches all rows of a paginated list, for export. */
 import type { PartialRows } from './list-view.ts';
 
-const PAGE_ROWS = 2_000; // The gateway gives no more at once.
+const PAGE_ROWS = 2_000; // The server's maximum page size.
 
 export async function fetchAllPages<Row>(
   fetchPage: (request: {
@@ -18,11 +18,11 @@ export async function fetchAllPages<Row>(
 }
 
 interface Batch<Row> extends Omit<PartialRows<Row>, 'rest'> {
-  /** Where the list goes on; null: it has ended. */
+  /** The cursor of the next batch, or null at the end. */
   readonly next: string | null;
 }
 
-/** Of a list that may be endless: `piecesMax` answers make a file, and `rest` the next one. */
+/** For lists of unbounded length. Fetches up to `batchesMax` batches for one file; `rest` fetches the next file. */
 export async function fetchByCursor<Row>(
   fetchPage: (next: string | null) => Promise<Batch<Row>>,
   batchesMax: number,

@@ -18,7 +18,7 @@ interface NumberFieldProps extends Omit<NumberInputProps, 'value' | 'onChange' |
   onChange(value: number): void;
 }
 
-/** A number that is always there: whoever empties the field to type another one is given none meanwhile. */
+/** A required number. The field may be empty while the user is typing, but `onChange` only ever receives a number. */
 export function NumberField({ value, onChange, ...props }: NumberFieldProps) {
   const [isEmpty, setIsEmpty] = useState(false);
   return (
@@ -38,12 +38,11 @@ interface RadioGroupFieldProps<V extends string> {
   readonly label: string;
   readonly description?: string;
   readonly value: V;
-  /** In the order in which they are shown. */
+  /** Labels by value, in display order. */
   readonly choices: Readonly<Record<V, string>>;
   onChange(value: V): void;
 }
 
-/** One of a few ways, each with its words. */
 export function RadioGroupField<V extends string>({ choices, onChange, ...group }: RadioGroupFieldProps<V>) {
   return (
     <Radio.Group {...group} onChange={(value) => onChange(value as V)}>
@@ -59,12 +58,11 @@ export function RadioGroupField<V extends string>({ choices, onChange, ...group 
 interface SearchFieldProps {
   readonly value: string;
   readonly placeholder: string;
-  /** Of the flex container it stands in. */
+  /** The CSS `flex` value of the field. */
   readonly flex?: string;
   onChange(value: string): void;
 }
 
-/** What a long list is searched by. */
 export function SearchField({ value, placeholder, flex, onChange }: SearchFieldProps) {
   const { t } = useTranslation();
   return (
@@ -81,12 +79,12 @@ export function SearchField({ value, placeholder, flex, onChange }: SearchFieldP
 
 interface SortSelectProps {
   readonly columns: readonly { readonly label: string; readonly order?: string }[];
-  /** The `order` of a column, with `-` before it for downwards; empty: the list's own. */
+  /** A column's `order`, prefixed with `-` for descending. Empty for the default order. */
   readonly value: string;
   onChange(order: string): void;
 }
 
-/** By which column a list is sorted, up or down. */
+/** Chooses the column and direction by which a list is sorted. */
 export function SortSelect({ columns, value, onChange }: SortSelectProps) {
   const { t } = useTranslation();
   const orders = columns.flatMap(({ label, order }) =>
@@ -108,9 +106,9 @@ export function SortSelect({ columns, value, onChange }: SortSelectProps) {
   );
 }
 
-const TEXT_CHARS_MAX = 300; // The gateway takes no more.
+const TEXT_CHARS_MAX = 300; // The server's limit.
 
-/** What an operator tells the sender of a queued mail that is given back. */
+/** The operator's note to the sender of a queued message that is being bounced. */
 export function BounceTextField({ value, onChange }: { value: string; onChange(text: string): void }) {
   const { t } = useTranslation();
   return (
@@ -129,7 +127,7 @@ interface FieldProps<V> {
   onChange(value: V): void;
 }
 
-/** How a key server or a directory is reached safely: StartTLS, the authority of its certificate, and who signs in. */
+/** The STARTTLS switch for a key server or directory connection. */
 export function StartTlsField({ value, onChange }: FieldProps<boolean>) {
   const { t } = useTranslation();
   return (
@@ -141,7 +139,7 @@ export function StartTlsField({ value, onChange }: FieldProps<boolean>) {
   );
 }
 
-/** PEM; null: a public authority. */
+/** A CA certificate in PEM, or null to trust the public CAs. */
 export function TrustedCaField({ value, onChange }: FieldProps<string | null>) {
   const { t } = useTranslation();
   return (
@@ -163,7 +161,7 @@ interface User {
   readonly password: string;
 }
 
-/** Null when both are empty: without a sign-in. */
+/** Applies a change to bind credentials. Returns null, for an anonymous bind, if both fields are empty. */
 export function changedUser(user: User | null, change: Partial<User>): User | null {
   const changed = { dn: '', password: '', ...user, ...change };
   return changed.dn === '' && changed.password === '' ? null : changed;

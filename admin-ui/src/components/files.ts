@@ -1,9 +1,9 @@
-/** Hands a file to the browser's downloads, and reads one that was dropped; both as base64 of the API. */
+/** Downloads and reads files, converting from and to the base64 that the API uses. */
 import type { api } from '../api/client.ts';
 
 type Exported = Awaited<ReturnType<typeof api.certificates.export.query>>;
 
-const CHUNK_CHARS = 0x8000; // What a call may have as arguments.
+const CHUNK_CHARS = 0x8000; // Stays below the limit on the number of function arguments.
 
 export function saveFile({ fileName, mediaType, base64 }: Exported): void {
   const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
@@ -19,7 +19,7 @@ export function saveBlob(fileName: string, content: Blob): void {
   URL.revokeObjectURL(url);
 }
 
-/** Packed by gzip: a table becomes twenty times smaller. */
+/** Compresses with gzip first, which makes a table about twenty times smaller. */
 export async function gzipAsBase64(file: File): Promise<string> {
   return fileAsBase64(await new Response(file.stream().pipeThrough(new CompressionStream('gzip'))).blob());
 }

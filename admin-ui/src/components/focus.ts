@@ -1,20 +1,20 @@
 /**
- * Keeps the focus in the page (WCAG 2.2, 2.4.3). A browser drops it when its element goes away or is disabled, and the keyboard
- * starts at the top again. Here it goes back to what opened a dialog, to a button that has done its work, or to what stands
- * in the place of what is gone.
+ * Keeps the focus in the page (WCAG 2.2, 2.4.3). Browsers drop the focus when its element is removed or disabled, which
+ * sends keyboard users back to the top. This module restores it to the control that opened a dialog, to a button whose
+ * action has finished, or to whatever replaced the removed element.
  */
 
-/** These lie over the page; when one is gone, the focus goes back to where it came from. */
+/** Overlays. When one closes, the focus returns to where it came from. */
 const LAYERS = '[role=dialog], [role=menu], .mantine-Notification-root';
 
 interface Place {
   readonly element: HTMLElement;
   readonly layer: Element | null;
-  /** From the element upwards: once it is removed, it no longer knows where it was. */
+  /** Innermost first. Recorded because a removed element no longer knows its position. */
   readonly ancestors: readonly { readonly parent: Element; readonly before: Element | null }[];
 }
 
-/** The last place in the page, and in each layer over it. */
+/** The last focused element in the page and in each overlay. */
 let places: Place[] = [];
 let isDropped = false;
 let usesKeyboard = false;
@@ -22,7 +22,7 @@ let usesKeyboard = false;
 const isFocusable = (one: Element | null | undefined): one is HTMLElement =>
   one instanceof HTMLElement && one.getClientRects().length > 0 && !one.matches(':disabled');
 
-/** Also to what is no control: Tab goes on from there. */
+/** Can also focus an element that is not a control, so that Tab continues from there. */
 function moveFocus(element: HTMLElement): void {
   if (element.tabIndex < 0 && !element.hasAttribute('tabindex')) {
     element.tabIndex = -1;
@@ -31,7 +31,7 @@ function moveFocus(element: HTMLElement): void {
   element.focus({ preventScroll: true });
 }
 
-/** Who uses a pointer keeps the view as it is. */
+/** Scrolls only for keyboard users. */
 function reveal(element: HTMLElement): void {
   if (usesKeyboard && element.offsetHeight < innerHeight) element.scrollIntoView({ block: 'nearest' });
 }
@@ -44,7 +44,7 @@ function rememberFocus({ target: element }: FocusEvent): void {
   const layer = element.closest(LAYERS);
   places = [...places.filter((one) => layer !== null && one.layer !== layer), { element, layer, ancestors }];
   isDropped = false;
-  if (layer?.role === 'dialog') reveal(element); // A long one may begin with a field at its end.
+  if (layer?.role === 'dialog') reveal(element); // A long dialog may open with the focus on a field near its end.
 }
 
 function findFocusTarget({ element, ancestors }: Place): HTMLElement | undefined {
@@ -52,7 +52,7 @@ function findFocusTarget({ element, ancestors }: Place): HTMLElement | undefined
   if (isFocusable(element)) return element;
   const { parent, before } = ancestors.find((one) => isFocusable(one.parent)) ?? {};
   const successor = before ? before.nextElementSibling : parent?.firstElementChild;
-  // Not another control: a key that is pressed twice would set it off.
+  // Never another control, which a repeated key press would activate.
   const area = [successor, parent].filter(isFocusable).find((one) => one === parent || one.tabIndex < 0);
   return [area?.querySelector(`[data-autofocus], ${twin}`), area].find(isFocusable);
 }
@@ -61,7 +61,7 @@ function restore(): void {
   const focused = document.activeElement;
   if (focused !== document.body && !focused?.matches(':disabled')) return;
   const last = places.at(-1);
-  // The operator has left it: by a click beside it, or for the browser's own bar.
+  // The user moved the focus away deliberately, by clicking elsewhere or going to the address bar.
   if (!isDropped && isFocusable(last?.element)) return;
   isDropped = true;
   const place = places.findLast(({ layer }) => layer === null || isFocusable(layer));
@@ -72,7 +72,7 @@ function restore(): void {
   reveal(target);
 }
 
-/** Once, at the start. */
+/** Call once at start-up. */
 export function keepFocus(): void {
   document.addEventListener('focusin', rememberFocus);
   for (const type of ['keydown', 'pointerdown'])
@@ -90,7 +90,10 @@ export function keepFocus(): void {
   });
 }
 
-/** The `ref` of a page's heading, so that it is read out. A page that was just loaded begins at its top, with the skip link. */
+/**
+ * Use as the `ref` of a page's heading, so that screen readers announce it. A freshly loaded page starts at the skip
+ * link instead.
+ */
 export function focusHeading(heading: HTMLElement | null): void {
   if (heading && places.length > 0) moveFocus(heading);
 }

@@ -12,7 +12,7 @@ const STEPS: readonly [Intl.RelativeTimeFormatUnit, number][] = [
   ['minute', 60_000],
   ['second', 1_000],
 ];
-const RELATIVE_UNTIL_MS = 7 * 86_400_000; // Beyond a week a date says more.
+const RELATIVE_UNTIL_MS = 7 * 86_400_000; // Beyond a week, a date is more useful.
 const TICK_MS = 30_000;
 
 export function formatDateTime(atMs: number): string {
@@ -33,9 +33,12 @@ function relative(atMs: number, nowMs: number): string {
   return format.format(0, 'second');
 }
 
-/** "3 minutes ago", the exact time on hover and for screen readers. At a past moment "ago" could be read in two ways. */
+/**
+ * "3 minutes ago", with the exact time on hover and for screen readers. A past moment shows only the exact time, since
+ * "ago" would be ambiguous.
+ */
 export function RelativeTime({ atMs }: { atMs: number }) {
-  useTranslation(); // Renders again when the language changes.
+  useTranslation(); // Re-render when the language changes.
   const [nowMs, setNowMs] = useState(Date.now);
   useEffect(() => {
     const timer = setInterval(() => setNowMs(Date.now()), TICK_MS);

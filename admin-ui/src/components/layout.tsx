@@ -16,7 +16,7 @@ import { Hint } from './text.tsx';
 interface SurfaceProps {
   readonly title?: string;
   readonly aside?: ReactNode;
-  /** Rows reach the border. */
+  /** Removes the padding, so that rows extend to the border. */
   readonly flush?: boolean;
   readonly children: ReactNode;
 }
@@ -63,7 +63,7 @@ interface PageHeaderProps {
   readonly actions?: ReactNode;
 }
 
-/** Title of a page, one sentence that says what it is for, and its actions. */
+/** A page's title, a one-sentence description and its actions. */
 export function PageHeader({ title, lead, actions }: PageHeaderProps) {
   useEffect(() => {
     document.title = `${title} · Sealgate`;
@@ -88,7 +88,7 @@ interface EmptyStateProps {
   readonly action?: ReactNode;
 }
 
-/** An empty list that says what will stand here and how to begin. */
+/** Shown in place of an empty list, to explain what belongs there and how to start. */
 export function EmptyState({ icon, title, children, action }: EmptyStateProps) {
   return (
     <MantineEmptyState
@@ -104,7 +104,7 @@ export function EmptyState({ icon, title, children, action }: EmptyStateProps) {
   );
 }
 
-/** A number with its name, large enough to be seen at once. */
+/** A key figure: a large number with its label. */
 export function Figure({
   name,
   value,

@@ -1,34 +1,34 @@
-/** What is shown of a list: the rows that fit a search and filters, in the chosen order; and the same as a file. */
+/** Searches, filters and sorts the rows of a list, and formats them as CSV. */
 
 export type Cell = string | number | null;
 
 export interface Column<Row> {
-  /** As the reader sees it: the head of the column in the file, and the name of the filter. */
+  /** The translated label, used as the CSV header and the filter's name. */
   readonly label: string;
-  /** In the reader's language, since it is searched. */
+  /** Must be translated, because the search matches against it. */
   value(row: Row): Cell;
-  /** The value is a moment, in milliseconds since 1970. */
+  /** The value is a Unix time in milliseconds. */
   readonly isTime?: boolean;
-  /** Few values come again and again: the list can be narrowed to one of them. */
+  /** The column has few distinct values, so the list can be filtered by it. */
   readonly filter?: boolean;
-  /** Where the gateway sorts: its name for this column. */
+  /** The column's sort key, for lists that the server sorts. */
   readonly order?: string;
 }
 
-/** What goes into one file. */
+/** The rows of one export file. */
 export interface PartialRows<Row> {
   readonly rows: readonly Row[];
-  /** Sentences that say what is missing among them. */
+  /** Sentences that describe what is missing from the rows. */
   readonly gaps?: readonly string[];
-  /** Those behind them; absent: there are none. */
+  /** Fetches the following rows. Absent if there are none. */
   readonly rest?: () => Promise<PartialRows<Row>>;
 }
 
 export interface ListView {
   readonly search: string;
-  /** The value that a column must have, by its label. */
+  /** The required value of each filtered column, by label. */
   readonly filters: Readonly<Record<string, string>>;
-  /** The number of a column, with `-` before it for downwards; empty: as the rows were given. */
+  /** A column index, prefixed with `-` for descending. Empty keeps the original order. */
   readonly order: string;
 }
 
@@ -37,7 +37,7 @@ export function textOf<Row>(column: Column<Row>, row: Row): string {
   return column.isTime && typeof value === 'number' ? new Date(value).toISOString() : String(value);
 }
 
-/** Each word of the search stands in one of the columns. Empty cells come last in both directions. */
+/** Every search word must occur in some column. Empty cells sort last in both directions. */
 export function applyView<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
@@ -62,7 +62,10 @@ export function applyView<Row>(
   });
 }
 
-/** RFC 4180, with the mark by which Excel knows UTF-8. A text that a spreadsheet would run as a formula gets a `'` before it. */
+/**
+ * RFC 4180, with a byte order mark so that Excel detects UTF-8. Text that a spreadsheet would run as a formula is
+ * prefixed with `'`.
+ */
 export function toCsv<Row>(rows: readonly Row[], columns: readonly Column<Row>[]): string {
   const quoted = (text: string): string =>
     `"${text.replace(/^(?=\s*[=+\-@]|[\t\r])/, "'").replaceAll('"', '""')}"`;

@@ -15,26 +15,26 @@ import { QueryResult } from './query-result.tsx';
 import { Caption } from './text.tsx';
 
 const PAGE_ROWS = 25;
-const SHORT_LIST_ROWS_MAX = 7; // So many fit on a phone.
+const SHORT_LIST_ROWS_MAX = 7; // As many as fit on a phone screen.
 const ALL: ListView = { search: '', filters: {}, order: '' };
 
 interface RowListProps<Row> {
-  /** As the reader calls it; also the name of the file. */
+  /** The translated name of the list, also used for the export file. */
   readonly name: string;
   readonly rows: readonly Row[];
   readonly columns: readonly Column<Row>[];
   /** The returned element needs a `key`. */
   renderRow(row: Row): ReactNode;
-  /** Shown when there is nothing at all. */
+  /** Shown if the list has no rows. */
   readonly empty?: ReactNode;
-  /** Where there are more than `rows`: a sentence that says which these are, and where the others can be had. */
+  /** If `rows` is only part of the data, a sentence that says which part it is and where to find the rest. */
   readonly cut?: string | false;
 }
 
 /**
- * A list whose rows are all in the browser: searched, filtered, sorted, in pages, and saved as a file.
+ * A list whose rows are all in the browser, with search, filters, sorting, paging and export.
  *
- * It stands inside a `<Surface flush>`. A list that is seen at a glance has no fields above it, only the way to the file.
+ * Place it inside a `<Surface flush>`. A short list has only the export button, without search or filter fields.
  */
 export function RowList<Row>({ name, rows, columns, renderRow, empty, cut }: RowListProps<Row>) {
   const { t } = useTranslation();
@@ -125,9 +125,9 @@ const DEBOUNCE_MS = 250;
 interface PagedListProps<Row> {
   readonly title: string;
   readonly placeholder: string;
-  /** Shown when there is nothing at all. */
+  /** Shown if the list has no rows and no search is active. */
   readonly empty: ReactNode;
-  /** Of its answers, before what is asked for. */
+  /** The query key prefix. The search, order and page are appended. */
   readonly queryKey: readonly string[];
   fetchPage(request: { search: string; page: number; pageRows: number; order?: string }): Promise<{
     readonly rows: readonly Row[];
@@ -138,7 +138,7 @@ interface PagedListProps<Row> {
   renderRow(row: Row): ReactNode;
 }
 
-/** A long list that the gateway searches, sorts and gives in pages; and what it says when it is empty, or nothing in it is found. */
+/** A long list that the server searches, sorts and paginates. */
 export function PagedList<Row>(props: PagedListProps<Row>) {
   const { t } = useTranslation();
   const [typed, setTyped] = useState('');
@@ -151,7 +151,7 @@ export function PagedList<Row>(props: PagedListProps<Row>) {
     queryFn: () => props.fetchPage({ ...criteria, page, pageRows: PAGE_ROWS }),
     placeholderData: keepPreviousData,
   });
-  // The last row of the last page has gone.
+  // Go back a page if the last row of the last page was removed.
   if (page > 0 && !query.isPlaceholderData && query.data?.rows.length === 0) setPage(page - 1);
   return (
     <Stack gap="md">

@@ -1,4 +1,4 @@
-/** The sign of the gateway: a gate with a seal in it. */
+/** The Sealgate logo: a gate with a seal in it. */
 import { Group, Text } from '@mantine/core';
 
 export function LogoSign({ size = 30 }: { size?: number }) {

@@ -1,4 +1,4 @@
-/** A message beside the content: what happened and what to do. Errors are read out at once. */
+/** An inline notice. Screen readers announce errors immediately. */
 
 import { Text } from '@mantine/core';
 import { IconAlertTriangle, IconCircleCheck, IconInfoCircle } from '@tabler/icons-react';
@@ -39,7 +39,7 @@ export function Notice({ tone, title, children }: NoticeProps) {
   );
 }
 
-/** Nothing while there is no error. */
+/** Renders nothing if there is no error. */
 export function ErrorNotice({ error }: { error: unknown }) {
   const { t } = useTranslation();
   if (error === null || error === undefined) return null;

@@ -1,4 +1,4 @@
-/** Which organisation: asked only where several share the gateway. */
+/** Selects an organisation. Shown only if several share the gateway. */
 
 import { NativeSelect } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -8,11 +8,11 @@ import { organisationsQuery } from '../api/queries.ts';
 
 interface OrganisationSelectProps {
   readonly label: string;
-  /** What is chosen where none is: all of them, or what they have in common. */
+  /** The label of the empty choice, which stands for all organisations or for their shared settings. */
   readonly none: string;
   /** Show it even if there is only one organisation. */
   readonly always?: boolean;
-  /** Empty: none. */
+  /** Empty if no organisation is selected. */
   readonly value: string;
   onChange(value: string): void;
 }

@@ -11,7 +11,7 @@ interface PagerProps {
   onPage(page: number): void;
 }
 
-/** Pages count from 0 here and from 1 for the reader. */
+/** `page` is zero-based; the displayed numbers start at 1. */
 export function Pager({ page, total, pageRows, onPage }: PagerProps) {
   const { t } = useTranslation();
   const pages = Math.ceil(total / pageRows);
@@ -40,7 +40,7 @@ interface MoreButtonProps {
   };
 }
 
-/** Below a list that grows: its next rows, while there are any. */
+/** Loads more rows of an infinite list. Hidden once all are loaded. */
 export function MoreButton({ label, query }: MoreButtonProps) {
   if (!query.hasNextPage) return null;
   return (

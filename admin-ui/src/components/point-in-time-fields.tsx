@@ -1,11 +1,11 @@
-/** A moment of the log: a day and time, or a position. Whichever was typed last counts. */
+/** Inputs for a moment, as either a date and time or a log position. The one edited last applies. */
 import { Group, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 
 const MINUTE_MS = 60_000;
 
-/** As the browser's field takes it: in the reader's zone, without one. */
+/** Formats a moment for a `datetime-local` input: local time without an offset. */
 function localTime(moment: string): string {
   const time = new Date(moment);
   if (/^\d*(@|$)/.test(moment) || Number.isNaN(time.getTime())) return '';
@@ -14,7 +14,7 @@ function localTime(moment: string): string {
 
 interface PointInTimeFieldsProps {
   readonly label: string;
-  /** As the gateway reads it; empty: none. */
+  /** In the API's notation, or empty. */
   readonly initial: string;
   onChange(moment: string): void;
 }

@@ -1,4 +1,7 @@
-/** The settings of a policy: changed as a draft, and put in force with a reason. Who may not change them sees them. */
+/**
+ * A form that edits a policy as a draft and saves it with a reason. It is read-only for operators who may not change
+ * the policy.
+ */
 import { Button, Group, Stack } from '@mantine/core';
 import type { QueryKey } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
@@ -8,13 +11,13 @@ import { ReasonDialog } from './form-dialog.tsx';
 import { type Form, useForm } from './use-form.ts';
 
 interface PolicyFormProps<Policy extends object> {
-  /** In force. Give the form a `key` that changes with it. */
+  /** The current policy. Give the form a `key` that changes with it. */
   readonly policy: Policy;
   readonly readOnly: boolean;
   readonly action: string;
   readonly explanation: string;
   readonly saved: string;
-  /** What is asked for again when it is saved. */
+  /** The query to refetch after saving. */
   readonly queryKey: QueryKey;
   onSave(policy: Policy, reason: string): Promise<unknown>;
   children(form: Form<Policy>): ReactNode;

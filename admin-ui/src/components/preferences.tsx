@@ -1,4 +1,4 @@
-/** Colour scheme and language: for this browser, at once. */
+/** Colour scheme and language. Both apply immediately and only to this browser. */
 import { NativeSelect, SegmentedControl, useMantineColorScheme, VisuallyHidden } from '@mantine/core';
 import { IconDeviceDesktop, IconMoon, IconSun } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,4 @@
-/** The result of a question to the gateway: waiting, an error in words, or what to show. */
+/** Renders a query's state: loading, an error, or its data. */
 import { Skeleton, Stack } from '@mantine/core';
 import type { UseQueryResult } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
@@ -10,7 +10,7 @@ interface QueryResultProps<T> {
   readonly children: (data: T) => ReactNode;
 }
 
-/** What was known is still shown when asking again has failed, and it is said that it has. */
+/** If a refetch fails, the previous data stays visible below the error. */
 export function QueryResult<T>({ query, children }: QueryResultProps<T>) {
   if (query.data === undefined)
     return query.error ? <ErrorNotice error={query.error} /> : <LoadingSkeleton />;
@@ -22,7 +22,6 @@ export function QueryResult<T>({ query, children }: QueryResultProps<T>) {
   );
 }
 
-/** In the place of what is not there yet. */
 export function LoadingSkeleton() {
   const { t } = useTranslation();
   return (

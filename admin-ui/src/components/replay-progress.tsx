@@ -1,4 +1,4 @@
-/** How far the gateway has read its log for a past moment. */
+/** The progress of replaying the log up to a past moment. */
 import { Progress, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { BodyText } from './text.tsx';

@@ -1,4 +1,4 @@
-/** A password in the clear, to be read or copied. */
+/** Displays a secret in plain text, with a copy button. */
 import { Code, Group } from '@mantine/core';
 import { CopyTextButton } from './buttons.tsx';
 

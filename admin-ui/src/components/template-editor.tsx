@@ -1,4 +1,4 @@
-/** Templates of texts, one for each mail domain: chosen here, edited in the form beside it. */
+/** Selects a mail domain and shows the form for editing its template. */
 import { NativeSelect } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
@@ -14,7 +14,7 @@ interface TemplateEditorProps<Template> {
   readonly title: string;
   readonly queryKey: readonly string[];
   load(): Promise<readonly { readonly domain: string; readonly template: Template }[]>;
-  /** `own` is null where a domain has none, `language` where it is not known what its people read. */
+  /** `own` is null if the domain has no template of its own. `language` is null if its users' language is unknown. */
   form(domain: string, own: Template | null, language: MailLanguage | null): ReactNode;
 }
 
@@ -26,7 +26,7 @@ export function TemplateEditor<Template>({ title, queryKey, load, form }: Templa
     queryFn: async () => {
       const [templates, domains] = await Promise.all([
         load(),
-        // Not every role that sees templates sees the domains.
+        // Some roles may view templates but not domains.
         api.people.domains.query().catch(() => []),
       ]);
       return { templates, domains };

@@ -56,12 +56,12 @@ export type Tone = 'good' | 'warn' | 'bad' | 'calm' | 'none';
 
 interface StatusBadgeProps {
   readonly tone: Tone;
-  /** A whole sentence, which may take several lines. */
+  /** Allows wrapping, for a full sentence. */
   readonly wraps?: boolean;
   readonly children: ReactNode;
 }
 
-/** A coloured dot and a word: the state of a thing, readable without the colour. */
+/** A status as a coloured dot and a label, so that it does not rely on colour alone. */
 export function StatusBadge({ tone, wraps = false, children }: StatusBadgeProps) {
   return (
     <span className="sg-mark" data-tone={tone} data-wraps={wraps || undefined}>

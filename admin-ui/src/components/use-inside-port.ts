@@ -1,8 +1,8 @@
-/** The port on which this gateway takes mail from inside, for texts that name it. */
+/** The port on which this gateway accepts internal mail, for use in help texts. */
 import { useQuery } from '@tanstack/react-query';
 import { overviewQuery } from '../api/queries.ts';
 
-/** Dots while it is not known. */
+/** Returns an ellipsis until the port is known. */
 export function useInsidePort(): string {
   const { data } = useQuery(overviewQuery);
   return String(data?.status.listeners.find(({ zone }) => zone === 'inside')?.port ?? '…');

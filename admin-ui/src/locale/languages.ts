@@ -1,6 +1,4 @@
-/**
- * Languages of the page. Each has all texts (test/system/e2e/translations.test.ts), so that a visitor fetches only the one that is chosen.
- */
+/** The UI's languages. Each catalogue is complete (test/system/e2e/translations.test.ts), so only the selected one is loaded. */
 import i18next from 'i18next';
 import { initReactI18next } from 'react-i18next';
 
@@ -17,7 +15,7 @@ function preferredLanguage(): Language {
   try {
     stored = localStorage.getItem(STORAGE_KEY);
   } catch {
-    // Storage is switched off: the browser's language decides.
+    // Storage is disabled, so fall back to the browser's language.
   }
   if (isLanguage(stored)) return stored;
   return navigator.languages.map((l) => l.slice(0, 2)).find(isLanguage) ?? 'en';
@@ -36,7 +34,7 @@ export async function setLanguage(language: Language): Promise<void> {
   try {
     localStorage.setItem(STORAGE_KEY, language);
   } catch {
-    // Then it lasts for this visit.
+    // Storage is disabled, so the choice lasts only for this visit.
   }
 }
 
@@ -44,8 +42,8 @@ export async function startLanguages(): Promise<void> {
   await i18next.use(initReactI18next).init({
     fallbackLng: false,
     resources: {},
-    interpolation: { escapeValue: false }, // React escapes.
-    nsSeparator: false, // Reasons that are looked up may hold a colon.
+    interpolation: { escapeValue: false }, // React already escapes.
+    nsSeparator: false, // Reasons used as keys may contain a colon.
   });
   await setLanguage(preferredLanguage());
 }

@@ -100,7 +100,9 @@ export async function acceptInvitation(): Promise<number> {
   const words = [role === 'witness' ? role : 'cluster', 'join', address, '--token-file', '-'];
   if (hasSettings()) {
     if (!witnessIn(ownLayout()))
-      throw new ContainerError('This volume already belongs to a gateway. To join, start with an empty volume.');
+      throw new ContainerError(
+        'This volume already belongs to a gateway. To join, start with an empty volume.',
+      );
     sealgate(words, token);
     console.log('The witness has new certificates.');
     return 0;

@@ -19,8 +19,7 @@ export async function startJob(order: JobRequest, signal: AbortSignal): Promise<
 
   async function notification(): Promise<JobMessage> {
     const [message] = ((await messages.next()).value ?? []) as [JobMessage?];
-    if (!message)
-      throw new BackupError('The backup process exited early. See the log of the web process.');
+    if (!message) throw new BackupError('The backup process exited early. See the log of the web process.');
     if (message.kind === 'problem') throw new BackupError(message.problem);
     return message;
   }
@@ -44,7 +43,8 @@ export async function startJob(order: JobRequest, signal: AbortSignal): Promise<
       await pipeline(watched(), input).catch(() => {});
       if (storeError) throw storeError;
       const message = await notification();
-      if (message.kind !== 'proved') throw new Error(`unexpected message from the backup process: ${message.kind}`);
+      if (message.kind !== 'proved')
+        throw new Error(`unexpected message from the backup process: ${message.kind}`);
       return message.proof;
     },
     end,

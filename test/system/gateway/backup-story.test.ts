@@ -225,7 +225,10 @@ describe('a running gateway', () => {
 
 describe('a restore', () => {
   it('is refused while the gateway runs, and into a folder that is not empty', async () => {
-    assert.match((await cli('restore', newest, '--key', keyFile)).text, /Sealgate is running on the data folder/);
+    assert.match(
+      (await cli('restore', newest, '--key', keyFile)).text,
+      /Sealgate is running on the data folder/,
+    );
     const { code, text } = await cli('restore', newest, '--key', keyFile, '--data', folder);
     assert.deepEqual([code, /is not empty/.test(text)], [1, true]);
   });

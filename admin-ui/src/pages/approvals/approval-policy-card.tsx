@@ -1,4 +1,4 @@
-/** For what two persons have to agree: offered to a company that has two, and changed with a reason. */
+/** Chooses which actions require four-eyes approval. An action can be selected only if at least two operators may perform it. */
 import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';

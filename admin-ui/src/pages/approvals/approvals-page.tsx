@@ -1,4 +1,4 @@
-/** Two persons' consent: what waits for a second operator, what was decided lately, and for what it is demanded. */
+/** Four-eyes approval: open requests, recent decisions, and the actions that require approval. */
 import { Button, Group, Stack } from '@mantine/core';
 import { IconUsers } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -18,8 +18,8 @@ import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { ApprovalPolicyCard } from './approval-policy-card.tsx';
 
-const REFRESH_MS = 10_000; // Who asked waits for the other one on this page.
-const PAST_ROWS = 50; // The gateway gives no more.
+const REFRESH_MS = 10_000; // The requester waits on this page for the approver.
+const PAST_ROWS = 50; // The server's limit.
 
 export function ApprovalsPage() {
   const { t } = useTranslation();
@@ -116,7 +116,7 @@ const PAGES: Readonly<Record<string, '/rules' | '/mails/held'>> = {
 
 const nameOf = (actor: string): string => actor.replace('operator/', '');
 
-/** One request for consent: what exactly, who asked and why, until when, and what can be done with it. */
+/** One approval request: the action, the requester and reason, the expiry, and the available decisions. */
 function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: ApprovalDecision): void }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -176,7 +176,7 @@ function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: Appro
   );
 }
 
-/** What can be looked at leads to its page. */
+/** Links a value to its page, if it has one. */
 function AboutValue({ name, value }: { name: string; value: string }) {
   const { t } = useTranslation();
   if (name === 'from') return formatDateTime(Date.parse(value));

@@ -1,4 +1,4 @@
-/** The event log for people: who changed what, when and why; nothing in it can be changed. */
+/** The audit log: a read-only view of who changed what, when and why. */
 import { Group, NativeSelect, SimpleGrid, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconBook2 } from '@tabler/icons-react';
@@ -24,9 +24,9 @@ import { EventItem, eventColumns } from './event-row.tsx';
 
 const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 50;
-const RESPONSE_ROWS_MAX = 200; // The gateway gives no more at once.
-const EXPORT_RESPONSES_MAX = 100; // Some seconds of waiting.
-const KINDS_MAX = 60; // They fit into the address of a request; only a letter or two is in more names.
+const RESPONSE_ROWS_MAX = 200; // The server's maximum page size.
+const EXPORT_RESPONSES_MAX = 100; // Limits the wait to a few seconds.
+const KINDS_MAX = 60; // As many as fit in a request URL. Only a search for one or two letters matches more.
 const route = getRouteApi('/log');
 
 type Filters = Record<'search' | 'actor' | 'kind' | 'from' | 'to', string>;
@@ -37,7 +37,7 @@ function dayAsMs(day: string, time: string): number | null {
   return atMs >= 0 ? atMs : null;
 }
 
-/** The gateway knows events by their kinds only, so the page tells it which of their names have the words. */
+/** The server knows events only by kind, so the UI adds the kinds whose translated names match the search. */
 function buildQuery({ search, actor, kind, from, to }: Filters, names: Names) {
   const words = search.trim().toLowerCase();
   const named = words === '' ? [] : names.filter(([, name]) => name.toLowerCase().includes(words));
@@ -130,7 +130,7 @@ async function download(reason: string): Promise<void> {
   link.click();
 }
 
-/** The whole log as a signed file. The browser fetches it by itself, so it may be of any size. */
+/** Exports the whole log as a signed file. The browser downloads it directly, so it can be of any size. */
 function LogExportCard() {
   const { t } = useTranslation();
   const can = useCan();

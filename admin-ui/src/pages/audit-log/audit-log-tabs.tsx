@@ -1,4 +1,4 @@
-/** The pages about the log. */
+/** The tabs of the audit log pages. */
 import { type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 const TABS: readonly PageTab[] = [

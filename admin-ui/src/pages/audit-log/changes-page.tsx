@@ -1,4 +1,4 @@
-/** What differs between two moments, with who changed it and why. */
+/** The differences between two moments, with who made each change and why. */
 import { Anchor, Box, Button, Group, SimpleGrid, Stack } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -24,7 +24,7 @@ import '../policy/policy.css';
 type Difference = Extract<Awaited<ReturnType<typeof api.audit.difference.query>>, { state: 'ready' }>;
 type Row = Difference['rows'][number];
 
-const RETRY_MS = 100; // The gateway itself waits a second before it says that it is still reading.
+const RETRY_MS = 100; // The server already waits a second before it reports that it is still reading.
 const TONES = { added: 'good', removed: 'bad', changed: 'warn' } as const;
 const route = getRouteApi('/log/difference');
 
@@ -55,7 +55,7 @@ function RangeForm({ onRefresh, ...given }: { from: string; to: string; onRefres
   const { from, to } = form.values;
   const compare = form.onSubmit(() => {
     if (from === given.from && to === given.to)
-      onRefresh(); // `now` has gone on.
+      onRefresh(); // `now` has moved on.
     else void navigate({ search: { from, to: to || undefined } });
   });
   return (

@@ -1,4 +1,4 @@
-/** One event: what, to which thing, by whom, why; opened, all that is recorded of it. */
+/** One event with its subject, actor and reason. Expands to show the full record. */
 
 import { Anchor, Collapse, Group, UnstyledButton } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
@@ -16,7 +16,7 @@ import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 
 interface EventItemProps {
   readonly row: AuditRow;
-  /** In place of the name of the event, and of its payload. */
+  /** Replaces the event's name. If set, `children` replaces the payload. */
   readonly title?: string | null;
   readonly children?: ReactNode;
 }
@@ -80,7 +80,7 @@ function eventTitle(t: TFunction, { kind, payload }: AuditRow): string {
   return t(`event.${kind}`, kind);
 }
 
-/** Events as columns: what a list of them is searched by, and what its file has. */
+/** The columns by which a list of events is searched and exported. */
 export const eventColumns = <Row extends AuditRow>(t: TFunction): Column<Row>[] => [
   { label: t('log.column.position'), value: (row) => Number(row.position) },
   { label: t('log.column.time'), value: (row) => row.atMs, isTime: true },

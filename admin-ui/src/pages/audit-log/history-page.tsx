@@ -1,4 +1,4 @@
-/** All that happened to one certificate, key, person, rule or operator, the newest first. */
+/** The history of one certificate, key, user, rule or operator, newest first. */
 import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';

@@ -1,4 +1,4 @@
-/** The pages about keys and certificates, as tabs above each of them. */
+/** The tabs of the certificate pages. */
 import { type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 const TABS: readonly PageTab[] = [

@@ -1,4 +1,4 @@
-/** A decision about one certificate or key, with its reason: trust, distrust, renew, revoke, or save what revokes it. */
+/** Asks for the reason to trust, distrust, renew or revoke a certificate or key, or to export its revocation certificate. */
 import { Checkbox, Select } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -23,7 +23,7 @@ const REVOCATION_REASONS: readonly RevocationReason[] = [
 
 interface DecisionDialogProps {
   readonly certificate: CertificateRow;
-  /** Null: closed. */
+  /** Null while the dialog is closed. */
   readonly decision: Decision | null;
   onClose(): void;
 }

@@ -1,4 +1,4 @@
-/** Import by dropping files, or choosing them: what is in them to compare first, then what was imported, entry by entry. */
+/** Imports dropped or selected files. Shows a preview of their content first, then the result for each entry. */
 import { Button, FileButton, Group, PasswordInput, Stack, Text, TextInput } from '@mantine/core';
 import { IconFileImport } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
@@ -43,7 +43,7 @@ export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): 
             onPassword={(password) => importing.unlock(one, password)}
           />
         ))}
-        {files.some(({ state }) => state === 'looked-at') && (
+        {files.some(({ state }) => state === 'previewed') && (
           <Confirm busy={isPending} onConfirm={importing.record} />
         )}
         <Group justify="flex-end">
@@ -77,7 +77,7 @@ function FileResult({ one, busy, onLeave, onPassword }: FileResultProps) {
   return report && <ReportList fileName={file.name} report={report} onLeave={onLeave} />;
 }
 
-/** Trust is given here: partners' certificates are used from now on. */
+/** Confirming grants trust: the imported partner certificates are used from then on. */
 function Confirm({ busy, onConfirm }: { busy: boolean; onConfirm(reason: string): void }) {
   const { t } = useTranslation();
   const form = useForm({ reason: '' });
@@ -96,7 +96,7 @@ function Confirm({ busy, onConfirm }: { busy: boolean; onConfirm(reason: string)
 
 interface PasswordPromptProps {
   readonly name: string;
-  /** The one that did not open it; empty before the first. */
+  /** The last password that failed, or empty before the first attempt. */
   readonly tried: string;
   readonly busy: boolean;
   onPassword(password: string): void;
@@ -125,7 +125,6 @@ function PasswordPrompt({ name, tried, busy, onPassword }: PasswordPromptProps) 
 
 const ACCEPTED = '.pem,.crt,.cer,.der,.p12,.pfx,.p7b,.p7c,.asc,.gpg,.pgp,.key';
 
-/** Where files are dropped, or chosen with a button. */
 function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly File[]): void }) {
   const { t } = useTranslation();
   const [over, setOver] = useState(false);
@@ -135,7 +134,7 @@ function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly Fi
     onFiles([...event.dataTransfer.files]);
   };
   return (
-    // biome-ignore lint/a11y/noStaticElementInteractions: dropping is a second way; the button is the first.
+    // biome-ignore lint/a11y/noStaticElementInteractions: dropping is only an alternative to the button.
     <div
       className="sg-drop"
       data-over={over}
@@ -160,27 +159,29 @@ function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly Fi
   );
 }
 
-const FILE_BYTES_MAX = 10 * 1024 * 1024; // The server takes no more.
+const FILE_BYTES_MAX = 10 * 1024 * 1024; // The server's limit.
 
 interface ImportedFile {
   readonly file: File;
   readonly password: string;
-  /** `locked`: its password is wanted. */
-  readonly state: 'waiting' | 'locked' | 'looked-at' | 'imported' | 'failed';
+  /** `locked` means that the file needs a password. */
+  readonly state: 'waiting' | 'locked' | 'previewed' | 'imported' | 'failed';
   readonly report: ImportReport | null;
   readonly error: unknown;
 }
 
 type Step = (content: { fileName: string; base64: string; password: string }) => Promise<ImportReport>;
 
-/** Files to import: each is looked at first, and imported when the operator has compared what it holds. One that cannot be
- * read, or wants a password, holds up none of the others. */
+/**
+ * Previews each file, and imports it once the operator has checked its content. A file that is unreadable or needs a
+ * password does not block the others.
+ */
 function useImport() {
   const [files, setFiles] = useState<readonly ImportedFile[]>([]);
   const put = (changed: ImportedFile): void =>
     setFiles((all) => all.map((one) => (one.file === changed.file ? changed : one)));
 
-  async function runStep(one: ImportedFile, step: Step, then: 'looked-at' | 'imported'): Promise<void> {
+  async function runStep(one: ImportedFile, step: Step, then: 'previewed' | 'imported'): Promise<void> {
     const { file, password } = one;
     try {
       if (file.size > FILE_BYTES_MAX) throw new TextError('import.tooBig');
@@ -194,11 +195,11 @@ function useImport() {
 
   const preview = useAction(async (requested: readonly ImportedFile[]) => {
     for (const one of requested)
-      await runStep(one, (content) => api.certificates.look.mutate(content), 'looked-at');
+      await runStep(one, (content) => api.certificates.look.mutate(content), 'previewed');
   });
   const record = useMutation({
     mutationFn: async (reason: string) => {
-      for (const one of files.filter(({ state }) => state === 'looked-at')) {
+      for (const one of files.filter(({ state }) => state === 'previewed')) {
         await runStep(one, (content) => api.certificates.import.mutate({ ...content, reason }), 'imported');
       }
     },

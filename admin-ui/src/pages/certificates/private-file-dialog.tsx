@@ -1,4 +1,4 @@
-/** A file with private keys, under a password; asked for first where two persons have to agree. */
+/** Exports private keys to a password-protected file, requesting four-eyes approval first if that is required. */
 import { PasswordInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -12,20 +12,20 @@ import { toast } from '../../components/toast.tsx';
 import { useApprovalRedirect } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 
-const PASSWORD_CHARS_MIN = 8; // The server's own limit for a file with a private key.
+const PASSWORD_CHARS_MIN = 8; // The server's minimum for a private key file.
 
 interface PrivateFileDialogProps {
   readonly opened: boolean;
   readonly title: string;
   readonly explanation: string;
-  /** The ids of the keys, as the request for consent names them. */
+  /** The key ids, as they appear in the approval request. */
   readonly about: string;
   onClose(): void;
-  /** Without a password it only asks for the consent. */
+  /** With an empty password, this only requests approval. */
   onSave(password: string, reason: string): Promise<Parameters<typeof saveFile>[0]>;
 }
 
-/** How far the consent is that this export may need. */
+/** The state of the approval that this export may need. */
 function useApproval(about: string, opened: boolean): 'not-needed' | 'to-ask' | 'waiting' | 'approved' {
   const policy = useQuery({ ...approvalPolicyQuery, enabled: opened });
   const isDemanded = policy.data?.demandedFor.includes('export-private-key') ?? false;

@@ -1,4 +1,4 @@
-/** What a file holds, entry by entry: what to compare with its owner, and the reason where one was refused. */
+/** The entries of an imported file, with the details to verify with the owner and the reason for any rejection. */
 import { Group, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportReport } from '../../api/types.ts';
@@ -27,7 +27,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
       <Stack gap={6} mt={4}>
         {report.entries.map((entry, index) => {
           return (
-            // biome-ignore lint/suspicious/noArrayIndexKey: entries of a file have no name but their place in it.
+            // biome-ignore lint/suspicious/noArrayIndexKey: the entries of a file are identified only by position.
             <Group key={index} justify="space-between" align="flex-start" wrap="nowrap">
               <div style={{ minWidth: 0 }}>
                 <LongText>

@@ -1,4 +1,4 @@
-/** A person's certificate from another authority by file: the request goes out, and what the authority answers comes in. */
+/** Gets a user certificate from an external CA manually: download a CSR, then import the issued certificate. */
 import { TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -9,7 +9,7 @@ import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { ImportDialog } from './import-dialog.tsx';
 
-/** `address`: empty, when it is to be typed. */
+/** If `address` is empty, the operator enters it. */
 export function SigningRequest({ address = '' }: { address?: string }) {
   const { t } = useTranslation();
   const [step, setStep] = useState<'ask' | 'install' | null>(null);

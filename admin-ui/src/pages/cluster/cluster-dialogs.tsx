@@ -57,7 +57,7 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
   }
 }
 
-/** Makes a cluster out of a gateway on its own, after showing what that does. */
+/** Turns a standalone gateway into a cluster, after showing the steps involved. */
 function CreateClusterDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const plan = useQuery({
@@ -81,7 +81,7 @@ function CreateClusterDialog({ onClose }: { onClose(): void }) {
   );
 }
 
-/** A gateway gives its mails to the others and accepts none, but stays a member: before work on its machine. */
+/** Drains a gateway for maintenance. It hands its messages to the others and accepts no new ones, but remains a member. */
 function DrainDialog({ member: { node, name }, onClose }: { member: ClusterMember; onClose(): void }) {
   const { t } = useTranslation();
   return (
@@ -99,11 +99,11 @@ function DrainDialog({ member: { node, name }, onClose }: { member: ClusterMembe
 interface ReplaceDialogProps {
   readonly member: ClusterMember;
   onClose(): void;
-  /** It has begun: from here on it is followed. */
+  /** Called once the replacement has started. */
   onBegun(): void;
 }
 
-/** Another member in the place of one: what that does, in which order, and that it is wanted. */
+/** Shows the steps for replacing a member and asks for confirmation. */
 function ReplaceDialog({ member: { node, name }, onClose, onBegun }: ReplaceDialogProps) {
   const { t } = useTranslation();
   const plan = useQuery({
@@ -135,7 +135,7 @@ function ReplaceDialog({ member: { node, name }, onClose, onBegun }: ReplaceDial
   );
 }
 
-/** What was asked for and is not done yet is called off: a replacement, a new generation. */
+/** Cancels a replacement that has not finished. */
 function EndReplacementDialog({ name, onClose }: { name: string; onClose(): void }) {
   const { t } = useTranslation();
   return (

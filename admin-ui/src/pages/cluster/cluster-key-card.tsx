@@ -1,4 +1,4 @@
-/** Where the cluster key lives, what is missing before it can move into security modules, and the move. */
+/** Shows where the cluster key is stored and what is missing before it can move to HSMs, and starts the move. */
 import { Code, Group, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';

@@ -1,4 +1,4 @@
-/** The gateways that hold the log and the mail together: how they are, who they are, and who may join. */
+/** The cluster's health and members, and the actions for adding members. */
 import { Button } from '@mantine/core';
 import { IconServer2 } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -18,12 +18,12 @@ import { Members } from './members.tsx';
 import { UpgradeCard } from './upgrade-card.tsx';
 
 const REFRESH_MS = 5_000;
-const ACTIVE_POLL_MS = 2_000; // While a member goes or is replaced.
+const ACTIVE_POLL_MS = 2_000; // While a member is leaving or being replaced.
 
 export function ClusterPage() {
   const { t } = useTranslation();
   if (AT === null) return <CurrentCluster />;
-  // How the gateways were is not in the log; where their key lived is.
+  // The log does not record the gateways' past status, only where the cluster key was stored.
   return (
     <>
       <PageHeader title={t('cluster.title')} lead={t('cluster.lead')} />
@@ -91,7 +91,7 @@ function Standalone({ onForm }: { onForm: (() => void) | null }) {
   );
 }
 
-/** Says when what the cluster was doing with its members has come about, while the page is open. */
+/** Shows a toast when a removal or replacement finishes while the page is open. */
 function useCompletionToasts(status: ClusterStatus | undefined): void {
   const { t } = useTranslation();
   const before = useRef<ClusterStatus | undefined>(undefined);
@@ -102,7 +102,7 @@ function useCompletionToasts(status: ClusterStatus | undefined): void {
     const isGone = (node: string): boolean => !status.members.some((member) => member.node === node);
     const { replacement, departure } = last;
     const isOver = replacement !== null && status.replacement === null && isGone(replacement.node);
-    // A witness is gone before the new one comes: then it was called off.
+    // A witness is removed before its successor joins, so if none is left, the replacement was cancelled.
     const lacksWitness =
       replacement?.now.stage === 'token' && !status.members.some(({ role }) => role === 'witness');
     if (isOver && !lacksWitness) toast(t('cluster.replace.done', { name: replacement.name }));

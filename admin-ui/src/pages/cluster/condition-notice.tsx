@@ -1,4 +1,4 @@
-/** How the cluster is, in plain words: what it means for mail and for changes, and what to do. */
+/** Explains the cluster's condition: its effect on mail and on changes, and what to do. */
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterCondition, MemberSummary } from '../../api/types.ts';
@@ -22,7 +22,7 @@ export const CONDITION_TONES: Readonly<Record<ClusterCondition, Tone>> = {
 interface ConditionNoticeProps {
   readonly condition: ClusterCondition;
   readonly members: readonly MemberSummary[];
-  /** Why no changes can be made, as the gateway says it; empty when they can. */
+  /** The server's reason why changes are impossible, or empty if they are possible. */
   readonly reason: string;
 }
 

@@ -1,4 +1,4 @@
-/** How far a gateway is with giving away its mails, in one sentence; nothing while it does not say. */
+/** The progress of draining a gateway, in one sentence. Renders nothing until the gateway reports it. */
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';

@@ -1,4 +1,4 @@
-/** One member: who it is, what it does in the cluster, whether it is there, and how far it has the log. */
+/** One cluster member: its name, role, availability and log position. */
 import { Flex, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
@@ -10,7 +10,7 @@ import { Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../compo
 interface MemberItemProps {
   readonly member: ClusterMember;
   readonly members: readonly ClusterMember[];
-  /** null: not to be emptied, removed or replaced here. */
+  /** Each is null if the action is unavailable for this member. */
   readonly onDrain: (() => void) | null;
   readonly onRemove: (() => void) | null;
   readonly onReplace: (() => void) | null;

@@ -1,4 +1,4 @@
-/** How the cluster is, what is under way, and who belongs to it. */
+/** The cluster's condition, its operations in progress and its members. */
 
 import { DataList, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -25,7 +25,7 @@ interface MembersProps {
   onOpen(dialog: ClusterDialog): void;
 }
 
-/** Only the loss of the majority is a reason to go on without the others. */
+/** Only the loss of quorum justifies continuing without the other members. */
 const RECOVERABLE: readonly ClusterStatus['condition'][] = ['no-majority', 'cut-off', 'pair-apart'];
 
 export function Members({ status, onOpen }: MembersProps) {
@@ -88,7 +88,7 @@ export function Members({ status, onOpen }: MembersProps) {
   );
 }
 
-/** The way on without a majority, or back from it while that is possible. */
+/** Offers to recover from the loss of quorum, or to cancel a recovery while that is still possible. */
 function Recovery({ status, onOpen }: MembersProps) {
   const { t } = useTranslation();
   const can = useCan();
@@ -104,7 +104,7 @@ function Recovery({ status, onOpen }: MembersProps) {
   );
 }
 
-/** What the gateway says itself: steps under way, what to look at, histories that were brought back. */
+/** The server's own notices: progress, warnings, advice and diverged histories. */
 function StatusNotices({ status, nameOf }: { status: ClusterStatus; nameOf: (node: string) => string }) {
   const { t } = useTranslation();
   const { progress, warnings, advice, divergences } = status;
@@ -132,7 +132,7 @@ function StatusNotices({ status, nameOf }: { status: ClusterStatus; nameOf: (nod
   );
 }
 
-/** What this gateway is in the cluster, and which cluster it is. */
+/** This gateway's role and the cluster's identity. */
 function ClusterFacts({ status }: { status: ClusterStatus }) {
   const { t } = useTranslation();
   const role = status.members.find(({ isSelf }) => isSelf)?.role;
@@ -176,7 +176,7 @@ function CopiesCard() {
 
 interface DepartureNoticeProps {
   readonly departure: ClusterDeparture;
-  /** False where this operator may not, and where it belongs to a replacement, which is called off instead. */
+  /** False if the operator lacks permission, or if the drain is part of a replacement, which must be cancelled instead. */
   readonly canStay: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Begins a new generation on this gateway, after most voters are lost for good: who is off, and that it is sure. */
+/** Starts a new generation on this gateway after most voters are permanently lost. The operator confirms which members are down. */
 import { Checkbox, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -15,7 +15,7 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
   const { t } = useTranslation();
   const [dead, setDead] = useState<string[]>([]);
   const others = status.members.filter(({ isSelf }) => !isSelf);
-  /** A database of the operator's own can have lost what it held, with all gateways there. */
+  /** An external etcd can lose its data even while all gateways are up. */
   const isExternal = status.external !== '';
   const self = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
   const form = useForm({ name: '', password: '', code: '' });

@@ -1,4 +1,4 @@
-/** Takes a member out for good: what that does, and who is meant. The cluster does it, whether this page is open or not. */
+/** Confirms the permanent removal of a member. The cluster carries it out whether or not the page stays open. */
 import { Checkbox, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -11,12 +11,12 @@ import { StepList } from './step-list.tsx';
 interface RemoveDialogProps {
   readonly member: ClusterMember;
   readonly members: readonly ClusterMember[];
-  /** The database is an etcd of the operator's own. */
+  /** The cluster uses an external etcd. */
   readonly isExternal: boolean;
   onClose(): void;
 }
 
-const VOTERS_OF_PAIR = 3; // Of which one is removed: a voter and a standby can stay.
+const VOTERS_OF_PAIR = 3; // Removing one of three voters can leave a voter and a standby.
 
 export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProps) {
   const { t } = useTranslation();
@@ -52,7 +52,7 @@ export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDia
   );
 }
 
-/** Names of the sentences that say what happens, in order. */
+/** The translation keys of the removal's steps, in order. */
 function stepsOf(
   { role, isSelf }: ClusterMember,
   { isThere: isOnline, drains, isExternal }: { isThere: boolean; drains: boolean; isExternal: boolean },

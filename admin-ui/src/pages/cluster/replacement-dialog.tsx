@@ -1,6 +1,6 @@
 /**
- * A replacement that has begun: its steps, how far it is, and what is to be done by an operator: to let the new machine in,
- * and to say whether mails are to be waited for that do not go. The cluster does the rest, whether this is open or not.
+ * Follows a replacement in progress. The operator lets the new machine join, and decides whether to wait for messages
+ * that cannot be drained. The cluster does the rest whether or not the dialog is open.
  */
 import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
@@ -51,7 +51,7 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
   );
 }
 
-/** A token for the new machine, made when it is asked for: it is shown once, so another one can be made. */
+/** Creates a join token for the new machine on request. A token is shown only once, so another can be created. */
 function JoinStep({ joins, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
   const { t } = useTranslation();
   const make = useAction(() => api.cluster.token.mutate({ role: joins, reason }));
@@ -65,7 +65,7 @@ function JoinStep({ joins, reason }: { joins: 'gateway' | 'witness'; reason: str
   );
 }
 
-/** The member could not give away its mails, and stays until somebody says how it goes on. */
+/** Draining has failed, and the member stays until the operator decides how to continue. */
 function ResumeReplacement({
   replacement: { node, name, reason },
   why,
@@ -92,12 +92,12 @@ function ResumeReplacement({
 
 interface ReplacementNoticeProps {
   readonly replacement: ClusterReplacement;
-  /** null: this operator may not. */
+  /** Each is null if the operator lacks permission. */
   readonly onResume: (() => void) | null;
   readonly onEnd: (() => void) | null;
 }
 
-/** A member is being replaced: how far it is, the way on, and the way back. */
+/** The progress of a replacement, with buttons to continue or cancel it. */
 export function ReplacementNotice({
   replacement: { name, now, reason },
   onResume,
@@ -124,7 +124,7 @@ export function ReplacementNotice({
   );
 }
 
-/** `name`: the member that goes. */
+/** `name` is the member being replaced. */
 function stageText(now: ReplacementStage, name: string, t: TFunction): string {
   switch (now.stage) {
     case 'token':

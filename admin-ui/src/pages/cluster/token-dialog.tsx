@@ -1,4 +1,4 @@
-/** A token that lets one more member in: its role, then the command for the new machine, shown this one time. */
+/** Creates a join token for a chosen role, and shows the command for the new machine once. */
 import { Button, Group, Radio, Stack, Textarea } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -63,11 +63,11 @@ const LOOPBACK = /^(127\.|localhost\b|\[?::1\]?)/;
 interface JoinTokenProps {
   readonly token: ClusterToken;
   readonly isWitness: boolean;
-  /** Further buttons. */
+  /** Additional buttons. */
   readonly children?: ReactNode;
 }
 
-/** A token, shown this one time: the line to type on the new machine, and until when it is good. */
+/** The join command to run on the new machine, and the token's expiry. */
 export function JoinToken({ token, isWitness, children }: JoinTokenProps) {
   const { t } = useTranslation();
   const command = `sealgate ${isWitness ? 'witness' : 'cluster'} join ${token.address} ${token.token}`;

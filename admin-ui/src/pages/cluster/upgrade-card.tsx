@@ -1,4 +1,4 @@
-/** The versions of the gateways, and their upgrade: how far it is, why it has stopped, the way on and the way out. */
+/** The gateways' versions and the rolling upgrade: its progress, why it has stopped, and buttons to resume or cancel it. */
 import { Button, Checkbox, Group, Stack, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { useQuery } from '@tanstack/react-query';
@@ -110,7 +110,7 @@ function Progress({ upgrade }: { upgrade: UpgradeRow }) {
   );
 }
 
-const DEBOUNCE_MS = 600; // Each plan asks every gateway.
+const DEBOUNCE_MS = 600; // Each plan queries every gateway.
 
 const usePlan = (version: string | undefined) =>
   useQuery({
@@ -119,7 +119,7 @@ const usePlan = (version: string | undefined) =>
     gcTime: 0,
   });
 
-/** An upgrade is begun, with what it will do; it goes on after a fault; it is called off. */
+/** Shows the plan for an upgrade and starts it. */
 function UpgradeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const [typed, setTyped] = useState<string | null>(null);

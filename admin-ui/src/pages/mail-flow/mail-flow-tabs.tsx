@@ -1,4 +1,4 @@
-/** The pages about the way of mail, as tabs above each of them. */
+/** The tabs of the mail flow pages. */
 import { FirstTab, type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 const TABS: readonly PageTab[] = [

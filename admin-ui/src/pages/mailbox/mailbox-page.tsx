@@ -1,4 +1,4 @@
-/** The try-out's mailbox: what left the gateway, as it left; and the two buttons that make something happen. */
+/** The demo mailbox. Shows messages exactly as they left the gateway, and sends sample messages. */
 import { Box, Button, Grid, Group, Stack, Text } from '@mantine/core';
 import { IconInbox, IconSend } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -18,7 +18,7 @@ import { useAction } from '../../components/use-action.ts';
 import { useInsidePort } from '../../components/use-inside-port.ts';
 import { MessageView, PROTECTION_TONES } from './message-view.tsx';
 
-const REFRESH_MS = 1_500; // One presses a button and watches.
+const REFRESH_MS = 1_500; // The user clicks a button and waits for the result.
 
 export function MailboxPage() {
   const { t } = useTranslation();
@@ -104,7 +104,7 @@ function MailboxItem({ row, chosen, onChoose }: { row: MailboxRow; chosen: boole
   );
 }
 
-/** The two big buttons of the try-out: a sample mail, protected one way or the other. */
+/** Sends a sample message protected with S/MIME or OpenPGP. */
 function SampleCard() {
   const { t } = useTranslation();
   const send = useAction((technology: 'smime' | 'openpgp') => api.mailbox.sendSample.mutate({ technology }), {

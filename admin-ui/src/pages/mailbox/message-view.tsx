@@ -1,4 +1,4 @@
-/** One mail of the mailbox: the gateway's word about it, its source, and the way to answer it encrypted. */
+/** One message in the demo mailbox: the gateway's status header, the source, and a button to send an encrypted reply. */
 import { Button, Group, Paper, Stack, Text } from '@mantine/core';
 import { IconLockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -70,7 +70,7 @@ const ENCRYPTION: Record<Reading['encryption'], Tone> = {
   none: 'none',
 };
 
-/** A mail of the mailbox as its reader sees it: the text, and what protected it on its way. */
+/** The message as its recipient sees it: its text and how it was protected. */
 function ReadingView({ reading, byPartner }: { reading: Reading; byPartner: boolean }) {
   const { t } = useTranslation();
   const isProtected = reading.encryption !== 'none' || reading.signature !== 'none';
@@ -114,7 +114,7 @@ function textOf(reading: Reading, t: (key: string) => string): string {
   return reading.text.trim() === '' ? t('mailbox.reading.none') : reading.text.trim();
 }
 
-/** The colour of each way a mail can have left the gateway. */
+/** The badge tone for each kind of protection. */
 export const PROTECTION_TONES: Record<MailboxRow['protection'], Tone> = {
   'smime-encrypted': 'good',
   'openpgp-encrypted': 'good',

@@ -1,4 +1,4 @@
-/** Queue and hold of all gateways: sorted there, given page by page, and saved as a file. */
+/** A cursor-paginated list for the queue and the quarantine of all gateways, with server-side sorting and export. */
 import { Group } from '@mantine/core';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
@@ -13,9 +13,9 @@ import { Notice } from '../../components/notice.tsx';
 import { Hint } from '../../components/text.tsx';
 
 const REFRESH_MS = 10_000;
-const PAGE_ROWS = 100; // Held mails are acted on a page at a time.
-const BATCH_ROWS = 2_000; // The gateways give no more at once.
-const BATCHES_MAX = 50; // Of one file: a queue that has been stuck for a day.
+const PAGE_ROWS = 100; // Quarantined messages are acted on one page at a time.
+const BATCH_ROWS = 2_000; // The gateways' maximum page size.
+const BATCHES_MAX = 50; // Per export file. Enough for a queue that has been stuck for a day.
 
 type Gaps = Pick<QuarantineList, 'silent' | 'partial'>;
 
@@ -25,7 +25,7 @@ interface List<Row> extends Gaps {
   readonly total: number;
 }
 
-/** `key`: of the query, with all that is asked for; when it changes, the first page is shown. */
+/** `key` is the query key, including all filters. When it changes, the list returns to the first page. */
 export function useCursorPages<Found extends List<unknown>>(
   key: readonly unknown[],
   fetchPage: (page: { after: string | null; limit: number }) => Promise<Found>,
@@ -39,11 +39,11 @@ export function useCursorPages<Found extends List<unknown>>(
     queryKey: [...key, after],
     queryFn: () => fetchPage({ after, limit: PAGE_ROWS }),
     placeholderData: keepPreviousData,
-    staleTime: 0, // A page that is turned back to may have lost its mails.
+    staleTime: 0, // A previous page may have lost its messages in the meantime.
     refetchInterval: REFRESH_MS,
   });
   if (paging.filterKey !== filterKey) setCursors([]);
-  // The mails of the last page have all left.
+  // Go back a page if all messages on the last page have left.
   else if (after !== null && !query.isFetching && query.data?.rows.length === 0)
     setCursors(cursors.slice(0, -1));
   return {
@@ -77,7 +77,7 @@ interface CursorListProps<Row> {
   renderRow(row: Row): ReactNode;
 }
 
-/** Stands inside a `<Surface flush>`. */
+/** Place inside a `<Surface flush>`. */
 export function CursorList<Row>({ name, list, pages, columns, renderRow }: CursorListProps<Row>) {
   const { t } = useTranslation();
   const footer = useRef<HTMLDivElement>(null);

@@ -1,4 +1,4 @@
-/** The daily mail about held mails: when and to whom, or that there is none. */
+/** The settings of the daily quarantine digest: its time and recipients. */
 import { Button, Group, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';

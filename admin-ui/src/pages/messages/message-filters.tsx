@@ -1,4 +1,4 @@
-/** What the list of mails can be narrowed by, beside words and state; each stands in the page's address. */
+/** The message list's filters other than search text and state. Each is kept in the URL. */
 import { Group, Select, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 
@@ -19,12 +19,12 @@ export interface MessageFilters {
   readonly rule?: string;
   readonly server?: string;
   readonly left?: string;
-  /** As `datetime-local` writes it. */
+  /** In the format of a `datetime-local` input. */
   readonly since?: string;
   readonly until?: string;
 }
 
-/** As the gateway is asked. */
+/** Converts the filters to the API's parameters. */
 export function toQueryFilters({ left, since, until, ...texts }: MessageFilters) {
   const moment = (text: string | undefined): number | undefined => {
     const atMs = text ? new Date(text).getTime() : Number.NaN;

@@ -1,4 +1,4 @@
-/** One mail: its way down the line, stage by stage, with the reason for each decision. */
+/** The trace of one message, stage by stage, with the reason for each decision. */
 
 import { Anchor, DataList, Group, SimpleGrid, Stack } from '@mantine/core';
 import { IconMailOff } from '@tabler/icons-react';
@@ -24,7 +24,7 @@ import { VerdictCard } from './verdict-card.tsx';
 import './messages.css';
 
 const REFRESH_MS = 3_000;
-/** The mail goes on by itself, or after an operator's word: the page follows it. */
+/** In these states the message can still move on, by itself or through an operator, so the page keeps polling. */
 const ACTIVE_STATES: readonly string[] = ['in-line', 'sending', 'held'];
 const route = getRouteApi('/mails/$spoolId');
 
@@ -110,7 +110,7 @@ function TraceView({ mail }: { mail: MessageTrace }) {
   );
 }
 
-/** The word to a recipient that a letter waits in her mailbox. */
+/** Whether a report is the notification that tells a recipient about a new webmail message. */
 const isAnnouncement = (
   { recipients }: MessageTrace['reports'][number],
   { decision }: MessageTrace,

@@ -18,7 +18,7 @@ export const STATE_TONES: Readonly<Record<MessageRow['state'], Tone>> = {
   deleted: 'none',
 };
 
-/** One mail in a list: from whom, to whom, when, how it went. */
+/** One message in a list: sender, recipients, time and status. */
 export function MessageItem({ row }: { row: MessageRow }) {
   const { t } = useTranslation();
   const [first = '', ...others] = row.recipients;
@@ -41,12 +41,12 @@ export function MessageItem({ row }: { row: MessageRow }) {
   );
 }
 
-/** The gateways it was on; none where there is one only. */
+/** The gateways that handled the message. Empty for a standalone gateway. */
 export function describeGateway({ gateways }: Pick<MessageRow, 'gateways'>, t: TFunction): string[] {
   return gateways.map(({ name, isCopy }) => (isCopy ? t('mails.copy', { name }) : name));
 }
 
-/** How it came in when that was protected, else how it left. */
+/** Describes the message's protection on arrival if it had any, and otherwise on departure. */
 export function describeProtection({ verdict, protections }: MessageRow, t: TFunction): string[] {
   const { encryption = 'none', signature = 'none', writtenIn } = verdict ?? {};
   if (writtenIn) return [t(`verdict.writtenIn.${writtenIn.place}`, { address: writtenIn.address })];
@@ -60,12 +60,12 @@ export function describeProtection({ verdict, protections }: MessageRow, t: TFun
 }
 
 interface SilentNoticeProps {
-  /** Of one named twice, the last counts. */
+  /** If a gateway is listed twice, the last entry wins. */
   readonly silent: MessagePage['silent'];
   readonly isOldestFirst?: boolean;
 }
 
-/** Which gateways gave no answer, and whether their mails are shown all the same. */
+/** Lists the gateways that did not respond, and says whether their messages are shown from a copy. */
 export function SilentNotice({ silent, isOldestFirst }: SilentNoticeProps) {
   const { t } = useTranslation();
   return [...new Map(silent.map(({ name, hasCopy }) => [name, hasCopy]))].map(([name, hasCopy]) => (
@@ -80,11 +80,11 @@ interface ListedMessage {
   readonly spoolId: string;
   readonly sender: string | null;
   readonly recipients: readonly string[];
-  /** In the queue: the recipients whose delivery is still open. */
+  /** In the queue, the recipients who are still awaiting delivery. */
   readonly waiting?: readonly string[];
 }
 
-/** `time`: the field that says when. */
+/** `time` names the row's timestamp field. */
 export function messageColumns<Time extends string>(
   t: TFunction,
   time: Time,

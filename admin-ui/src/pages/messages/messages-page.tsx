@@ -1,4 +1,4 @@
-/** Search in the mails that passed, by sender, recipient and id. */
+/** Message tracking: searches processed messages by sender, recipient and id. */
 import { Box, Group, SegmentedControl, Stack } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMail } from '@tabler/icons-react';
@@ -63,7 +63,7 @@ export function MessagesPage() {
   }, [debounced, navigate]);
   const state = STATES.find((s) => s !== '' && s === search.state) as MessageRow['state'] | undefined;
   const order = ORDERS.find((one) => one === requested);
-  // The gateway sorts the rows of one answer: a long one is asked for, and its pages are turned here.
+  // The server sorts only within one response, so a large one is fetched and paginated here.
   const isSorted = order !== undefined && !order.endsWith('atMs');
   const fetchPage = (before: string | null, limit: number) =>
     api.mails.list.query({
@@ -193,14 +193,13 @@ export function MessagesPage() {
   );
 }
 
-/** Saves the mails that a search finds: in one file, or in several when there are very many. */
-const RESPONSE_ROWS_MAX = 1_000; // The gateway gives no more at once.
-const EXPORT_RESPONSES_MAX = 20; // Some seconds of waiting.
+const RESPONSE_ROWS_MAX = 1_000; // The server's maximum page size.
+const EXPORT_RESPONSES_MAX = 20; // Limits an export's wait to a few seconds. More results are split into several files.
 
 interface ExportMessagesProps {
   fetchPage(before: string | null, limit: number): Promise<MessagePage>;
   readonly columns: readonly Column<MessageRow>[];
-  /** Another than by time, in which the gateway sorts each answer for itself; empty: none. */
+  /** The sort order, or empty to sort by time. The server applies other orders only within each response. */
   readonly order: string;
 }
 

@@ -1,4 +1,4 @@
-/** The four ways on for held mails, one or many: each in a dialog that asks why. */
+/** The four actions on one or more quarantined messages. Each asks for a reason. */
 import { Button, Group, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,4 @@
-/** The parts of a mail that are held: why, on which gateway, what they consist of, and the ways on. */
+/** The quarantined parts of a message, each with its reason, gateway, structure and actions. */
 
 import { DataList, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -36,7 +36,7 @@ export function QuarantineCards({ spoolId }: { spoolId: string }) {
 
 const INDENT_REM = 1;
 
-/** The structure of a held mail, when somebody asks for it: its way and its parts, never what they say. */
+/** Shows a quarantined message's routing fields and MIME structure on request, but never its content. */
 function QuarantineOutline({ holdId }: { holdId: string }) {
   const { t } = useTranslation();
   const [requested, setRequested] = useState(false);
@@ -68,7 +68,7 @@ function Outline({ outline }: { outline: MessageOutline }) {
       <Hint>{t('outline.lead')}</Hint>
       <DataList labelWidth={140}>
         {outline.fields.map(({ name, value }, index) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: fields may be the same twice, and never change.
+          // biome-ignore lint/suspicious/noArrayIndexKey: fields can repeat and never change.
           <Fact key={index} label={name}>
             {value}
           </Fact>
@@ -77,7 +77,7 @@ function Outline({ outline }: { outline: MessageOutline }) {
       <RowTitle>{t('outline.parts')}</RowTitle>
       <ul className="sg-parts">
         {outline.parts.map((part, index) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: parts have no name of their own, and never change.
+          // biome-ignore lint/suspicious/noArrayIndexKey: parts have no id and never change.
           <li key={index} style={{ paddingInlineStart: `${part.depth * INDENT_REM}rem` }}>
             <LongText>
               {part.name === '' ? part.type : `${part.name} (${part.type})`}

@@ -1,4 +1,4 @@
-/** All held mails of all gateways: found by why, by whom and since when; acted on together. */
+/** The quarantine of all gateways, with filters and bulk actions. */
 
 import { Checkbox, Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
@@ -63,7 +63,7 @@ export function QuarantinePage() {
         <Filters form={form} kinds={query.data?.kinds ?? []} columns={columns} />
         <QueryResult query={query}>
           {(list) => {
-            // What is not shown is not acted on.
+            // Actions apply only to visible rows.
             const marked = list.rows.filter(({ holdId }) => chosen.has(holdId));
             return (
               <Stack gap="md">
@@ -161,7 +161,7 @@ function Filters({ form, kinds, columns }: FiltersProps) {
 interface QuarantineItemProps {
   readonly row: QuarantineRow;
   readonly isMarked: boolean;
-  /** Null: who looks may not act. */
+  /** Null if the operator may not act on messages. */
   readonly mark: ((isMarked: boolean) => void) | null;
 }
 

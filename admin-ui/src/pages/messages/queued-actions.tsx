@@ -1,4 +1,4 @@
-/** What an operator can do with a copy that waits in the queue: have it tried at once, stop it, return it, delete it. */
+/** The actions on a queued copy of a message: retry now, hold, bounce or delete. */
 import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -16,7 +16,7 @@ type ActionName = 'stop' | 'giveBack' | 'remove';
 
 interface QueuedActionsProps {
   readonly queueId: string;
-  /** What last happened to it in the queue; absent: nothing yet. */
+  /** The copy's last queue event, or undefined if there is none yet. */
   readonly last: string | undefined;
 }
 
@@ -61,7 +61,7 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
   );
 }
 
-/** Has a mail that waits for its next attempt tried at once. */
+/** Retries a deferred message immediately. */
 function RetryButton({ queueId, label }: { queueId: string; label: string }) {
   const { t } = useTranslation();
   const retry = useAction(() => api.queue.retry.mutate({ queueId }), {

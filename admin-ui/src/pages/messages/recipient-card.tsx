@@ -1,4 +1,4 @@
-/** What was decided for one recipient, why, and how its copies travelled. */
+/** The decision for one recipient, its reasons, and the delivery of each copy. */
 
 import { Group, List, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
@@ -70,7 +70,7 @@ export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
   );
 }
 
-/** The attempts of one delivery, each with the server's answer. */
+/** The attempts of one delivery, each with the server's reply. */
 export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
   const { t } = useTranslation();
   if (attempts.length === 0) return <StatusBadge tone="calm">{t('mail.waits')}</StatusBadge>;
@@ -100,13 +100,13 @@ export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
 
 interface ManualActionsProps {
   readonly atMs: number;
-  /** What was done. */
+  /** The translated name of the action. */
   readonly words: string;
   readonly by: string;
   readonly reason: string;
 }
 
-/** “deleted by olga: sent by accident” */
+/** For example, “deleted by olga: sent by accident”. */
 function ManualActions({ atMs, words, by, reason }: ManualActionsProps) {
   const { t } = useTranslation();
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
@@ -120,7 +120,7 @@ function ManualActions({ atMs, words, by, reason }: ManualActionsProps) {
   );
 }
 
-/** How it stands; the timeline has each attempt. */
+/** The current status of a copy. The timeline lists the individual attempts. */
 function CopyDetails({ copy, recipient }: { copy: CopyTrace; recipient: string }) {
   const { t } = useTranslation();
   const last = copy.attempts.at(-1)?.outcome;

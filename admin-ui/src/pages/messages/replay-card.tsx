@@ -1,4 +1,4 @@
-/** The decision about a mail, made again with the rules of that time: the same, or not; and each condition with what it saw. */
+/** Replays the decision for a message with the rules of that time. Shows any differences, and the value that each condition saw. */
 
 import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';

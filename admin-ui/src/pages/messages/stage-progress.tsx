@@ -1,4 +1,4 @@
-/** The line of stages as a row of steps: what was passed, where it stands, how long each took. */
+/** A message's progress through the pipeline, with the duration of each stage. */
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '../../api/types.ts';
 import { formatDuration } from '../../components/format.tsx';

@@ -1,4 +1,4 @@
-/** Why a recipient got the mail as it left, in one sentence, with a way to what decided: the rule, and the partner's keys. */
+/** Explains in one sentence how a recipient's message was protected, with links to the deciding rule and the recipient's keys. */
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '../../api/types.ts';

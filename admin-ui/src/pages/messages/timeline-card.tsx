@@ -1,4 +1,4 @@
-/** What happened to a mail, moment by moment, with the time in between. */
+/** The events of a message in order, with the time between them. */
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '../../api/types.ts';
 import { formatDateTime, formatDuration } from '../../components/format.tsx';
@@ -22,7 +22,7 @@ export function TimelineCard({ mail }: { mail: MessageTrace }) {
     <Surface title={t('timeline.title')}>
       <ol className="sg-timeline">
         {mail.timeline.map((moment, index) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: moments are only added behind.
+          // biome-ignore lint/suspicious/noArrayIndexKey: entries are only ever appended.
           <TimelineItem key={index} moment={moment} />
         ))}
       </ol>

@@ -1,4 +1,4 @@
-/** What protected the incoming mail, and whether that held. */
+/** How an incoming message was protected, and the results of decrypting and verifying it. */
 import { List } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Verdict } from '../../api/types.ts';
@@ -63,7 +63,7 @@ export function VerdictCard({ verdict }: { verdict: Verdict }) {
       )}
       <List size="sm" spacing={4}>
         {verdict.layers.map((layer, index) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: layers have no name but their depth, and never change.
+          // biome-ignore lint/suspicious/noArrayIndexKey: layers are identified only by depth and never change.
           <List.Item key={index}>
             {t(`verdict.layer.${layer.kind}`, {
               technology: t(`technology.${layer.technology}`),

@@ -1,4 +1,4 @@
-/** What became of a mail in the recipient's mailbox in webmail; an unread one can be taken back. */
+/** The status of a message in the recipient's webmail mailbox. An unread message can be recalled. */
 import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

@@ -22,7 +22,7 @@ interface OperatorDialogProps {
   onClose(): void;
 }
 
-/** A change to one operator: roles, organisation, a new password, disabled or enabled. Each asks why. */
+/** Changes an operator's roles, organisation, password or enabled state, asking for a reason. */
 export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ roles: [] as readonly string[], scope: '' });
@@ -93,7 +93,7 @@ interface CreateOperatorDialogProps {
   onClose(): void;
 }
 
-/** A new operator: a name, roles, and a first password that is shown once. */
+/** Creates an operator and shows the initial password once. */
 export function CreateOperatorDialog({ opened, onClose }: CreateOperatorDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ id: '', name: '', roles: [] as readonly string[], organisation: '' });
@@ -139,7 +139,7 @@ export function CreateOperatorDialog({ opened, onClose }: CreateOperatorDialogPr
   );
 }
 
-/** A password made by the machine: shown now and never again. */
+/** A generated password, which is shown only once. */
 function InitialPassword({ id, password }: { id: string; password: string }) {
   const { t } = useTranslation();
   return (

@@ -1,13 +1,12 @@
-/** The pages about who may run the gateway. */
+/** The tabs of the operator pages. */
 import { type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 const TABS: readonly PageTab[] = [
-  // One line for each page.
   { to: '/operators', name: 'operators', needs: 'operators.list' },
   { to: '/operators/sign-in', name: 'signIn', needs: 'signIn.state' },
   { to: '/operators/roles', name: 'roles', needs: 'roles.list' },
   { to: '/operators/tokens', name: 'tokens', needs: 'tokens.list' },
-  // Everybody may list them, for the choice of rules.
+  // Not `organisations.list`, which every operator may call in order to select a rule set.
   { to: '/operators/organisations', name: 'organisations', needs: 'operators.list' },
 ];
 

@@ -1,4 +1,4 @@
-/** Who may run this gateway, in which role, and one's own password. */
+/** The gateway's operators and their roles. */
 
 import { Button, Group, Menu } from '@mantine/core';
 import { IconDots, IconUserShield } from '@tabler/icons-react';

@@ -1,4 +1,4 @@
-/** The companies that share this gateway, and which mail domains are whose. */
+/** The organisations that share this gateway, and the mail domains of each. */
 import { Group, NativeSelect, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -105,7 +105,7 @@ function StepDialog({
   onClose(): void;
 }) {
   const { t } = useTranslation();
-  /** The new name, or the domain that is given. */
+  /** The new organisation's name, or the domain to assign. */
   const form = useForm({ value: '' });
   const { value } = form.values;
   const confirm = async (reason: string): Promise<void> => {

@@ -1,10 +1,10 @@
-/** The seven roles and the custom ones, each with what it may do. */
+/** Selects among the built-in and custom roles, showing each one's permissions. */
 import { Checkbox, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { permissionText, ROLES, rolesQuery } from './roles.ts';
 
-/** As the procedures take them. */
+/** Splits role names into built-in and custom ones, as the API expects. */
 export const splitRoles = (names: readonly string[]) => ({
   roles: ROLES.filter((role) => names.includes(role)),
   ownRoles: names.filter((name) => !ROLES.some((role) => role === name)),

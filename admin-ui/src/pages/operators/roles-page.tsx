@@ -1,4 +1,4 @@
-/** The seven roles, and those that the company makes from the same permissions. */
+/** The built-in roles, and custom roles composed of the same permissions. */
 import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { IconUserShield } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -97,7 +97,7 @@ function BuiltInRoles() {
   );
 }
 
-/** A custom role: its name, and for each area whether it is hidden, seen or changed. */
+/** Edits a custom role: its name, and no, read or write access for each area. */
 function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; onClose(): void }) {
   const { t } = useTranslation();
   const isNew = role.name === '';

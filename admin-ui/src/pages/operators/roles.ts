@@ -1,4 +1,4 @@
-/** Roles and permissions as the pages about operators ask for them and name them. */
+/** The role query and labels that the operator pages share. */
 import type { TFunction } from 'i18next';
 import { api } from '../../api/client.ts';
 import type { Role } from '../../api/types.ts';

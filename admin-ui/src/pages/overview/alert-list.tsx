@@ -1,4 +1,4 @@
-/** What is wrong, each with what to do about it. */
+/** The active alerts, each with its remedy. */
 
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,4 @@
-/** The mail of all gateways over time: how much, how it was protected, and how long it waited. */
+/** Charts of the mail flow of all gateways over time: volume, protection and queue age. */
 import { SegmentedControl, SimpleGrid, Stack } from '@mantine/core';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -55,7 +55,7 @@ function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
   const { t, i18n } = useTranslation();
   const time = stepMs < DAY_MS ? ({ hour: '2-digit', minute: '2-digit' } as const) : {};
   const format = new Intl.DateTimeFormat(i18n.language, { day: 'numeric', month: 'short', ...time });
-  // The middle of a day is on that day, also after the clocks have changed.
+  // Label a day by its midpoint, which falls on the right date even after a daylight saving change.
   const steps = rows.map(({ fromMs }) => ({
     fromMs,
     label: format.format(stepMs < DAY_MS ? fromMs : fromMs + stepMs / 2),

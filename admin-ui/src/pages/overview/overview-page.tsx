@@ -1,4 +1,4 @@
-/** The first page: is all well, what is wrong and what to do, what runs, what came last. */
+/** The overview: health, alerts, key figures, processes and recent messages. */
 
 import { Group, List, SimpleGrid, Stack } from '@mantine/core';
 import { IconArrowRight } from '@tabler/icons-react';
@@ -85,7 +85,7 @@ function Health({ overview }: { overview: Overview }) {
   );
 }
 
-/** In the try-out: the way to a first protected mail, in three steps. */
+/** In demo mode, three steps to a first protected message. */
 function FirstSteps() {
   const { t } = useTranslation();
   const port = useInsidePort();
@@ -107,7 +107,7 @@ function FirstSteps() {
   );
 }
 
-/** Four figures that tell whether mail moves: log, spool, queue, free space. */
+/** Four figures that show whether mail is flowing: log, spool, queue and free space. */
 function Figures({ status }: { status: GatewayStatus }) {
   const { t } = useTranslation();
   const { log, spool, queue } = status;
@@ -138,7 +138,7 @@ function Figures({ status }: { status: GatewayStatus }) {
 
 const TONES = { ready: 'good', starting: 'warn', down: 'bad' } as const;
 
-/** The processes of the gateway, where each listens, and the head of the log. */
+/** The gateway's processes and listeners. */
 function ProcessList({ status }: { status: GatewayStatus }) {
   const { t } = useTranslation();
   return (

@@ -1,6 +1,6 @@
 /**
- * Stacked columns over time. Each series has a pattern beside its colour; pointer and arrow keys choose a column, whose numbers then
- * stand in the legend; and the same numbers are there as a table.
+ * A stacked column chart over time. Each series has a pattern as well as a colour. Selecting a column with the pointer
+ * or the arrow keys shows its values in the legend. The data is also available as a table.
  */
 import { Group, Text, VisuallyHidden } from '@mantine/core';
 import { type KeyboardEvent, useId, useState } from 'react';
@@ -11,22 +11,22 @@ import { Caption } from '../../components/text.tsx';
 
 const HEIGHT = 120;
 const HATCH = 6;
-/** Of one square of HATCH pixels; the first series is plain. */
+/** Paths for one square of HATCH pixels. The first series is solid. */
 const HATCHES = ['', 'M0 6L6 0', 'M0 3H6', 'M0 0L6 6', 'M3 0V6', 'M0 6L6 0M0 0L6 6', 'M2 3H4'];
 
 export interface Series {
   readonly name: string;
   readonly colour: 'good' | 'calm' | 'warn' | 'bad' | 'plum' | 'teal' | 'grey';
-  /** Null: not known. */
+  /** Null for an unknown value. */
   readonly values: readonly (number | null)[];
 }
 
 interface PlotProps {
   readonly title: string;
-  /** When each column begins, and what it is called. */
+  /** The start time and label of each column. */
   readonly steps: readonly { readonly fromMs: number; readonly label: string }[];
   readonly series: readonly Series[];
-  /** What the legend shows while no column is chosen. */
+  /** The aggregate that the legend shows while no column is selected. */
   readonly whole: 'sum' | 'most';
   text(value: number): string;
 }
@@ -131,7 +131,7 @@ interface ColumnsProps extends Pick<PlotProps, 'steps' | 'series'> {
   onPoint(step: number): void;
 }
 
-/** Widths are in per cent and not by a `viewBox`, so that patterns keep their size. */
+/** Uses percentage widths instead of a `viewBox`, so that the patterns keep their size. */
 function Columns({ id, steps, series, most, chosen, onPoint }: ColumnsProps) {
   const across = (columns: number): string => `${(100 * columns) / steps.length}%`;
   const up = (value: number): number => (HEIGHT * value) / most;
@@ -196,7 +196,7 @@ function PlotTable({ title, steps, series, text }: PlotProps) {
       </summary>
       {isOpen && (
         <>
-          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls has to take the keyboard. */}
+          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: an area that scrolls must be reachable with the keyboard. */}
           <div className="sg-plot-table" tabIndex={0}>
             <table aria-label={title}>
               <thead>

@@ -15,7 +15,7 @@ import { CONDITION_TONES, offlineNames } from '../cluster/condition-notice.tsx';
 import { PresenceBadge } from '../cluster/member-row.tsx';
 import { MessageItem } from '../messages/message-row.tsx';
 
-/** The members of the cluster in short, with the way to their page. */
+/** A summary of the cluster's members. */
 export function ClusterCard({ cluster: { condition, members } }: { cluster: ClusterSummary }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -50,7 +50,7 @@ export function ClusterCard({ cluster: { condition, members } }: { cluster: Clus
 const DAYS = 30;
 const SHOWN = 4;
 
-/** What ends within a month and is not renewed by the gateway itself, and what happens then. */
+/** Items that expire within a month and that the gateway does not renew itself. */
 export function ExpiringCard() {
   const { t } = useTranslation();
   const query = useQuery({
@@ -78,9 +78,8 @@ export function ExpiringCard() {
 }
 
 const REFRESH_MS = 5_000;
-const LAST = 6; // As tall as the list of processes beside it.
+const LAST = 6; // Matches the height of the process list next to it.
 
-/** The mails that passed last. */
 export function RecentMessages() {
   const { t } = useTranslation();
   const query = useQuery({

@@ -1,4 +1,4 @@
-/** Pairs of sender and partner: the state of their password, and what an operator can do about it. */
+/** Sender–recipient pairs, with the state of each one's password and the available actions. */
 
 import { Group, NativeSelect, Stack } from '@mantine/core';
 import { IconBell, IconEye, IconFileText, IconLockOpen, IconRefresh } from '@tabler/icons-react';
@@ -95,7 +95,7 @@ const TONES: Readonly<Record<PdfPairRow['state'], Tone>> = {
   none: 'none',
 };
 
-/** One pair: who writes to whom, the state of the password in words, and a menu of actions. */
+/** One pair, with its password state and an action menu. */
 function PairItem({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
   const { t } = useTranslation();
   const details = [
@@ -149,7 +149,7 @@ function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAct
   );
 }
 
-/** Shows a password, the one in force or an earlier one, after a reason that is recorded. */
+/** Reveals the current or an earlier password after asking for a reason, which is recorded. */
 function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void }) {
   const { t } = useTranslation();
   const [number, setNumber] = useState('');
@@ -179,7 +179,7 @@ function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void 
         explanation={t('pdf.explain.show', { recipient })}
         blocked={requested === ''}
         onClose={() => {
-          // A confirmed dialog closes, too: then the password is shown.
+          // The dialog also closes after a successful confirmation, in which case the password must stay visible.
           setPassword((shown) => {
             if (shown === null) close();
             return shown;

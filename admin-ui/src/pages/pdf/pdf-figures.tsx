@@ -1,4 +1,4 @@
-/** Figures of PDF mail: pairs, what waits, what is locked, and passwords day by day. */
+/** PDF mail statistics: active passwords, open invitations, locked accounts and passwords per day. */
 import { SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';

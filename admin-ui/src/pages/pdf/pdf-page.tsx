@@ -1,4 +1,4 @@
-/** PDF mail: the passwords of pairs, how they are made and handed over, and how the PDFs look. */
+/** PDF mail: passwords, policy and templates. */
 import { useTranslation } from 'react-i18next';
 import { PanelTabs } from '../../auth/page-tabs.tsx';
 import { useCan } from '../../auth/use-session.ts';

@@ -1,4 +1,4 @@
-/** How passwords are made and handed over, and what stands outside the encryption. */
+/** The PDF mail policy: how passwords are generated and delivered, and what is left unencrypted. */
 import { Code, NativeSelect, NumberInput, SimpleGrid, Switch, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -59,7 +59,6 @@ interface FieldsProps {
   readonly form: Form<PdfPolicy>;
 }
 
-/** The fields of the policy of PDF mail, topic by topic. */
 function PasswordFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (

@@ -50,7 +50,7 @@ const EMPTY: PdfTemplate = {
   texts: { en: NO_TEXTS, de: NO_TEXTS, nl: NO_TEXTS, fr: NO_TEXTS },
 };
 
-/** Logo, colour and texts of one mail domain; an empty field is the built-in text. */
+/** The logo, colour and texts of one mail domain. An empty field uses the built-in text. */
 function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -162,7 +162,7 @@ interface TemplatePreviewProps {
   readonly language: keyof PdfTemplate['texts'];
 }
 
-/** What the form makes of the pages and mails that a partner sees, as it stands, before it is saved. */
+/** A live preview of the pages and messages that a recipient sees, using the unsaved form values. */
 function TemplatePreview({ domain, template, language }: TemplatePreviewProps) {
   const { t } = useTranslation();
   const id = useId();
@@ -172,7 +172,7 @@ function TemplatePreview({ domain, template, language }: TemplatePreviewProps) {
     queryKey: ['pdf', 'preview', domain, language, sheet, debounced],
     queryFn: () => api.pdf.preview.mutate({ domain, language, sheet, template: debounced }),
     placeholderData: keepPreviousData,
-    gcTime: 0, // Each keystroke makes another one.
+    gcTime: 0, // Each keystroke creates a new query.
   });
   const name = t(`pdf.template.preview.sheetWord.${sheet}`);
   return (
@@ -208,7 +208,6 @@ function TemplatePreview({ domain, template, language }: TemplatePreviewProps) {
   );
 }
 
-/** How the PDFs of each mail domain look. */
 export function TemplatesTab() {
   const { t } = useTranslation();
   return (

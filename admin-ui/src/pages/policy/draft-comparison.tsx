@@ -1,4 +1,4 @@
-/** What the draft would have changed for the mails of the last days, the worst first, before it is published. */
+/** Shows how the draft would have changed the decisions for recent messages, most serious changes first. */
 
 import { Button, Group, List, Select, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';

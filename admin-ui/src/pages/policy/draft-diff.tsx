@@ -1,4 +1,4 @@
-/** What a draft would change, line by line. */
+/** A line diff of a draft against the published rule set. */
 import { VisuallyHidden } from '@mantine/core';
 import { useMemo } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -8,7 +8,7 @@ import { type DiffLine, diffLines } from './line-diff.ts';
 const SIGNS: Record<DiffLine['kind'], string> = { same: ' ', added: '+', removed: '−' };
 const CONTEXT_LINES = 3;
 
-/** Lines that did not change, far from one that did, are left out. */
+/** Keeps only the changed lines and their context. */
 function nearChanges(lines: readonly DiffLine[]): (DiffLine & { number: number })[] {
   const changed = lines.flatMap((line, index) => (line.kind === 'same' ? [] : [index]));
   return lines

@@ -1,4 +1,4 @@
-/** One mail that would leave: to whom, protected with which keys, and what everybody on its way could read. */
+/** One message that would be sent: its recipient, the keys used, and the header fields visible in transit. */
 
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
@@ -8,7 +8,7 @@ import { resultText } from '../../locale/reasons.ts';
 
 type Copy = DryRunDecision['copies'][number];
 
-/** `isOnly`: its recipient and what becomes of it have been said. */
+/** `isOnly` omits the recipient and result, which the parent already shows. */
 export function DryRunCopy({ copy, isOnly }: { copy: Copy; isOnly: boolean }) {
   const { t } = useTranslation();
   const { deliverTo, encryptsWith, signsWith, header } = copy;

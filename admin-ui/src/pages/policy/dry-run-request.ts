@@ -1,4 +1,4 @@
-/** What is said about the mail that is only tried, and the question to the gateway. */
+/** The test message of a dry run, and the API call that evaluates it. */
 import { api } from '../../api/client.ts';
 import { TextError } from '../../api/error-text.ts';
 import type { DryRunDecision } from '../../api/types.ts';
@@ -6,11 +6,11 @@ import { fileAsBase64 } from '../../components/files.ts';
 import { splitList } from '../../components/use-form.ts';
 
 export interface TestMessage {
-  /** A message file; all but the way in and the envelope is taken from it. */
+  /** A message file. If set, it supplies everything except the connection details and the envelope. */
   readonly file: File | null;
   readonly zone: 'inside' | 'outside';
   readonly tls: boolean;
-  /** By the clock of this browser, as its field gives it; empty: now. */
+  /** The browser's local time, as given by the input. Empty means now. */
   readonly receivedAt: string;
   readonly sender: string;
   readonly recipients: string;
@@ -18,7 +18,7 @@ export interface TestMessage {
   readonly sizeKb: number;
   readonly attachment: string;
   readonly priority: string;
-  /** Empty: the mail says nothing of it. */
+  /** Empty if the message has no Sensitivity field. */
   readonly sensitivity: string;
   readonly encrypted: boolean;
   readonly signed: boolean;
@@ -27,8 +27,8 @@ export interface TestMessage {
 
 const KILOBYTE = 1024;
 const DEFAULT_SIZE_KB = 20;
-const FILE_BYTES_MAX = 10 * KILOBYTE * KILOBYTE; // The server takes no more.
-const FIELD_CHARS_MAX = 1000; // Of the first field's name, and a line of a mailbox file before it.
+const FILE_BYTES_MAX = 10 * KILOBYTE * KILOBYTE; // The server's limit.
+const FIELD_CHARS_MAX = 1000; // Enough for the first field's name, and an mbox `From ` line before it.
 
 export const EMPTY_MESSAGE: TestMessage = {
   file: null,
@@ -49,7 +49,7 @@ export const EMPTY_MESSAGE: TestMessage = {
 
 export async function explain(
   message: TestMessage,
-  /** Which book, and whose. */
+  /** The rule set to evaluate. */
   chosen: { readonly book: 'published' | 'draft'; readonly organisation?: string },
 ): Promise<readonly DryRunDecision[]> {
   const { file, zone, tls, receivedAt, subject, encrypted, signed, calendar } = message;
@@ -86,7 +86,7 @@ export async function explain(
   });
 }
 
-/** As every mail does; the gateway looks closer. */
+/** A quick check that the file starts with a header field. The server validates it fully. */
 async function beginsWithField(file: File): Promise<boolean> {
   const start = await file.slice(0, FIELD_CHARS_MAX).text();
   return /^(?:>?From [^\r\n]*\r?\n)?[!-9;-~]+[ \t]*:/.test(start);

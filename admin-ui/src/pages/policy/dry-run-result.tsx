@@ -1,13 +1,13 @@
-/** What the rules would do for one recipient, and the answer of each rule that was asked. */
+/** The dry-run result for one recipient, with each rule that was evaluated. */
 
-import { BodyText, RowTitle } from '../../components/text.tsx';
+import { List } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import type { DryRunDecision } from '../../api/types.ts';
 import { Card } from '../../components/layout.tsx';
+import { BodyText, RowTitle } from '../../components/text.tsx';
+import { reasonText, resultText } from '../../locale/reasons.ts';
 import { DryRunCopy } from './dry-run-copy.tsx';
 import { EvaluatedRules } from './evaluated-rules.tsx';
-import { List } from '@mantine/core';
-import { reasonText, resultText } from '../../locale/reasons.ts';
-import { type DryRunDecision } from '../../api/types.ts';
-import { useTranslation } from 'react-i18next';
 
 export function DryRunResult({ decision }: { decision: DryRunDecision }) {
   const { t } = useTranslation();

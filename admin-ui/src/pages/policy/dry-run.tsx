@@ -1,4 +1,4 @@
-/** A message that is never sent: what would the rules do with it, and why. */
+/** A dry run: shows what the rules would do with a message and why, without sending it. */
 import {
   Button,
   CloseButton,
@@ -77,7 +77,7 @@ interface DryRunFieldsProps {
   readonly form: Form<TestMessage>;
 }
 
-/** The fields about the mail that is only tried: a message file, or what conditions look at. */
+/** Describes the test message, either with a file or with the properties that conditions test. */
 function DryRunFields({ form }: DryRunFieldsProps) {
   const { t } = useTranslation();
   const isStated = form.values.file === null;
@@ -130,7 +130,7 @@ function MessageFile({ value: file, onChange }: { value: File | null; onChange(f
   );
 }
 
-/** What a message file says by itself. */
+/** The properties that a message file would otherwise supply. */
 function StatedFields({ form }: DryRunFieldsProps) {
   const { t } = useTranslation();
   const kinds = useConditionKinds();
@@ -166,7 +166,7 @@ function StatedFields({ form }: DryRunFieldsProps) {
 }
 
 interface YesNoProps extends DryRunFieldsProps {
-  /** The condition that asks for it. */
+  /** The condition that tests this property. */
   readonly kind: 'peerTls' | 'isEncrypted' | 'isSigned' | 'isCalendar';
   readonly name: 'tls' | 'encrypted' | 'signed' | 'calendar';
 }

@@ -1,4 +1,4 @@
-/** Every rule that was asked, in order: each condition with its answer and the value that it saw. */
+/** The evaluated rules in order, with each condition's result and the value that it saw. */
 import { List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
@@ -57,7 +57,7 @@ function ConditionLine({ asked: evaluated, kinds }: { asked: EvaluatedCondition;
       </StatusBadge>
       <List size="sm" spacing={2} listStyleType="none" withPadding>
         {evaluated.members.map((member, i) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: the members of a group never change their places.
+          // biome-ignore lint/suspicious/noArrayIndexKey: the members of a group never change order.
           <ConditionLine key={i} asked={member} kinds={kinds} />
         ))}
       </List>
@@ -67,6 +67,6 @@ function ConditionLine({ asked: evaluated, kinds }: { asked: EvaluatedCondition;
 
 const WORDS = ['yes', 'no', 'outgoing', 'incoming', 'internal', 'none'];
 
-/** All else is a text of the mail, and stays as it is. */
+/** Translates known keywords. Any other value comes from the message and is shown unchanged. */
 const describeValue = (saw: string, t: TFunction): string =>
   WORDS.includes(saw) ? t(`dryRun.seen.${saw}`) : saw;

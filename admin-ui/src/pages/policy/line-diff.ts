@@ -15,7 +15,8 @@ const linesOf = (text: string): string[] => (text === '' ? [] : text.trimEnd().s
 export function diffLines(before: string, after: string): DiffLine[] {
   const a = linesOf(before);
   const b = linesOf(after);
-  // Without the common ends, one large inserted block is reported exactly even beyond EDITS_MAX.
+  // Trim the common prefix and suffix first, so that one large inserted block is reported exactly even beyond
+  // EDITS_MAX.
   const shorter = Math.min(a.length, b.length);
   let head = 0;
   while (head < shorter && a[head] === b[head]) head += 1;

@@ -27,7 +27,7 @@ interface NoticeFormProps {
   setLanguage(language: Language): void;
 }
 
-/** Subject and text of one notice in one language, with what people will read beside it; an empty field is the built-in text. */
+/** Edits the subject and text of one notice in one language, next to a preview. An empty field uses the built-in text. */
 function NoticeForm(props: NoticeFormProps) {
   const { domain, own, words, kind, language, setKind, setLanguage } = props;
   const { t } = useTranslation();
@@ -116,7 +116,7 @@ interface NoticePreviewProps {
   readonly kind: NoticeKind;
 }
 
-/** The notice as people will read it, before it is saved, and what is wrong with its words in braces. */
+/** Previews the unsaved notice and reports problems with its placeholders. */
 function NoticePreview({ domain, template, language, kind }: NoticePreviewProps) {
   const { t } = useTranslation();
   const id = useId();
@@ -125,7 +125,7 @@ function NoticePreview({ domain, template, language, kind }: NoticePreviewProps)
     queryKey: ['notices', 'preview', domain, language, kind, debounced],
     queryFn: () => api.notices.preview.mutate({ domain, language, kind, template: debounced }),
     placeholderData: keepPreviousData,
-    gcTime: 0, // Each keystroke makes another one.
+    gcTime: 0, // Each keystroke creates a new query.
   });
   return (
     <section aria-labelledby={id} className="sg-beside">
@@ -164,10 +164,9 @@ function NoticePreview({ domain, template, language, kind }: NoticePreviewProps)
   );
 }
 
-/** In which words the gateway writes to people, for each mail domain. */
 export function NoticesTab() {
   const { t, i18n } = useTranslation();
-  // Kept here: the form begins anew with each text that is saved.
+  // This state lives here because the form is remounted after each save.
   const [kind, setKind] = useState<NoticeKind>('acknowledge');
   const [chosen, setChosen] = useState<{ domain: string; language: MailLanguage } | null>(null);
   const words = useQuery({

@@ -1,4 +1,4 @@
-/** The rule book: what holds now, the draft of what will, the difference between both, and a dry run. */
+/** The policy: the published rule set, the draft, their diff and a dry run. */
 
 import { Button, Group, Stack, Tabs } from '@mantine/core';
 import { IconListDetails, IconPencil } from '@tabler/icons-react';

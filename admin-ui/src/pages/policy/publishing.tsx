@@ -17,7 +17,7 @@ import { usePolicyScope } from './editor/policy-scope.ts';
 
 type ActionName = 'publish' | 'schedule' | 'unschedule' | 'discard';
 
-/** The draft is not in force: who saved it, and the ways on: now, at a chosen time, or not at all. */
+/** Says that the draft is unpublished and who saved it, and offers to publish, schedule or discard it. */
 export function DraftNotice({ state: { draft, version } }: { state: PolicyState }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -89,7 +89,7 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
   );
 }
 
-/** Back to the rules that were in force before, after a look at what that changes. */
+/** Reverts to the previous rule set, after showing the diff. */
 export function UndoButton({ state: { canUndo, version, published } }: { state: PolicyState }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -131,7 +131,7 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
 
 type AnalysedRuleSet = Pick<NonNullable<PolicyState['draft']>, 'book' | 'problems' | 'gaps'>;
 
-/** What a rule book does that its author may not mean: rules that can never hold, mail that no rule is for. */
+/** Warns of likely mistakes in a rule set: rules that can never match, and mail that no rule covers. */
 export function RuleSetNotes({ ruleSet: { book, problems, gaps } }: { ruleSet: AnalysedRuleSet }) {
   const { t } = useTranslation();
   return (

@@ -1,8 +1,7 @@
-/** The pages about the machine and its care. The menu shows "System" to whoever may see one of them. */
+/** The tabs of the system pages. The menu shows "System" to any operator who may view one of them. */
 import { FirstTab, type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 export const SYSTEM_TABS: readonly PageTab[] = [
-  // One line for each page: { to, name, needs }.
   { to: '/system/machines', name: 'machines', needs: 'system.machines' },
   { to: '/system/certificates', name: 'certificates', needs: 'serverCertificates.list' },
   { to: '/system/network', name: 'network', needs: 'network.view' },

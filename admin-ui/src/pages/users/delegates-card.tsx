@@ -1,4 +1,4 @@
-/** Who reads the mail of absent colleagues, now and later. */
+/** Current and upcoming delegates, who read the mail of absent colleagues. */
 
 import { Checkbox, Group, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -71,7 +71,7 @@ export function DelegatesCard() {
 
 function DelegateItem({ row, onEnd }: { row: DelegateRow; onEnd: (() => void) | null }) {
   const { t } = useTranslation();
-  // The end is exclusive: people think of the last day.
+  // The end is exclusive, but users expect to see the last day.
   const times = { from: formatDate(row.fromMs), until: formatDate(row.untilMs - 1) };
   const more = [
     t('deputies.time', times),
@@ -100,13 +100,13 @@ function DelegateItem({ row, onEnd }: { row: DelegateRow; onEnd: (() => void) | 
 
 const EMPTY = { address: '', deputy: '', from: '', until: '', reason: '', alone: false, withPrivate: false };
 
-/** Midnight where the operator sits; `days` later. */
+/** Midnight in the operator's time zone, `days` after the given date. */
 function dayStart(text: string, days: number): number {
   const [year = 0, month = 1, day = 1] = text.split('-').map(Number);
   return new Date(year, month - 1, day + days).getTime();
 }
 
-/** Appoints a deputy for an absent colleague: from the first day to the end of the last one. */
+/** Appoints a delegate for an absent colleague, from the start of the first day to the end of the last. */
 function DelegateDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm(EMPTY);

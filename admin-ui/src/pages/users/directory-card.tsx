@@ -1,4 +1,4 @@
-/** What rules know of people: the lists that are imported, and the number of seats. */
+/** The imported user and group lists that rules can refer to, and the number of seats. */
 
 import { Group, NumberInput } from '@mantine/core';
 import { IconFileImport, IconTrash } from '@tabler/icons-react';
@@ -95,7 +95,7 @@ function ImportedListItem({ list, onRemove }: { list: ImportedList; onRemove: ((
   );
 }
 
-/** How many people have a seat, and the number at which operators want to be warned. */
+/** The number of seats in use, and the threshold for a warning. */
 function SeatsSummary() {
   const { t } = useTranslation();
   const can = useCan();

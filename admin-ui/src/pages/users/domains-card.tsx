@@ -1,4 +1,4 @@
-/** The mail domains that are ours: they decide what is incoming, outgoing and internal. */
+/** The gateway's mail domains, which determine whether a message is incoming, outgoing or internal. */
 
 import { Group, Select, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';

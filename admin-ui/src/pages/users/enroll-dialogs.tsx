@@ -14,7 +14,7 @@ import { BodyText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 
-/** Gives a person a seat: from now on their mail is signed and their keys are made at first need. */
+/** Gives a user a seat. Their mail is then signed, and their keys are created on first use. */
 export function EnrollDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({ address: '', name: '' });
@@ -42,7 +42,7 @@ export function EnrollDialog({ opened, onClose }: { opened: boolean; onClose(): 
   );
 }
 
-/** Everybody in a CSV or LDIF file gets a seat; who was refused stands there with the reason. */
+/** Gives a seat to everyone in a CSV or LDIF file, and lists rejected entries with the reason. */
 export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({ file: null as File | null });

@@ -1,4 +1,4 @@
-/** Erasure of what is held about an address: the way to its preview, and the erasures so far with their statements. */
+/** Erases the data held about an address, with a preview. Also lists past erasures and their proofs. */
 import { Button, Checkbox, Group, Stack, Text, TextInput, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -117,7 +117,7 @@ interface PreviewProps {
   onDone(): void;
 }
 
-/** What an erasure would take, cause and leave; and its confirmation, by typing the address. */
+/** Shows what an erasure would remove, cause and leave behind. The operator confirms by typing the address. */
 function ErasurePreview({ preview, onDone }: PreviewProps) {
   const { t } = useTranslation();
   const can = useCan();
@@ -129,7 +129,7 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
   const erase = async (reason: string): Promise<void> => {
     await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });
     toast(t('erasure.done', { address }));
-    await invalidate(ALL_QUERIES); // Nearly every list may have had something of it.
+    await invalidate(ALL_QUERIES); // Almost any list may have contained the erased data.
   };
   return (
     <Stack gap="sm">

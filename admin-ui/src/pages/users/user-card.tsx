@@ -1,4 +1,4 @@
-/** What rules see of somebody whose address is typed: attributes, groups, where they are from, and which rules ask for them. */
+/** Looks up what rules see for an address: its attributes and groups, their sources, and the rules that test them. */
 import { Group, List, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';

@@ -1,4 +1,4 @@
-/** Our mail domains and our people: who may sign, whose mail is opened here. */
+/** The gateway's mail domains and users, whose mail it signs and decrypts. */
 
 import { Button, Group } from '@mantine/core';
 import { IconKey, IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
@@ -150,7 +150,7 @@ function UserItem({ row, onKeys, onWithdraw }: UserItemProps) {
   );
 }
 
-/** Makes a person's keys now instead of at first need, so that partners can be given them. */
+/** Creates a user's keys now instead of on first use, so that they can be given to partners. */
 function CreateKeysDialog({ address, onClose }: { address: string; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({ technology: 'smime' as 'smime' | 'openpgp' });

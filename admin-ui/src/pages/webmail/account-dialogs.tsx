@@ -15,12 +15,12 @@ import { WEBMAIL_KEY } from './use-webmail.ts';
 
 interface PasswordDialogProps {
   readonly action: 'reset' | 'reopen';
-  /** Null: not asked for. */
+  /** Null while the dialog is closed. */
   readonly address: string | null;
   onClose(): void;
 }
 
-/** A new password for a partner, whose account may be closed: after a reason, shown once. */
+/** Resets an account's password or reopens a closed account. Asks for a reason and shows the new password once. */
 export function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
   const { t } = useTranslation();
   const [shown, setShown] = useState<{ address: string; password: string } | null>(null);
@@ -61,12 +61,12 @@ const CHANGES = {
 
 interface ChangeDialogProps {
   readonly action: keyof typeof CHANGES;
-  /** Null: not asked for. */
+  /** Null while the dialog is closed. */
   readonly address: string | null;
   onClose(): void;
 }
 
-/** Closes an account, or removes the second step of its owner: after a reason. */
+/** Closes an account or removes its two-factor authentication, asking for a reason. */
 export function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
   const { t } = useTranslation();
   return (
@@ -83,7 +83,7 @@ export function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
   );
 }
 
-/** `address` null: closed. */
+/** The dialog is closed while `address` is null. */
 export function HistoryDialog({ address, onClose }: { address: string | null; onClose(): void }) {
   const { t } = useTranslation();
   const query = useQuery({

@@ -1,4 +1,4 @@
-/** Accounts of partners: in which state each is, and what an operator can do for its owner. */
+/** The webmail accounts of external users, with the state and actions of each. */
 import { Group, Menu, NativeSelect, SimpleGrid } from '@mantine/core';
 import {
   IconDeviceMobileOff,
@@ -84,7 +84,7 @@ const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
   closed: 'none',
 };
 
-/** One account: whose it is, its state in words, and a menu of what can be done. */
+/** One account, with its state and an action menu. */
 function AccountItem({ row, onAction }: { row: WebmailAccountRow; onAction(action: AccountAction): void }) {
   const { t } = useTranslation();
   const details = [
@@ -146,7 +146,7 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
   );
 }
 
-/** Figures of webmail: accounts, and what lies in their mailboxes. */
+/** Statistics on webmail accounts and mailbox contents. */
 function WebmailFigures() {
   const { t, i18n } = useTranslation();
   const shareOf = (part: number, all: number): string =>

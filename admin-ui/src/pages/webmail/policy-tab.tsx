@@ -1,4 +1,4 @@
-/** What holds for all mailboxes: where partners find them, how long mails stay, what partners may send. */
+/** The policy for all mailboxes: the webmail URL, message retention, and limits on replies. */
 
 import { NativeSelect, SimpleGrid, Switch, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
@@ -52,7 +52,6 @@ interface FieldsProps {
   readonly form: Form<WebmailPolicy>;
 }
 
-/** The fields of the policy of webmail, topic by topic. */
 function PlaceFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (

@@ -1,4 +1,4 @@
-/** One more webmail server: what to do on its machine, then the token that it has shown. */
+/** Adds a webmail server. Shows the setup steps for its machine and asks for the token that it prints. */
 import { Code, List, Textarea, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -11,11 +11,11 @@ import { useForm } from '../../components/use-form.ts';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 
 const LINK_PORT = 8446;
-/** `webmail` without settings (node/partners/webmail/start.ts). */
+/** The defaults of `webmail` without a settings file (node/partners/webmail/start.ts). */
 const DEMO = { command: 'node deploy/sealgate.mjs webmail', url: 'http://127.0.0.1:8445/' } as const;
 const START = 'sealgate webmail --config /etc/sealgate/sealgate.yaml';
 
-/** Else a long line of the file makes the step wider than a telephone. */
+/** Without this, a long line in the file makes the step wider than a phone screen. */
 const BLOCK = { display: 'block' };
 const WRAPPED = { whiteSpace: 'pre-wrap' } as const;
 

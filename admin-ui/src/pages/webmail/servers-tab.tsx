@@ -1,4 +1,4 @@
-/** The webmail servers: how each of them is, one more, one less. */
+/** Lists, adds and removes webmail servers. */
 
 import { Group, Stack } from '@mantine/core';
 import { IconServer2, IconTrash } from '@tabler/icons-react';
@@ -84,7 +84,7 @@ export function ServersTab() {
   );
 }
 
-/** How a webmail server is, as this gateway finds it: in one word, then in figures. */
+/** A webmail server's health as seen from this gateway. */
 function ServerHealth({ server: { health } }: { server: WebmailServerRow }) {
   const { t } = useTranslation();
   if (health === null) return <StatusBadge tone="calm">{t('webmail.health.new')}</StatusBadge>;

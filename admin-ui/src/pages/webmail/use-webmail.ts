@@ -1,4 +1,4 @@
-/** What several parts of the page ask for. */
+/** Queries that the parts of the webmail page share. */
 import { useQuery } from '@tanstack/react-query';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
@@ -6,7 +6,7 @@ import { useCan } from '../../auth/use-session.ts';
 export const WEBMAIL_KEY = ['webmail'];
 const HEALTH_POLL_MS = 5_000;
 
-/** Never asked by who may not know them. */
+/** Disabled for operators who may not list the servers. */
 export const useWebmailServers = () =>
   useQuery({
     enabled: useCan()('webmail.servers'),

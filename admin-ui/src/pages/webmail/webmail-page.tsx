@@ -1,4 +1,4 @@
-/** Webmail: the accounts of partners, the servers that have their mailboxes, and what holds for all. */
+/** Webmail: accounts, servers and policy. */
 
 import { Button } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -41,7 +41,7 @@ interface SetupNoticeProps {
   onTab(tab: 'servers' | 'policy'): void;
 }
 
-/** What is still missing before a mail can go to webmail, one thing at a time. */
+/** Shows the next setup step that is missing before mail can be delivered to webmail. */
 function SetupNotice({ tab, onTab }: SetupNoticeProps) {
   const { t } = useTranslation();
   const missing = useMissing();
@@ -68,7 +68,7 @@ function SetupNotice({ tab, onTab }: SetupNoticeProps) {
   );
 }
 
-/** Null also for what this operator may not see. */
+/** Also returns null if the operator lacks permission to check. */
 function useMissing(): 'servers' | 'policy' | 'rule' | null {
   const servers = useWebmailServers().data;
   const policy = useWebmailPolicy().data;

@@ -1,4 +1,4 @@
-/** Our own certification authorities: the root, what issues below it, and their revocation lists. */
+/** The gateway's own CAs: the root, the issuing CAs below it, and their CRLs. */
 
 import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -83,7 +83,7 @@ export function AuthoritiesPage() {
   );
 }
 
-/** One authority of our own: what it issues now, until when, and how its revocation list is. */
+/** One of the gateway's CAs: what it currently issues, its expiry and the state of its CRL. */
 function AuthorityItem({ row }: { row: AuthorityRow }) {
   const { t } = useTranslation();
   const facts = [

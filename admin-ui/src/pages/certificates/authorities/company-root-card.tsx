@@ -1,4 +1,4 @@
-/** An issuing authority below the company's own root: its request goes out, and the certificate comes in. */
+/** Creates an issuing CA under the organisation's own root: download a CSR, then install the certificate. */
 import { Button, FileInput, Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';

@@ -1,4 +1,4 @@
-/** Keys of whole mail domains, for partners who have a gateway, and the key of the company: until when, and their public parts. */
+/** Domain keys, for partners that run a gateway, and the company key, with their expiry and public key downloads. */
 import { Group, Stack } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';

@@ -1,4 +1,4 @@
-/** Which private keys are made in the hardware security module, and who reaches those that are there. */
+/** Chooses which private keys are generated in the HSM, and reports whether existing HSM keys are reachable. */
 import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -16,7 +16,7 @@ import { useAction } from '../../../components/use-action.ts';
 
 const KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;
 
-/** Nothing where no HSM is in use. */
+/** Renders nothing if no HSM is in use. */
 export function HsmKeysCard() {
   const { t } = useTranslation();
   const query = useQuery({ queryKey: ['resident-keys'], queryFn: () => api.residentKeys.read.query() });
@@ -84,7 +84,7 @@ function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
   );
 }
 
-/** After a token was copied or restored. */
+/** Rescans the HSM for keys, after a token has been copied or restored. */
 function Find() {
   const { t } = useTranslation();
   const can = useCan();

@@ -1,4 +1,4 @@
-/** Authorities of others that issue our people's certificates by themselves. */
+/** External CAs that issue user certificates automatically. */
 import { FileInput, Group, PasswordInput, Select, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
@@ -133,12 +133,12 @@ function Outcome({ outcome }: { readonly outcome: IssuerOutcome }) {
 }
 
 interface DialogProps {
-  /** Null: a new one. */
+  /** Null for a new issuer. */
   readonly row: IssuerRow | null;
   onClose(): void;
 }
 
-/** Connects another authority to a mail domain, or changes how it is asked. */
+/** Connects an external CA to a mail domain, or edits the connection. */
 function IssuerDialog({ row, onClose }: DialogProps) {
   const { t } = useTranslation();
   const form = useForm({

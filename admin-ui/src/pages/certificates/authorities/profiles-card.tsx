@@ -1,4 +1,4 @@
-/** How new certificates of people look, by mail domain. */
+/** The certificate profiles for new user certificates, by mail domain. */
 import { ActionIcon, Group, Select, Stack, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -25,7 +25,7 @@ const POST_QUANTUM = [
   'ml-kem-768+ml-dsa-65',
   'ml-kem-1024+ml-dsa-87',
 ] as const;
-/** `ML-KEM-768 + ML-DSA-65` */
+/** For example, `ML-KEM-768 + ML-DSA-65`. */
 const keysText = (keys: string): string => keys.toUpperCase().replace('+', ' + ');
 const DEFAULT: ProfileRow = {
   domain: '*',

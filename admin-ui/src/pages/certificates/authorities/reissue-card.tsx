@@ -1,4 +1,4 @@
-/** Certificates of many people issued anew: begin, watch, pause, and the report. */
+/** Bulk reissuing of user certificates: start, pause and monitor a run. */
 import { Button, Group, NumberInput, Progress, Select, Switch } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -107,7 +107,7 @@ function scopeOf(value: string): Plan['scope'] {
   return kind === 'authority' ? { kind, authorityId: name } : { kind: 'all' };
 }
 
-/** Who gets new certificates, how fast, and what becomes of the old ones. */
+/** Chooses who gets new certificates, at what rate, and what happens to the old ones. */
 function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
   const { t } = useTranslation();
   const redirectForApproval = useApprovalRedirect();

@@ -1,4 +1,4 @@
-/** Where the root's private key is: on the gateways, or in a safe and here for an hour. */
+/** Manages the root CA's private key, which is either stored on the gateways or kept offline and loaded for an hour at a time. */
 import { FileInput, Group, PasswordInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -13,7 +13,7 @@ import { toast } from '../../../components/toast.tsx';
 import { useApprovalRedirect } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
-const PASSWORD_CHARS_MIN = 12; // The server's own limit for this file.
+const PASSWORD_CHARS_MIN = 12; // The server's minimum for this file.
 type Step = 'save' | 'remove' | 'lend';
 
 export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
@@ -99,7 +99,7 @@ interface KeyFileDialogProps extends Omit<ReasonDialogProps, 'onConfirm'> {
   onConfirm(request: { base64: string; password: string; reason: string }): Promise<unknown>;
 }
 
-/** A change that needs the file of the root's key from the safe, with its password. */
+/** A dialog for an action that needs the offline root key file and its password. */
 function KeyFileDialog({ onConfirm, ...dialog }: KeyFileDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ file: null as File | null, password: '' });

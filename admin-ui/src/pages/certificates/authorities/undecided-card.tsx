@@ -1,4 +1,4 @@
-/** Authorities that came with signed mail and that nobody has decided on: trusted or refused here. */
+/** CAs seen in signed mail that are awaiting a trust decision. */
 
 import { Button, Group, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -97,7 +97,7 @@ function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: Pendin
   );
 }
 
-/** In groups, as it is read out on the telephone. */
+/** Shown in groups, so that it can be read out over the telephone. */
 function Fingerprint({ id }: { id: string }) {
   return (
     <Text size="xs" className="sg-long">

@@ -1,4 +1,4 @@
-/** Thousands of keys and certificates from one file: sent in parts, followed while it works, with a report to save. */
+/** Imports thousands of keys and certificates from one file, with a chunked upload, progress and a downloadable report. */
 import { Button, FileInput, Group, PasswordInput, Progress, Stack, TextInput } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -30,7 +30,7 @@ export function BulkImportPage() {
   const submit = form.onSubmit(() => {
     if (file) job.begin({ file, passwords, password, reason: '', look: true });
   });
-  // What is imported is what was shown, whatever the form says by now.
+  // Import what was previewed, even if the form has changed since.
   const confirm = form.onSubmit(() => {
     if (job.request) job.begin({ ...job.request, reason: reason.trim(), look: false });
   });
@@ -87,7 +87,7 @@ export function BulkImportPage() {
   );
 }
 
-/** The file is not kept here, since it holds private keys: it has to be given again. */
+/** Lists interrupted imports. Their files contain private keys and are not kept, so they must be uploaded again. */
 function Unfinished() {
   const { t } = useTranslation();
   const query = useQuery({
@@ -118,7 +118,7 @@ function Sending({ part }: { part: number }) {
 
 interface ReportProps {
   readonly job: ImportJob;
-  /** Of a file that was only looked at. */
+  /** Set only for a preview. */
   readonly fileName: string | undefined;
   readonly children: ReactNode;
   onSave(): void;
@@ -166,8 +166,8 @@ function Report({ job, fileName, children, onSave }: ReportProps) {
 
 type Entry = ImportJob['entries'][number];
 
-/** Entries of a mass import, those that were refused first; the whole list is in the file that can be saved. */
-const SHOWN = 100; // A page of them; nobody scrolls through thousands.
+/** The number of entries displayed, rejected ones first. The downloadable report has them all. */
+const SHOWN = 100;
 
 function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
   const { t } = useTranslation();
@@ -177,7 +177,7 @@ function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
     SHOWN,
   );
   return shown.map((entry, index) => (
-    // biome-ignore lint/suspicious/noArrayIndexKey: entries of a file have no name but their place in it.
+    // biome-ignore lint/suspicious/noArrayIndexKey: the entries of a file are identified only by position.
     <div className="sg-row" key={index}>
       <Group justify="space-between" gap="xs">
         <RowTitle long>{entry.name}</RowTitle>

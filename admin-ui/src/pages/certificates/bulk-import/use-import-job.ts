@@ -1,4 +1,4 @@
-/** Sends a large file in parts, which a lost connection only holds up, and follows its job. */
+/** Uploads a large file in chunks, resuming after a lost connection, and then polls the import job. */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { api } from '../../../api/client.ts';
@@ -16,7 +16,7 @@ interface ImportRequest {
   readonly passwords: File | null;
   readonly password: string;
   readonly reason: string;
-  /** Nothing is imported: the job only tells what the file holds. */
+  /** Preview only: report the file's content without importing it. */
   readonly look: boolean;
 }
 
@@ -54,7 +54,7 @@ export function useImportJob() {
   });
   return {
     begin: (request: ImportRequest): void => begin.mutate(request),
-    /** The last one. */
+    /** The most recent request. */
     request: begin.variables,
     sent,
     state: query.data,
@@ -66,13 +66,13 @@ export function useImportJob() {
   };
 }
 
-/** A part that was lost on the way is sent again: the server knows what it has. */
+/** Retries after a network error. This is safe because the server tracks what it has received. */
 async function withRetries<T>(send: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await send();
     } catch (error) {
-      const isNetworkError = !(error as { data?: unknown }).data; // The server has not answered.
+      const isNetworkError = !(error as { data?: unknown }).data; // There was no response from the server.
       if (!isNetworkError || attempt >= RETRIES) throw error;
       await new Promise((resolve) => setTimeout(resolve, attempt * POLL_MS));
     }

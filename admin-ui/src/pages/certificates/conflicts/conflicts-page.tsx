@@ -1,4 +1,4 @@
-/** Keys that came for an address, each beside the one in use: compared and decided here. */
+/** Key conflicts. Each newly received key is shown next to the one in use, so that the operator can decide between them. */
 import { Button, Group, SimpleGrid, Text } from '@mantine/core';
 import { IconCircleCheck } from '@tabler/icons-react';
 import { useState } from 'react';
@@ -82,7 +82,7 @@ function ConflictItem({ conflict, onDecide }: { conflict: Conflict; onDecide(one
   );
 }
 
-/** One of two keys side by side: what tells them apart, and the fingerprint to read out on the telephone. */
+/** One side of the comparison: the key's distinguishing details, and its fingerprint for verification by telephone. */
 function ComparedKey({ title, row }: { title: string; row: CertificateRow | null }) {
   const { t } = useTranslation();
   return (

@@ -1,4 +1,4 @@
-/** What ends when: what goes on by itself, and what somebody has to do before. */
+/** Upcoming expiries, showing which items renew automatically and which need action. */
 
 import { Button, Group, SegmentedControl, Switch } from '@mantine/core';
 import { IconCalendarCheck } from '@tabler/icons-react';
@@ -77,7 +77,7 @@ export function ExpiringPage() {
 
 const KEY = ['certificates', 'owner-notices'];
 
-/** The switch for mails to people whose certificate ends and cannot be renewed here. */
+/** Turns on email notices to users whose certificate is expiring and cannot be renewed by the gateway. */
 function OwnerNotices() {
   const { t } = useTranslation();
   const can = useCan();

@@ -1,4 +1,4 @@
-/** One thing that ends: whose it is, when, and what happens then. */
+/** One expiring item: its owner, its expiry date and what happens then. */
 
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
@@ -17,7 +17,7 @@ function toneOf(endsAtMs: number): Tone {
   return endsAtMs < shownNowMs() + SOON_DAYS * DAY_MS ? 'warn' : 'none';
 }
 
-/** The way to the successor of what the gateway cannot renew. */
+/** A link for replacing a certificate that the gateway cannot renew itself. */
 function Remedy({ row: { what } }: { row: ExpiringRow }) {
   const { t } = useTranslation();
   const can = useCan();

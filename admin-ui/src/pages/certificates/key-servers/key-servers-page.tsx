@@ -1,4 +1,4 @@
-/** Where keys of partners are looked for, and a search by hand. */
+/** The key servers that are searched for partners' keys, and a manual search. */
 import { Group, Stack, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -40,7 +40,7 @@ export function KeyServersPage() {
   );
 }
 
-/** A search by hand: what each server has for an address, and what of it is imported. */
+/** A manual search that shows each server's keys for an address and offers to import them. */
 function FindCard() {
   const { t } = useTranslation();
   const form = useForm({ address: '' });

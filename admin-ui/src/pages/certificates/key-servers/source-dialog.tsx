@@ -1,4 +1,4 @@
-/** What a key server needs to be asked. */
+/** The connection settings of a key server. */
 import { PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../../api/types.ts';
@@ -8,7 +8,7 @@ import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 
 interface SourceDialogProps {
   readonly source: KeySource;
-  /** Names of the others. */
+  /** The names of the other sources. */
   readonly taken: readonly string[];
   onClose(): void;
   onDone(source: KeySource): void;

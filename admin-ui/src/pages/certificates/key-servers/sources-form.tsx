@@ -1,4 +1,4 @@
-/** The list of servers in their order, and the limits; saved together, with a reason. */
+/** The ordered list of key servers and the search limits, which are saved together with a reason. */
 import { Button, Group, Menu, TextInput } from '@mantine/core';
 import { IconArrowUp, IconPencil, IconPlus, IconTrash, IconWorldSearch } from '@tabler/icons-react';
 import { useState } from 'react';
@@ -16,7 +16,7 @@ import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
 import { splitList, useForm } from '../../../components/use-form.ts';
 import { SourceDialog } from './source-dialog.tsx';
 
-/** Of the query that gives the state. */
+/** The query key of the key search state. */
 export const KEY_SEARCH = ['keySearch'];
 
 const SECOND_MS = 1000;
@@ -26,7 +26,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   const can = useCan();
   const form = useForm({ ...state.search, never: state.search.never.join(', ') });
   const draft = form.values;
-  /** The place in the list; behind the last one: a new source. */
+  /** `at` is the index in the list. One past the end adds a new source. */
   const [editing, setEditing] = useState<{ at: number; source: KeySource } | null>(null);
   const [saving, setSaving] = useState(false);
   const canEdit = can('keySearch.set');
@@ -152,13 +152,13 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
 
 interface SourceItemProps {
   readonly source: KeySource;
-  /** Null: not possible, or not allowed. */
+  /** Null if the action is unavailable or not permitted. */
   readonly onEdit: (() => void) | null;
   readonly onUp: (() => void) | null;
   readonly onRemove: (() => void) | null;
 }
 
-/** One server of the list: what it is, whom it is asked about, what its word counts. */
+/** One key server: its kind, the addresses it is queried for, and whether its results are trusted. */
 function SourceItem({ source, onEdit, onUp, onRemove }: SourceItemProps) {
   const { t } = useTranslation();
   const { name, kind, addresses, vouches } = source;
@@ -190,13 +190,12 @@ function SourceItem({ source, onEdit, onUp, onRemove }: SourceItemProps) {
   );
 }
 
-/** What a source begins with, by its kind. Pure. */
 const SOURCE_KINDS = ['wkd', 'ldap', 'dane', 'vks', 'hkp'] as const;
 
 function newSource(kind: KeySource['kind'], name: string): KeySource {
   const common = { name, addresses: [], vouches: false };
   switch (kind) {
-    // The partner's own domain says whose key it is: nobody knows better.
+    // The partner's own domain is authoritative for its keys.
     case 'wkd':
       return { kind, ...common, vouches: true };
     case 'dane':

@@ -1,4 +1,4 @@
-/** What a partner's mail program reads, and the algorithms that are used because of it; an operator may choose others. */
+/** The capabilities of a partner's mail client and the algorithms chosen as a result. An operator can override them. */
 import { DataList, Select } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

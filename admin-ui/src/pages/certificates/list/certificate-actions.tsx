@@ -1,4 +1,4 @@
-/** What can be done with a certificate or key: export, decide about trust, renew, revoke. */
+/** The actions on a certificate or key: export, trust, distrust, renew and revoke. */
 import { Button, Menu } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useState } from 'react';
@@ -19,7 +19,7 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
   const [decision, setDecision] = useState<Decision | null>(null);
   const [exporting, setExporting] = useState(false);
   const { trust, kind, technology, revoked } = certificate;
-  // The company key has no address: nobody encrypts to it.
+  // The company key has no address, because nobody encrypts to it.
   const isOwnOpenPgp = kind === 'own' && technology === 'openpgp' && certificate.addresses.length > 0;
   const canDecide = can('certificates.setTrust') && !revoked;
   return (
@@ -66,7 +66,6 @@ const isPrivate = (format: Format): format is PrivateFormat =>
 const isPublic = (format: Format): format is PublicFormat =>
   !isPrivate(format) && format !== 'openpgp-revocation';
 
-/** The formats a certificate or key can be saved in. */
 function ExportMenu({
   certificate,
   onPrivate,

@@ -1,4 +1,4 @@
-/** One certificate or key: whose, by whom, until when, whether it is used and why not, and what was done with it. */
+/** The details of one certificate or key: owner, issuer, validity, any problems that prevent its use, and its history. */
 
 import { DataList, Group, List, SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -43,7 +43,7 @@ export function CertificatePage() {
   );
 }
 
-const MESSAGES_SHOWN = 3; // One for a company may name hundreds.
+const MESSAGES_SHOWN = 3; // An organisation's certificate may list hundreds of addresses.
 
 function Details({ certificate }: { certificate: CertificateDetail }) {
   const { t } = useTranslation();
@@ -172,14 +172,14 @@ function History({ certificate }: { certificate: CertificateDetail }) {
   );
 }
 
-const SEARCHED_ROWS = 25; // The latest mails; who wants more looks at the list.
+const SEARCHED_ROWS = 25; // Only recent messages; the link leads to the full list.
 
 interface LastUseProps {
   readonly address: string;
   readonly technology: CertificateRow['technology'];
 }
 
-/** When a key was last used for mail of an address, and the way to all of its mails. */
+/** Shows when a key was last used for an address, with a link to that address's messages. */
 function LastUse({ address, technology }: LastUseProps) {
   const { t } = useTranslation();
   const query = useQuery({
@@ -202,7 +202,7 @@ function LastUse({ address, technology }: LastUseProps) {
   );
 }
 
-/** What came in tells only that it was protected, what left also how. */
+/** For incoming mail the row only shows that it was protected; for outgoing mail it also shows the technology. */
 function isProtected(
   { zone, verdict, protections }: MessageRow,
   technology: LastUseProps['technology'],

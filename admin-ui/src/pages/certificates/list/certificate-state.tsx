@@ -1,4 +1,4 @@
-/** The state of a certificate or key in one word: may it be used, and if not, what is missing. */
+/** The status badge of a certificate or key: whether it is usable and, if not, why. */
 
 import { useTranslation } from 'react-i18next';
 import { shownNowMs } from '../../../api/past.ts';

@@ -1,4 +1,4 @@
-/** All keys and certificates: ours, partners', authorities'; found, looked at, imported by dropping a file. */
+/** The searchable list of all keys and certificates (own, partner and CA), with import and export. */
 
 import { Box, Button, Group, SegmentedControl, Stack } from '@mantine/core';
 import { useDebouncedValue, useDisclosure } from '@mantine/hooks';
@@ -32,7 +32,7 @@ import { CertificateState, stateOf } from './certificate-state.tsx';
 
 const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 25;
-const CHECKING_POLL_MS = 2_000; // Until the servers of a CA have answered.
+const CHECKING_POLL_MS = 2_000; // While waiting for a CA's servers to respond.
 const KINDS = ['', 'own', 'partner', 'authority'] as const;
 const route = getRouteApi('/certificates');
 
@@ -162,7 +162,7 @@ function CertificateItem({ row }: { row: CertificateRow }) {
     t(`certificateKind.${row.kind}`),
     t(`technology.${row.technology}`),
     row.algorithm,
-    row.usage.map((use) => t(`usage.${use}`)).join(', '), // Of a server: none.
+    row.usage.map((use) => t(`usage.${use}`)).join(', '), // Empty for a server certificate.
     row.notAfterMs === null
       ? t('certificates.noEnd')
       : t('certificates.until', { day: formatDate(row.notAfterMs) }),
@@ -180,7 +180,7 @@ function CertificateItem({ row }: { row: CertificateRow }) {
   );
 }
 
-/** All that a search has found, as one file. */
+/** Exports all search results as one file. */
 function BulkExport({ kind, search }: { kind: 'own' | 'partner'; search: string }) {
   const { t } = useTranslation();
   const saving = useAction(async () => saveFile(await api.certificates.exportMany.query({ kind, search })));
@@ -196,7 +196,7 @@ function BulkExport({ kind, search }: { kind: 'own' | 'partner'; search: string 
   );
 }
 
-/** Certificates and keys when their list is sorted or saved. */
+/** The columns by which the list is sorted and exported. */
 const certificateColumns = (t: TFunction): Column<CertificateRow>[] => [
   { label: t('list.address'), value: (row) => row.addresses.join(' '), order: 'address' },
   { label: t('list.name'), value: (row) => row.name },

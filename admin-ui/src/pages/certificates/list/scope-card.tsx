@@ -1,4 +1,4 @@
-/** Whom a certificate or key is used for beside the addresses that it names, and what tags in those addresses mean. */
+/** The addresses that a certificate or key is assigned to besides its own, and how subaddress tags are treated. */
 import { Group, List, Select, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -15,7 +15,6 @@ type Tags = CertificateDetail['reach']['tags'][number];
 
 const MARKS: readonly Tags['mark'][] = ['+', '-', 'none'];
 
-/** What the dialog is about. */
 type ScopeEdit = { kind: 'assign' } | { kind: 'unassign'; to: string } | ({ kind: 'tags' } & Tags);
 
 export function ScopeCard({ certificate }: { certificate: CertificateDetail }) {

@@ -1,4 +1,7 @@
-/** Somebody left, or lost everything: the keys that read their old mail, chosen and saved as one file. */
+/**
+ * Key recovery for a user who has left or lost their keys: selects the keys that decrypt their old mail and exports
+ * them as one file.
+ */
 import { Button, Checkbox, Group, Stack, Text, TextInput } from '@mantine/core';
 import { IconKey, IconKeyOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -64,7 +67,7 @@ function RecoverableKeys({ address }: { address: string }) {
   });
   const [changed, setChanged] = useState<ReadonlyMap<string, boolean>>(new Map());
   const [saving, setSaving] = useState(false);
-  // A key of a whole domain opens everybody's mail: it goes along only when it is asked for.
+  // A domain key decrypts everyone's mail, so it is included only if explicitly selected.
   const isChosen = (key: RecoverableKey): boolean => changed.get(key.keyId) ?? key.reach !== 'domain';
   return (
     <QueryResult query={query}>

@@ -1,4 +1,4 @@
-/** Time stamps of the log: how often, the last one, and why there is none. */
+/** Timestamping of the event log: the interval, the latest timestamp and any failure. */
 import { Group, NativeSelect, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -15,7 +15,7 @@ import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 const OFF = 0;
 const HOUR = 60;
 const OFFERED_MINUTES = [OFF, 10, HOUR, 24 * HOUR];
-const REFRESH_MS = 5000; // The first stamp comes within seconds.
+const REFRESH_MS = 5000; // The first timestamp arrives within seconds.
 
 export function LogStampsCard() {
   const { t, i18n } = useTranslation();

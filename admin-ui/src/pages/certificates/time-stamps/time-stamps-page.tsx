@@ -1,4 +1,4 @@
-/** The servers that stamp signatures with the time: set, tried, removed. */
+/** Adds, tests and removes the servers that timestamp signatures. */
 
 import { FileInput, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
 import { IconClockCheck } from '@tabler/icons-react';
@@ -92,7 +92,7 @@ interface LineProps {
   onRemove(): void;
 }
 
-/** One time stamp server: how it is asked, whom it has to lead to, and whether it answers now. */
+/** One timestamp server: its settings, its trusted CAs and a test button. */
 function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
   const { t } = useTranslation();
   const can = useCan();
@@ -138,12 +138,12 @@ function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
 }
 
 interface DialogProps {
-  /** Null: a new one. */
+  /** Null for a new server. */
   readonly server: TimeStampServerRow | null;
   onClose(): void;
 }
 
-/** Adds a time stamp server, or changes one. */
+/** Adds or edits a timestamp server. */
 function TimeStampServerDialog({ server, onClose }: DialogProps) {
   const { t } = useTranslation();
   const form = useForm({

@@ -1,4 +1,4 @@
-/** What the gateway has to know of a mail server in a cloud: which one, whose, and which way mail takes. */
+/** The settings of a cloud mail server: provider, tenant and routing. */
 import { Checkbox, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -9,7 +9,7 @@ import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 import { CLOUD_KEY } from './cloud-step.tsx';
 
 interface CloudDialogProps {
-  /** Null: a new one. */
+  /** Null for a new server. */
   readonly server: CloudServerRow | null;
   onClose(): void;
   onDone(name: string): void;

@@ -1,4 +1,4 @@
-/** The mail servers in clouds that are connected with the gateway, and how far each of them is. */
+/** The cloud mail servers connected to the gateway, with the setup status of each. */
 
 import { Group } from '@mantine/core';
 import { IconCloud } from '@tabler/icons-react';

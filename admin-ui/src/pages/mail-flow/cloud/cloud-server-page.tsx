@@ -1,4 +1,4 @@
-/** Connects one mail server in a cloud with the gateway, step by step, each with a test. All mail takes the new way only at the end. */
+/** A step-by-step guide for connecting a cloud mail server, with a test for each step. Mail flow switches over only at the end. */
 import { Button, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Navigate, useNavigate } from '@tanstack/react-router';
@@ -73,7 +73,7 @@ function Steps({ server }: { server: CloudServerRow }) {
         return (
           <Stack gap="md">
             {steps.map((Step, at) => (
-              // biome-ignore lint/suspicious/noArrayIndexKey: the steps of a cloud never change their places.
+              // biome-ignore lint/suspicious/noArrayIndexKey: the steps never change order.
               <Step key={at} number={at + 1} {...about} />
             ))}
             <SecretsCard server={server} />
@@ -85,7 +85,7 @@ function Steps({ server }: { server: CloudServerRow }) {
   );
 }
 
-/** Takes everything away again: first in the cloud, then here. */
+/** Undoes the setup, first at the provider and then on the gateway. */
 function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, 'number'>) {
   const { t } = useTranslation();
   const can = useCan();

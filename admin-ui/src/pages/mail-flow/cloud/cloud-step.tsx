@@ -16,7 +16,6 @@ import { LongText, StatusBadge } from '../../../components/text.tsx';
 /** Query key of the cloud mail servers. */
 export const CLOUD_KEY = ['cloud'];
 
-/** What every step is given. */
 export interface StepProps {
   readonly number: number;
   readonly server: CloudServerRow;
@@ -27,12 +26,12 @@ interface CloudStepProps {
   readonly number: number;
   readonly title: string;
   readonly text: ReactNode;
-  /** Null: nobody can tell from here. */
+  /** Null if the gateway cannot tell. */
   readonly done: boolean | null;
   readonly children?: ReactNode;
 }
 
-/** A step of the guide: its number, what it is for, whether it is done, and what to do. */
+/** One step of the guide, with its number, purpose, status and controls. */
 export function CloudStep({ number, title, text, done, children }: CloudStepProps) {
   const { t } = useTranslation();
   const mark = done !== null && (
@@ -58,7 +57,7 @@ export function ScriptButton({ name, what, disabled = false }: ScriptButtonProps
   const download = useMutation({
     async mutationFn() {
       const { fileName, text } = await api.cloudGuide.script.mutate({ name, what });
-      // It is ASCII.
+      // The script is ASCII, so `btoa` is safe.
       saveFile({ fileName, mediaType: 'text/plain', base64: btoa(text) });
     },
   });
@@ -77,7 +76,7 @@ export function ScriptButton({ name, what, disabled = false }: ScriptButtonProps
   );
 }
 
-/** What to type in PowerShell. */
+/** Commands to run in PowerShell. */
 export function Commands({ lines }: { lines: readonly string[] }) {
   return <pre className="sg-source sg-mail-source">{lines.join('\n')}</pre>;
 }

@@ -10,7 +10,7 @@ import { BodyText, LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { CLOUD_KEY, CloudStep, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
 
-/** Sets up Exchange Online by a script; with a text for Microsoft Support, who may have to enable a connector. */
+/** Configures Exchange Online with a script. Includes a request for Microsoft Support, who may have to enable a connector. */
 export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
   const { t } = useTranslation();
   const can = useCan();
@@ -54,7 +54,7 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
   );
 }
 
-/** The certificate by which Exchange Online knows the gateway as this customer's. */
+/** The certificate by which Exchange Online attributes the gateway to this tenant. */
 export function CertificateStep({ number, server: { name, certificate } }: StepProps) {
   const { t } = useTranslation();
   const can = useCan();

@@ -1,4 +1,4 @@
-/** The settings of Google's admin console, with the values to copy. They hold secret words, so that they are shown when asked for. */
+/** The settings to copy into the Google Admin console. They contain secrets, so they are shown only on request. */
 import { Button, Code, CopyButton, DataList, Group, Stack, Text, Title, UnstyledButton } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';

@@ -1,4 +1,4 @@
-/** Changes the secret words between the gateway and the rules in the cloud, without a gap: both count until the old one is dropped. */
+/** Rotates the secrets shared between the gateway and the provider's rules. Both secrets are valid until the old one is dropped. */
 import { Group, Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';

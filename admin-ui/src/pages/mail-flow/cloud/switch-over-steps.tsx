@@ -9,7 +9,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { BodyText, LongText } from '../../../components/text.tsx';
 import { CLOUD_KEY, CloudStep, Commands, type StepProps } from './cloud-step.tsx';
 
-/** From now on the gateway gives mail back to the cloud; refused until the tests before have passed. */
+/** Makes the gateway return mail to the provider. Not allowed until the preceding tests have passed. */
 export function ReturnStep({ number, server: { name, returns, whyNoReturn } }: StepProps) {
   const { t } = useTranslation();
   const can = useCan();
@@ -40,7 +40,7 @@ export function ReturnStep({ number, server: { name, returns, whyNoReturn } }: S
   );
 }
 
-/** All mail takes the new way: what to do in the cloud, and in DNS. */
+/** The changes at the provider and in DNS that route all mail through the gateway. */
 export function StartStep({ number, server: { name, settings, returns }, guide }: StepProps) {
   const { t } = useTranslation();
   const isExchange = settings.kind === 'exchange-online';

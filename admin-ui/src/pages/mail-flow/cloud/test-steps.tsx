@@ -18,7 +18,7 @@ import { CLOUD_KEY, CloudStep, type StepProps } from './cloud-step.tsx';
 type TestMail = 'out' | 'in';
 
 const POLL_MS = 3_000;
-const SENT_BEFORE_MS = 10 * 60_000; // Somebody sends it first, and comes here then.
+const SENT_BEFORE_MS = 10 * 60_000; // The operator may send the message before opening this step.
 
 const TONES = {
   nothing: 'calm',
@@ -37,7 +37,7 @@ const IS_OPEN: ReadonlySet<string> = new Set(['nothing', 'on-its-way', 'waits'])
 export const MailOutStep = (props: StepProps) => <MailTestStep {...props} test="out" />;
 export const MailInStep = (props: StepProps) => <MailTestStep {...props} test="in" />;
 
-/** Tries the way of mail with a real one: the operator sends it, and reads here what became of it. */
+/** Tests mail flow with a real message: the operator sends it and sees the result here. */
 function MailTestStep({ number, server, guide, test }: StepProps & { test: TestMail }) {
   const { t } = useTranslation();
   const form = useForm({ address: '' });
@@ -127,7 +127,10 @@ function FindingNotice({ finding, test }: { finding: TestFinding; test: TestMail
 
 type BounceTest = 'bounce-in' | 'bounce-out';
 
-/** Reports of mail systems have no sender, so that they pass the way back only by who the gateway is: tried before all other mail. */
+/**
+ * Bounces have a null sender, so the provider accepts them only by the gateway's identity. This is tested before any
+ * other mail is routed.
+ */
 export function BounceStep({ number, server: { name, settings, passed, certificate } }: StepProps) {
   const { t } = useTranslation();
   const isOutNeeded = settings.wayOut === 'tenant';

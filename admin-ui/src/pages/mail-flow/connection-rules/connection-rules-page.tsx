@@ -1,4 +1,4 @@
-/** Who may connect and what they may say: rules, limits for all, a dry run, and what was refused. */
+/** The connection rules, global limits, a rule test and recent rejections. */
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -33,7 +33,7 @@ export function ConnectionRulesPage() {
   );
 }
 
-/** What this gateway refused last, with the rule that did it. */
+/** This gateway's most recent rejections, each with the rule that caused it. */
 function RejectionsCard() {
   const { t } = useTranslation();
   const query = useQuery({

@@ -1,4 +1,4 @@
-/** Limits for all connections: which value counts, and whether the log or `sealgate.yaml` says so. */
+/** The limits for all connections, with each effective value and whether it comes from the log or from `sealgate.yaml`. */
 import { Group, NativeSelect, NumberInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -15,7 +15,7 @@ type Limit = ConnectionRulesState['limits'][number];
 type Change = Parameters<typeof api.door.setLimits.mutate>[0]['limits']; // legacy name
 
 const MB = 1024 * 1024;
-/** As people write them. */
+/** Limits that are displayed in a larger unit than they are stored in. */
 const UNITS: Partial<Record<Limit['name'], number>> = { sizeBytesMax: MB, idleTimeoutMs: 1000 };
 const CHECKS = ['peerName', 'heloName', 'senderDomain', 'recipientDomain'] as const;
 const DNS_ACTIONS = ['off', 'later', 'refuse'] as const;

@@ -1,4 +1,4 @@
-/** The connection rules in their order. */
+/** The connection rules, in evaluation order. */
 import { Checkbox, Group, Textarea } from '@mantine/core';
 import { IconPlugConnected } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
@@ -63,7 +63,7 @@ const EXAMPLE = `- name: Scanner in the hall
   connect: refuse
 `;
 
-/** The connection rules as text: checked first, with the mails of the last days that they would have refused; then set. */
+/** Edits the connection rules as text. Before saving, a dry run shows which recent messages they would have rejected. */
 function RulesDialog({ state, onClose }: DialogProps) {
   const { t } = useTranslation();
   const [source, setSource] = useState(state.source);
@@ -91,7 +91,7 @@ function RulesDialog({ state, onClose }: DialogProps) {
         onChange={(event) => {
           setSource(event.currentTarget.value);
           form.setValues({ anyway: false });
-          check.reset(); // It was about another text.
+          check.reset(); // The result applied to the previous text.
         }}
         autosize
         minRows={8}
@@ -134,7 +134,7 @@ function Found({ found: { problems, missed } }: { found: RulesCheck }) {
 
 const listed = (items: readonly (string | number)[]): string => items.join(', ');
 
-/** A connection rule in words: whom it is about, and what it says. */
+/** Describes which connections a rule matches. */
 function describeMatch(rule: ConnectionRule, t: TFunction): string {
   const parts = [
     rule.peers && t('connectionRules.whom.peers', { list: listed(rule.peers) }),

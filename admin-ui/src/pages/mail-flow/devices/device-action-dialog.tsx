@@ -1,4 +1,4 @@
-/** What is done about one device: a new password, which is shown once, a certificate, on and off, and its end. */
+/** The actions on a device: set a new password (shown once), issue or trust a certificate, enable, disable or remove it. */
 import { Button, Group, NativeSelect, NumberInput, Stack, Textarea, TextInput } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
@@ -129,7 +129,7 @@ export function DeviceActionDialog({ act, device, onClose }: ActionNameProps) {
   );
 }
 
-/** A certificate that proves a device, in words. */
+/** Describes a certificate that authenticates a device. */
 export const describeCertificate = (one: DeviceRow['certificates'][number], t: TFunction): string =>
   one.by === 'name'
     ? t('devices.proof.name', { name: one.name })

@@ -1,4 +1,4 @@
-/** Adds a device, or changes whose mail it may bring, from where, and how much. */
+/** Adds a device, or edits its allowed senders, source addresses and rate limit. */
 import { Checkbox, NumberInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -7,7 +7,7 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { splitList, useForm } from '../../../components/use-form.ts';
 
 interface DialogProps {
-  /** Null: a new one. */
+  /** Null for a new device. */
   readonly device: DeviceRow | null;
   onClose(): void;
 }

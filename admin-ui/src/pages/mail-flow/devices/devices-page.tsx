@@ -1,4 +1,4 @@
-/** Devices and relays: who brings mail from inside, what proves it, and who was turned away. */
+/** The devices and relays that submit internal mail, their credentials, and rejected attempts. */
 
 import { Group } from '@mantine/core';
 import { IconPrinter } from '@tabler/icons-react';
@@ -120,7 +120,7 @@ interface LineProps {
   onAction(act: DeviceAction): void;
 }
 
-/** One device: as whom it writes, what proves it, and what can be done about it. */
+/** One device: its allowed senders, credentials and actions. */
 function DeviceItem({ device, onEdit, onAction }: LineProps) {
   const { t } = useTranslation();
   const can = useCan();

@@ -1,4 +1,4 @@
-/** The DKIM keys of one mail domain: which of them sign, and the DNS records that others check them by. */
+/** The DKIM keys of one mail domain: which of them sign, and their DNS records. */
 import { Button, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -70,7 +70,7 @@ interface LineProps {
   onStep(step: DkimStep): void;
 }
 
-/** A pair of DKIM keys: what it does, its records for DNS, and whether they are there. */
+/** A pair of DKIM keys: its status, its DNS records and whether they are published. */
 function DkimKeysItem({ keys, domain, onStep }: LineProps) {
   const { t } = useTranslation();
   const can = useCan();

@@ -1,4 +1,4 @@
-/** DKIM keys of the mail domains, and what is checked of mail from outside. */
+/** The mail domains' DKIM keys, and the authentication checks for incoming mail. */
 import { IconSignature } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';

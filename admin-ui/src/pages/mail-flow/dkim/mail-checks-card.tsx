@@ -1,4 +1,4 @@
-/** Which mail from outside is checked for the own mail server, and which mail domain seals the results. */
+/** Chooses which incoming mail is authenticated on behalf of the internal mail server, and which mail domain seals the results. */
 import { Button, Checkbox, Group, NativeSelect, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

@@ -1,4 +1,4 @@
-/** Mails that wait for their next server, on all gateways: for which domains, since when, and why. */
+/** The delivery queues of all gateways, by domain and by message. */
 
 import { Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
@@ -153,7 +153,7 @@ function MessageItem({ row }: { row: QueuedRow }) {
     </Link>
   );
   if (!row.isUnprocessed) return link('sg-row sg-row-link');
-  // Its trace has no queue entry yet that could offer these.
+  // The message's trace has no queue entry yet, so its own page cannot offer these actions.
   return (
     <div className="sg-row">
       {link('sg-row-link')}
@@ -165,7 +165,7 @@ function MessageItem({ row }: { row: QueuedRow }) {
 const ACTIONS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
 type ActionName = (typeof ACTIONS)[number];
 
-/** What an operator can do with all mail that waits for a domain, on all gateways. */
+/** The actions on all queued mail for a domain, across all gateways. */
 function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boolean }) {
   const { t } = useTranslation();
   const can = useCan();

@@ -1,4 +1,4 @@
-/** Which way mail for an address takes, by the mailer table of the gateway that serves this page. */
+/** Looks up the route for an address in the mailer table of the gateway that serves the UI. */
 import { TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';

@@ -1,4 +1,4 @@
-/** A look at one domain: which servers take its mail, and what protects the way to each. */
+/** Checks a domain: which servers accept its mail, and how the connection to each is protected. */
 import { Stack, Text, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';

@@ -1,4 +1,4 @@
-/** TLS on the way to other domains: what protects mail to one of them, and how it went in the last days. */
+/** Outgoing TLS: a check of one domain, and statistics for recent days. */
 
 import { IconLock } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -81,7 +81,7 @@ function DomainRow({ row }: { row: TlsResults }) {
 
 const REPORTED_DAYS = 30;
 
-/** What other mail systems report on TLS with our own servers. */
+/** The TLS reports that other mail systems have sent about our servers. */
 function ReportedCard() {
   const { t } = useTranslation();
   const query = useQuery({
@@ -127,7 +127,7 @@ function ReportedCard() {
   );
 }
 
-/** What went wrong with TLS, in words, each with its server and how often. */
+/** TLS failures, each with its server and count. */
 function Faults({ faults }: Pick<TlsResults, 'faults'>) {
   const { t } = useTranslation();
   return faults.map(({ type, host, code, sessions }) => (

@@ -1,4 +1,4 @@
-/** How each operator signs in; removing a lost factor, and linking an operator to a person of the identity provider. */
+/** Each operator's sign-in method, with actions to remove a lost factor or link the operator to an identity provider account. */
 import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

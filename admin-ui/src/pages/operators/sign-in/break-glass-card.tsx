@@ -1,4 +1,4 @@
-/** The account for emergencies: whether there is one, a new password for it, and its uses that nobody has acknowledged. */
+/** The break-glass account: its status, a new password for it, and any unacknowledged uses. */
 import { Button, Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

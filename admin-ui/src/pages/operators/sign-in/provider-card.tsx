@@ -1,4 +1,4 @@
-/** The company's identity provider: which one, and its settings. */
+/** The organisation's identity provider and its settings. */
 import { Group, NativeSelect, PasswordInput, Stack, Textarea, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -109,7 +109,7 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
   );
 }
 
-/** One line more than there are: typing into it makes another, and one that is emptied is left out. */
+/** Always shows one blank row, which becomes a mapping when typed into. Emptied rows are dropped on saving. */
 function RoleMappingFields({
   roles,
   onChange,
@@ -127,7 +127,7 @@ function RoleMappingFields({
     const put = (change: object): void =>
       onChange([...roles.slice(0, at), { ...one, ...change }, ...roles.slice(at + 1)]);
     return (
-      // biome-ignore lint/suspicious/noArrayIndexKey: lines are only added, and their text changes while it is typed.
+      // biome-ignore lint/suspicious/noArrayIndexKey: rows are only appended, and their text changes during typing.
       <Group key={at} grow gap="sm">
         <TextInput
           label={t('provider.value')}

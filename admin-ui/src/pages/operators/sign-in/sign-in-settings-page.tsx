@@ -1,4 +1,4 @@
-/** How operators sign in: what is demanded, the identity provider, the account for emergencies, who has what, who is there. */
+/** The sign-in settings: policy, break-glass account, identity provider, each operator's methods, and active sessions. */
 import { Switch } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';

@@ -1,4 +1,4 @@
-/** How operators sign in, as the parts of its page share it. */
+/** The state that the parts of the sign-in settings page share. */
 import type { api } from '../../../api/client.ts';
 
 export type SignInState = Awaited<ReturnType<typeof api.signIn.state.query>>;

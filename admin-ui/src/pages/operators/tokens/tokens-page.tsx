@@ -1,4 +1,4 @@
-/** The tokens with which programs call the gateway: whose they are, what they may do, and until when. */
+/** The API tokens, with the creator, scope and expiry of each. */
 import { Anchor, Button, Group, Stack, TagsInput, TextInput } from '@mantine/core';
 import { IconApi } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -108,7 +108,7 @@ function TokenItem({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) =
 }
 
 const DEFAULT_DAYS = 90;
-const DAYS_MAX = 366; // As the gateway has it.
+const DAYS_MAX = 366; // The server's limit.
 const SUGGESTIONS_MAX = 30;
 
 interface TokenOptions {
@@ -119,7 +119,7 @@ interface TokenOptions {
   readonly organisation: string;
 }
 
-/** A new token: its name, what it may do and for how long; then the token, once. */
+/** Creates a token with a name, scope and lifetime, and shows it once. */
 function CreateTokenDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm<TokenOptions>({

@@ -1,4 +1,4 @@
-/** What an action needs to know: the fields that fit its word. */
+/** The parameter fields for each kind of action. */
 import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Action } from '../../../api/types.ts';
@@ -148,7 +148,7 @@ function SignFields({ action, onChange }: { action: SignAction; onChange(action:
   );
 }
 
-/** An order that was written in the source is kept. */
+/** Keeps a custom order from the source among the choices. */
 const ordersWith = (own: readonly Method[]): readonly (readonly Method[])[] =>
   METHOD_ORDERS.some((methods) => methods.join() === own.join()) ? METHOD_ORDERS : [...METHOD_ORDERS, own];
 

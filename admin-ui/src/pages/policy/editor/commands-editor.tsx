@@ -1,4 +1,4 @@
-/** Subject commands: the word that rules use, and what a sender writes for it. */
+/** Edits subject commands: the name that rules use, and the keywords that senders type for it. */
 import { Group, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useState } from 'react';
@@ -13,7 +13,7 @@ import { useConditionKinds } from './condition-kinds.ts';
 import { withOptional } from './shared-fields.tsx';
 
 type Commands = RuleSet['commands'];
-const WORD = /^[a-z][a-z0-9_]*$/; // The rule language's own rule for the word.
+const WORD = /^[a-z][a-z0-9_]*$/; // The rule language's syntax for a command name.
 
 export function CommandsEditor({
   commands,
@@ -82,7 +82,7 @@ function wordsIn(text: string): string | string[] {
   return words.length > 1 ? words : (words[0] ?? '');
 }
 
-/** The text stays as it is typed: a comma at its end is the beginning of the next word. */
+/** Keeps the text as typed, so that a trailing comma can start the next keyword. */
 function CommandWords({ label, words, onChange }: CommandWordsProps) {
   const [text, setText] = useState(() => [words].flat().join(', '));
   return (
@@ -97,7 +97,7 @@ function CommandWords({ label, words, onChange }: CommandWordsProps) {
   );
 }
 
-/** Subject commands that the gateway has by itself: what each does, and what senders write for it. */
+/** The names of the built-in subject commands. */
 function useOwnCommands(): readonly string[] {
   const { field } = useConditionKinds().command;
   return field.type === 'command' ? field.own : [];

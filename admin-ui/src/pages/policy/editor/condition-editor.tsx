@@ -1,4 +1,4 @@
-/** One condition under edit: its kind and what it asks; groups hold further ones. */
+/** Edits one condition: its kind and operand or, for a group, its nested conditions. */
 import { Group, NativeSelect, Stack } from '@mantine/core';
 import { IconPlus, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
@@ -24,7 +24,7 @@ interface ConditionEditorProps {
 }
 
 const GROUPS: readonly ConditionGroup[] = ['all', 'any', 'not'];
-/** How every condition begins. */
+/** The initial value of a new condition. */
 const FIRST: Condition = { direction: 'outgoing' };
 const OWN_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
@@ -38,7 +38,7 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
     else if (next === 'time')
       onChange(conditionOf(next, { ...(kinds.time.begin as object), zone: OWN_ZONE }));
     else if (!isGroup(next)) onChange(conditionOf(next, kinds[next].begin));
-    // From one kind of group to the other its members stay.
+    // Switching between `all` and `any` keeps the members.
     else onChange(conditionOf(next, kind === 'all' || kind === 'any' ? value : [condition]));
   };
   const kindSelect = (
@@ -105,7 +105,7 @@ function Members({ members, commands, onChange }: MembersProps) {
     <Stack gap="xs" mt="xs" align="flex-start">
       {members.map((member, index) => (
         <ConditionEditor
-          // biome-ignore lint/suspicious/noArrayIndexKey: conditions have no name but their place in the group.
+          // biome-ignore lint/suspicious/noArrayIndexKey: conditions are identified only by position.
           key={index}
           condition={member}
           commands={commands}

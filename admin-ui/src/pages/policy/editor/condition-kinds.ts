@@ -1,6 +1,6 @@
 /**
- * The conditions of the rule language as the gateway describes them: what each asks for, how it begins when it is chosen, and
- * its texts. Groups are the page's own.
+ * The rule language's conditions as the server describes them: operand type, initial value and texts. Groups are
+ * defined by the UI.
  */
 import { queryOptions, useQuery } from '@tanstack/react-query';
 import i18next, { type TFunction } from 'i18next';
@@ -16,7 +16,7 @@ export type ConditionField = ConditionKinds[SingleKind]['field'];
 
 const TEXTS = 'conditions';
 
-/** The texts are there before any component sees the answer. */
+/** Registers the texts before any component sees the response. */
 export const conditionKindsQuery = queryOptions({
   queryKey: ['condition-kinds'],
   queryFn: async () => {
@@ -27,18 +27,18 @@ export const conditionKindsQuery = queryOptions({
     }
     return kinds;
   },
-  staleTime: Number.POSITIVE_INFINITY, // They change with the program.
+  staleTime: Number.POSITIVE_INFINITY, // They change only with an upgrade.
   gcTime: Number.POSITIVE_INFINITY,
 });
 
-/** Within the page of the rules, which waits for them. */
+/** For use inside the policy page, which waits for the query. */
 export function useConditionKinds(): ConditionKinds {
   const { data } = useQuery(conditionKindsQuery);
-  if (!data) throw new Error('the page has not waited for the kinds of conditions');
+  if (!data) throw new Error('the condition kinds have not been loaded');
   return data;
 }
 
-/** A text of a kind, such as `priority.name`. */
+/** Translates a condition's text, such as `priority.name`. */
 export const conditionText = (t: TFunction, key: string, places: Record<string, unknown> = {}): string =>
   t(key, { ns: TEXTS, ...places });
 
@@ -54,5 +54,5 @@ export function conditionValue(condition: Condition): unknown {
 }
 
 export function conditionOf(kind: ConditionKind, value: unknown): Condition {
-  return { [kind]: value } as unknown as Condition; // The server reads it again, strictly.
+  return { [kind]: value } as unknown as Condition; // The server validates it.
 }

@@ -1,4 +1,4 @@
-/** What a condition asks for: the field that fits its kind. */
+/** The operand field for each kind of condition. */
 import { Group, NativeSelect, TagsInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { NumberField } from '../../../components/fields.tsx';
@@ -24,7 +24,10 @@ interface ConditionValueProps {
 
 const MEGABYTE = 1024 * 1024;
 
-/** `a@x, b@x` as two entries. What holds names, quotes or expressions stays whole: the gateway reads it as a list, too. */
+/**
+ * Splits `a@x, b@x` into two entries. Text with names, quotes or regular expressions is left whole; the server also
+ * parses it as a list.
+ */
 function separated(text: string): string[] {
   const parts = splitList(text);
   return !/["<(/]/.test(text) && parts.every((part) => /[@.*]/.test(part)) ? parts : [text.trim()];
@@ -138,7 +141,7 @@ export interface Attachment {
 
 function AttachmentValue({ value, onChange }: { value: Attachment; onChange(value: Attachment): void }) {
   const { t } = useTranslation();
-  /** An empty field asks nothing; with nothing asked, any attachment will do. */
+  /** An empty field imposes no constraint. With no constraints, any attachment matches. */
   const put = (name: 'name' | 'type', text: string): void => {
     const { any, [name]: _, ...others } = value;
     const next: Attachment = text === '' ? others : { ...others, [name]: text };

@@ -1,4 +1,4 @@
-/** Rules in words: what an operator and an auditor read instead of the book's source. Pure. */
+/** Describes rules in prose, for operators and auditors who do not read the source. Pure. */
 import i18next, { type TFunction } from 'i18next';
 import type { Action, Condition, Pass } from '../../../api/types.ts';
 import {
@@ -13,7 +13,7 @@ import type { Attachment } from './condition-value.tsx';
 import type { Time } from './time-value.tsx';
 import { weekdayName } from './weekday-name.ts';
 
-/** Groups within groups are put in brackets; the outermost is not. */
+/** Nested groups are put in parentheses. */
 export function describeCondition(c: Condition, kinds: ConditionKinds, t: TFunction, inner = false): string {
   const joined = (members: readonly Condition[], word: string): string => {
     const text = members

@@ -1,4 +1,4 @@
-/** What a condition asks the directory of people: whose group, or whose attribute and its values. Known names are offered. */
+/** The operand fields of directory conditions: a group, or an attribute and its values. Known names are suggested. */
 import { Autocomplete, Group, NativeSelect, TagsInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -106,7 +106,7 @@ function NamePatterns({ label, known, value, onChange }: NamePatternsProps) {
       data={[...new Set([...lists, ...known])]}
       value={[value].flat()}
       onChange={(typed) => {
-        // What stood there at first would make every name right.
+        // Drop the initial wildcard, which would match every name.
         const names = typed.length > 1 ? typed.filter((name) => name !== ANY) : typed;
         onChange(names.length === 1 ? (names[0] ?? []) : names);
       }}

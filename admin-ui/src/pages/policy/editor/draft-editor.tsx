@@ -1,4 +1,4 @@
-/** Editing a draft: as cards or as source, both the same book; saved as a whole. */
+/** Edits a draft rule set as cards or as source, and saves it as a whole. */
 import { Anchor, Button, Group, List, SegmentedControl, Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useRef, useState } from 'react';
@@ -65,7 +65,7 @@ export function DraftEditor({ book, version, onClose }: DraftEditorProps) {
 
 type View = 'cards' | 'source';
 
-/** A draft under edit in two forms, cards and source, kept the same by the gateway's own reader. */
+/** The state of a draft in its two views, cards and source, which the server's parser keeps in sync. */
 function useDraft(start: RuleSet, version: number, onSaved: () => void) {
   const scope = usePolicyScope();
   const [view, setView] = useState<View>('cards');
@@ -73,14 +73,14 @@ function useDraft(start: RuleSet, version: number, onSaved: () => void) {
   const [source, setSource] = useState('');
   const [problems, setProblems] = useState<readonly SourceProblem[]>([]);
 
-  /** The book that the source says; null with its problems shown. */
+  /** Parses the source and shows its problems. Returns null if it is invalid. */
   const readSource = async (): Promise<RuleSet | null> => {
     const answer = await api.policy.checkSource.mutate({ source });
     setProblems([...answer.problems, ...answer.doubts]);
     if (answer.book !== null) setBook(answer.book);
     return answer.book;
   };
-  /** The source that the book makes; its problems are shown. */
+  /** Generates the source from the rule set and shows its problems. */
   const writeSource = async (): Promise<boolean> => {
     const answer = await api.policy.sourceOf.mutate({ book: { ...book } });
     setSource(answer.source);
@@ -125,7 +125,7 @@ interface SourceEditorProps {
   onChange(source: string): void;
 }
 
-/** The book as text, with the number of each line and what is wrong beside the line where it is. */
+/** The source editor, with line numbers that mark the lines with problems. */
 function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
   const { t } = useTranslation();
   const area = useRef<HTMLTextAreaElement>(null);

@@ -1,4 +1,4 @@
-/** Texts under names that conditions use, one in a line: lists, and days. */
+/** Edits the named lists and named days that conditions refer to, one entry per line. */
 import { Group, Textarea, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useState } from 'react';
@@ -19,7 +19,7 @@ interface NamesEditorProps {
   onChange(named: Record<string, string[]>): void;
 }
 
-const NAME = /^[a-z][a-z0-9_-]{0,59}$/; // The rule language's own rule for it.
+const NAME = /^[a-z][a-z0-9_-]{0,59}$/; // The rule language's syntax for a name.
 const linesOf = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
 
 export function NamesEditor({ texts, named, problems, onChange }: NamesEditorProps) {
@@ -73,7 +73,7 @@ interface EntriesProps {
   onChange(entries: string[]): void;
 }
 
-/** The text stays as it is typed, empty lines too. */
+/** Keeps the text as typed, including empty lines. */
 function Entries({ label, name, entries, onChange }: EntriesProps) {
   const [text, setText] = useState(() => entries.join('\n'));
   return (

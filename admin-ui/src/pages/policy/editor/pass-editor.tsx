@@ -1,4 +1,4 @@
-/** One pass of a rule under edit: its actions in order, and where its copy goes. */
+/** Edits one pass of a rule: its actions in order, and where its copy is delivered. */
 import { Group, NativeSelect, Stack, TextInput } from '@mantine/core';
 import { IconPlus, IconTrash, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
@@ -15,7 +15,7 @@ interface PassEditorProps {
   readonly onRemove: (() => void) | null;
 }
 
-/** How each action begins when it is chosen. */
+/** The initial value of each action. */
 const ACTIONS: { readonly [W in Action['do']]: Extract<Action, { do: W }> } = {
   sign: { do: 'sign', form: 'clear' },
   encrypt: { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender', headers: 'copied' },
@@ -48,7 +48,7 @@ export function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps)
       <div className="sg-group">
         <Stack gap="xs" align="flex-start">
           {pass.actions.map((action, index) => (
-            // biome-ignore lint/suspicious/noArrayIndexKey: actions have no name but their place in the pass.
+            // biome-ignore lint/suspicious/noArrayIndexKey: actions are identified only by position.
             <Group key={index} gap="xs">
               <NativeSelect
                 aria-label={t('action.kind')}

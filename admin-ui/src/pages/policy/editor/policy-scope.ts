@@ -1,7 +1,7 @@
-/** Whose rule book the page shows: the common one, or that of one organisation. */
+/** Which rule set the page shows: the common one, or an organisation's. */
 import { createContext, useContext } from 'react';
 
-/** Undefined: the common one; for an operator of one organisation its own. */
+/** Undefined means the common rule set or, for an operator limited to one organisation, that organisation's. */
 export const PolicyScope = createContext<string | undefined>(undefined);
 
 export const usePolicyScope = (): { readonly organisation?: string } => {

@@ -1,4 +1,4 @@
-/** One rule as it is read: number, name, when, then. */
+/** A read-only rule: its number, name, condition and actions. */
 import { Group, List, Text } from '@mantine/core';
 import { type ReactNode, useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -33,7 +33,7 @@ export function RuleCard({ rule, number, aside, problems = [] }: RuleCardProps) 
           <strong>{t('rules.when')}</strong> {describeCondition(rule.when, kinds, t)}
         </LongText>
         {rule.passes.map((pass, index) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: passes have no name but their place in the rule.
+          // biome-ignore lint/suspicious/noArrayIndexKey: passes are identified only by position.
           <div key={index}>
             <BodyText mt={4}>
               <strong>
@@ -56,7 +56,7 @@ export function RuleCard({ rule, number, aside, problems = [] }: RuleCardProps) 
 }
 
 export function RuleCards({ rules, asideOf }: { rules: readonly Rule[]; asideOf?(rule: Rule): ReactNode }) {
-  // The page of a mail links to the rule that decided; there is nothing to go to before the rules are here.
+  // A message trace links to the deciding rule, which can be scrolled to only after the rules have rendered.
   useEffect(() => {
     document.getElementById(decodeURIComponent(location.hash.slice(1)))?.scrollIntoView({ block: 'center' });
   }, []);

@@ -1,4 +1,4 @@
-/** One rule under edit: its name, when it holds, and its passes. */
+/** Edits one rule: its name, condition and passes. */
 import { Group, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Rule } from '../../../api/types.ts';
@@ -7,7 +7,7 @@ import { Problems, RowTitle } from '../../../components/text.tsx';
 import { ConditionEditor } from './condition-editor.tsx';
 import { PassEditor } from './pass-editor.tsx';
 
-const PASSES_MAX = 10; // The rule language's own limit.
+const PASSES_MAX = 10; // The rule language's limit.
 
 interface RuleEditorProps {
   readonly rule: Rule;
@@ -38,7 +38,7 @@ export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleE
       </fieldset>
       {rule.passes.map((pass, index) => (
         <PassEditor
-          // biome-ignore lint/suspicious/noArrayIndexKey: passes have no name but their place in the rule.
+          // biome-ignore lint/suspicious/noArrayIndexKey: passes are identified only by position.
           key={index}
           pass={pass}
           title={rule.passes.length > 1 ? t('rules.pass', { number: index + 1 }) : t('rules.then')}

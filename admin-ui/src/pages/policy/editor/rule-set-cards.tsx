@@ -1,4 +1,4 @@
-/** The rules of a draft in their order: moved, added, copied, removed, and one of them opened for editing. */
+/** The draft's rules in order. They can be moved, added, copied and removed, and one at a time can be edited. */
 import { Group, Stack } from '@mantine/core';
 import { IconArrowDown, IconArrowUp, IconCopy, IconPencil, IconTrash } from '@tabler/icons-react';
 import { memo, useCallback, useMemo, useRef, useState } from 'react';
@@ -52,7 +52,7 @@ const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[]):
     return first === part ? [`${place.join(' ')}: ${message}`] : [];
   });
 
-/** A book without names stays one that older gateways read. */
+/** Omits the key if there are no names, so that older gateways can still read the rule set. */
 function withNames(book: RuleSet, part: 'lists' | 'days', named: Record<string, string[]>): RuleSet {
   const { [part]: _, ...others } = book;
   return Object.keys(named).length === 0 ? others : { ...others, [part]: named };
@@ -64,7 +64,7 @@ const newRule = (name: string): Rule => ({
   passes: [{ actions: [{ do: 'hold' }] }],
 });
 
-/** What a tool of the card at `index` makes of the rules. */
+/** Applies a toolbar action to the rule at `index`. */
 function applyTool(book: RuleSet, tool: RuleTool, index: number): Rule[] {
   const { rules } = book;
   const rule = rules[index]!;
@@ -75,7 +75,7 @@ function applyTool(book: RuleSet, tool: RuleTool, index: number): Rule[] {
   return rules.toSpliced(index + 1, 0, { ...structuredClone(rule), name: uniqueName(book, rule.name) });
 }
 
-/** The focus moves with a rule, so that the same key moves it further. At the end of the list it is on *Edit*. */
+/** Moves the focus with a rule, so that pressing the key again moves it further. At the end of the list, focuses *Edit*. */
 function follow(card: Element | undefined, tool: RuleTool): void {
   const button = (one: RuleTool) => card?.querySelector<HTMLElement>(`[data-tool=${one}]:enabled`);
   (button(tool) ?? button('edit'))?.focus();
@@ -87,7 +87,7 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
   const list = useRef<HTMLOListElement>(null);
   const { rules } = book;
   const ruleProblems = useMemo(() => problemsByRule(problems), [problems]);
-  // The same function each time: a key typed into one rule must not draw a thousand others again.
+  // A stable callback, so that typing in one rule does not re-render a thousand others.
   const use = useCallback(
     (tool: RuleTool, index: number): void => {
       flushSync(() => {
@@ -152,7 +152,7 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
         onAdd={(rule) => {
           const named = { ...rule, name: uniqueName(book, rule.name) };
           onChange((now) => ({ ...now, rules: [named, ...now.rules] }));
-          setOpen(null); // The places of the others have changed.
+          setOpen(null); // The indexes of the other rules have shifted.
         }}
       />
       <CommandsEditor commands={book.commands} onChange={set('commands')} />
@@ -190,7 +190,7 @@ interface RuleSetCardProps {
   onTool(tool: RuleTool, index: number): void;
 }
 
-/** A rule of the draft that is not open: drawn again only when it has changed. */
+/** A collapsed rule, which re-renders only when it changes. */
 const RuleSetCard = memo(function RuleSetCard({ rule, index, isLast, problems, onTool }: RuleSetCardProps) {
   const ends: RuleTool[] = [...(index === 0 ? ['up' as const] : []), ...(isLast ? ['down' as const] : [])];
   return (
@@ -213,7 +213,7 @@ interface RuleToolsProps {
   onTool(tool: RuleTool): void;
 }
 
-/** The small buttons of a rule's card: edit, move, copy, remove. */
+/** The toolbar of a rule: edit, move, copy and remove. */
 function RuleTools({ rule, disabled, onTool }: RuleToolsProps) {
   const { t } = useTranslation();
   return (
@@ -242,13 +242,13 @@ const exception = (name: string): Rule => ({
 });
 
 function protectsRequests({ rules, meetingRequests }: RuleSet): boolean {
-  if (meetingRequests !== undefined) return false; // Somebody has chosen.
+  if (meetingRequests !== undefined) return false; // The operator has made an explicit choice.
   const actions = rules.flatMap(({ passes }) => passes.flatMap((pass) => pass.actions));
   const protects = actions.some((action) => action.do === 'encrypt' || action.do === 'sign');
   return protects && !JSON.stringify(rules.map(({ when }) => when)).includes('"isCalendar"');
 }
 
-/** Offers the rule that lets meeting requests leave as they are, with the reason, while no rule asks for them. */
+/** Suggests a rule that leaves meeting requests unchanged, as long as no rule tests for them. */
 function MeetingRuleSuggestion({ book, onAdd }: { book: RuleSet; onAdd(rule: Rule): void }) {
   const { t } = useTranslation();
   if (!protectsRequests(book)) return null;

@@ -1,4 +1,4 @@
-/** Names that the book under edit defines, for the fields of conditions that use them. */
+/** The names defined by the rule set being edited, for the condition fields that refer to them. */
 import { createContext, useContext } from 'react';
 import type { RuleSet } from '../../../api/types.ts';
 

@@ -11,7 +11,7 @@ interface RuleSetSwitchProps {
   onChange(isOn: boolean): void;
 }
 
-/** A switch that the rule book has for all mails, with what it does. */
+/** An on/off option of the rule set, with its explanation. */
 export function RuleSetSwitch({ texts, isOn, onChange }: RuleSetSwitchProps) {
   const { t } = useTranslation();
   return (
@@ -34,7 +34,7 @@ interface MeetingRequestsOptionProps {
   onChange(form: MeetingForm): void;
 }
 
-/** What is left of the rules' protection for meeting requests: one choice for all rules. */
+/** Limits the protection that any rule applies to meeting requests. */
 export function MeetingRequestsOption({ form, onChange }: MeetingRequestsOptionProps) {
   const { t } = useTranslation();
   return (
@@ -57,7 +57,7 @@ interface WinmailOptionProps {
   onChange(chosen: Chosen): void;
 }
 
-/** What becomes of Outlook's `winmail.dat`, for all mails. */
+/** Chooses when Outlook's `winmail.dat` is unpacked. */
 export function WinmailOption({ chosen, onChange }: WinmailOptionProps) {
   const { t } = useTranslation();
   return (
@@ -87,7 +87,7 @@ interface WeakCiphersEditorProps {
   onChange(ciphers: WeakCiphers): void;
 }
 
-/** The switch for S/MIME mail in ciphers that protect nobody any more: which of them are opened. */
+/** Chooses which broken S/MIME ciphers are still accepted for decryption. */
 export function WeakCiphersEditor({ ciphers, onChange }: WeakCiphersEditorProps) {
   const { t } = useTranslation();
   return (

@@ -34,7 +34,7 @@ interface AddressesFieldProps {
   onChange(addresses: string[]): void;
 }
 
-/** What is typed stays as it is typed: a comma at the end is no address yet. */
+/** Keeps the text as typed, so that a trailing comma is not lost. */
 export function AddressesField({ addresses, onChange }: AddressesFieldProps) {
   const { t } = useTranslation();
   const [typed, setTyped] = useState(addresses.join(', '));
@@ -43,7 +43,7 @@ export function AddressesField({ addresses, onChange }: AddressesFieldProps) {
       aria-label={t('action.field.to')}
       placeholder={t('action.field.to')}
       miw={260}
-      // Of another action that has moved up into this place.
+      // The text is stale if another action has moved into this position.
       value={splitList(typed).join() === addresses.join() ? typed : addresses.join(', ')}
       onChange={(event) => {
         setTyped(event.currentTarget.value);
@@ -87,7 +87,7 @@ export function LinkFilesFields({ action, onChange }: LinkFilesProps) {
 }
 
 type VerifyAction = Extract<Action, { do: 'verify' }>;
-/** The values of a select are text. */
+/** Maps the select's string values to the action's values. */
 const TAG_SUBJECT: Readonly<Record<string, VerifyAction['tagSubject']>> = {
   problems: 'problems',
   true: true,
@@ -118,11 +118,11 @@ export function VerifyFields({ action, onChange }: { action: VerifyAction; onCha
 }
 
 interface OptionSelectProps<Value> {
-  /** Key of the label, below `action.field`. */
+  /** The label's translation key, under `action.field`. */
   readonly name: string;
-  /** Prefix of the keys of the option labels. */
+  /** The prefix of the option labels' translation keys. */
   readonly texts: string;
-  /** Key of the label of the empty option, below `texts`. */
+  /** The translation key of the empty option, under `texts`. */
   readonly unset?: string;
   readonly options: readonly Value[];
   readonly value: Value;

@@ -1,4 +1,4 @@
-/** What a condition on the time of arrival asks: an empty field asks nothing. */
+/** The operand fields of a condition on the time of arrival. An empty field imposes no constraint. */
 import { Autocomplete, Checkbox, Group, NativeSelect, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { useDayNames } from './rule-set-names.ts';
@@ -21,7 +21,7 @@ interface TimeValueProps {
 
 const ZONES = Intl.supportedValuesOf('timeZone');
 const ZONES_SHOWN_MAX = 20;
-const FIELD_WIDTH = 260; // The example in an empty field can be read.
+const FIELD_WIDTH = 260; // Wide enough for the placeholder example.
 
 export function TimeValue({ weekdays, value, onChange }: TimeValueProps) {
   const { t, i18n } = useTranslation();

@@ -1,4 +1,4 @@
-/** The alarms that this gateway has raised, newest first. */
+/** The alerts that this gateway has raised, newest first. */
 import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';

@@ -1,11 +1,11 @@
-/** An alarm in the reader's language, and the way to the page where it is mended. */
+/** Translates an alert and links to the page where it can be resolved. */
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { Alarm } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { TextLink } from '../../../components/links.tsx';
 
-/** What a page is empty without, by how its address begins; the first that fits counts. */
+/** The procedure that each page requires, by URL prefix. The first match wins. */
 const NEEDS: Readonly<Record<string, string>> = {
   '/mails/held': 'queue.heldEverywhere',
   '/mail-flow': 'cloud.list',
@@ -30,7 +30,7 @@ export function alarmWords(
   return { what: t(`alarm.${code}.what`, all), todo: t(`alarm.${code}.do`, all) };
 }
 
-/** Nothing for an operator who could not see that page. */
+/** Renders nothing if the operator may not view the page. */
 export function AlarmLink({ page }: Pick<Alarm, 'page'>) {
   const { t } = useTranslation();
   const can = useCan();

@@ -1,4 +1,4 @@
-/** Adds a channel of alarms, or changes one. */
+/** Adds or edits an alert channel. */
 import { FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -9,7 +9,7 @@ import { useForm } from '../../../components/use-form.ts';
 import type { Channel } from './channel-row.tsx';
 
 interface DialogProps {
-  /** Null: a new one. */
+  /** Null for a new channel. */
   readonly channel: Channel | null;
   readonly taken: readonly Channel[];
   onClose(): void;

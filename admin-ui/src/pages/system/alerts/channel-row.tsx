@@ -1,4 +1,4 @@
-/** One channel of alarms: where it leads, whether it works, and a test. */
+/** One alert channel: its target, its status and a test button. */
 import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';

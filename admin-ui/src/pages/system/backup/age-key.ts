@@ -1,10 +1,10 @@
-/** A key of age, made in this browser: its private half never reaches the gateway. */
+/** Generates an age key pair in the browser, so that the private key never reaches the gateway. */
 
 const ALPHABET = 'qpzry9x8gf2tvdw0s3jn54khce6mua7l';
 const GENERATOR = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3];
 const KEY_BYTES = 32;
 
-/** Bech32 (BIP 173), in which age writes its keys. */
+/** Bech32 (BIP 173), the encoding of age keys. */
 function bech32(prefix: string, octets: Uint8Array): string {
   const bits = [...octets].map((octet) => octet.toString(2).padStart(8, '0')).join('');
   const words = (bits.match(/.{1,5}/g) ?? []).map((word) => Number.parseInt(word.padEnd(5, '0'), 2));
@@ -32,7 +32,7 @@ function bech32(prefix: string, octets: Uint8Array): string {
   return `${prefix}1${[...words, ...check].map((word) => ALPHABET[word]).join('')}`;
 }
 
-/** `file`: as `age-keygen` writes it. Rejects where the page has no TLS, or the browser no X25519. */
+/** `file` is in the format of `age-keygen`. Rejects if the page is not served over TLS or the browser lacks X25519. */
 export async function newAgeKey(): Promise<{ publicKey: string; file: string }> {
   const pair = (await crypto.subtle.generateKey('X25519', true, ['deriveBits'])) as CryptoKeyPair;
   const publicKey = bech32('age', new Uint8Array(await crypto.subtle.exportKey('raw', pair.publicKey)));

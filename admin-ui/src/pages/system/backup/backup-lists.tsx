@@ -1,4 +1,4 @@
-/** The last backups as the log tells them, and the files that lie at the target now. */
+/** Recent backup runs from the event log, and the files currently at the target. */
 import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -58,7 +58,7 @@ export function RunList({ runs }: { runs: readonly BackupRun[] }) {
   );
 }
 
-/** Asked for by a click: a store may be slow, and may charge for each request. */
+/** Loaded only on request, because a store may be slow and may charge per request. */
 export function StoredList() {
   const { t } = useTranslation();
   const query = useQuery({

@@ -1,4 +1,4 @@
-/** Backups: their plan, the last ones, how to restore; and the support bundle. */
+/** Backups: the plan, recent runs and restore instructions. Also offers the support bundle. */
 import { Button, Code, Stack } from '@mantine/core';
 import { IconArchive } from '@tabler/icons-react';
 import { type ReactNode, useState } from 'react';
@@ -101,7 +101,7 @@ function PlanCard({ plan, edit }: { plan: BackupPlan; edit: ReactNode }) {
   );
 }
 
-/** For a shell. */
+/** Quotes an argument for the shell. */
 const quoted = (word: string): string =>
   /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 

@@ -1,4 +1,4 @@
-/** This gateway's backups in short: the last tested one, a failure since, the one that is being made. */
+/** A summary of this gateway's backups: the last tested one, any failure since, and the one in progress. */
 import { Progress, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
@@ -9,7 +9,7 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Hint, StatusBadge } from '../../../components/text.tsx';
 import { type BackupRun, type BackupState, useBackups } from './use-backups.ts';
 
-/** What the test has found, or why the backup failed. */
+/** The result of the restore test, or the reason why the backup failed. */
 export function detailOf({ end }: BackupRun, t: TFunction): string {
   if (end && 'problem' in end) return end.problem;
   if (end?.outcome !== 'tested') return '';
@@ -55,7 +55,7 @@ export function BackupStatus({ state }: { state: BackupState }) {
   );
 }
 
-/** Backups on the first page: how old the last one is and what its restore test found, with the way to their page. */
+/** The overview's backup card, which links to the backup page. */
 export function BackupCard() {
   const { t } = useTranslation();
   const more = (

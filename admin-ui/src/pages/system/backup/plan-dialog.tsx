@@ -1,4 +1,4 @@
-/** Sets up backups, or changes their plan. */
+/** Creates or edits the backup plan. */
 import { Group, NativeSelect, PasswordInput, Textarea, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';

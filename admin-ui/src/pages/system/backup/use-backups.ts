@@ -1,4 +1,4 @@
-/** How backups stand; asked often while one is being made. */
+/** The backup status, polled more often while a backup is running. */
 import { useQuery } from '@tanstack/react-query';
 import { api } from '../../../api/client.ts';
 
@@ -8,7 +8,7 @@ export type BackupRun = BackupState['runs'][number];
 
 export const BACKUPS_KEY = ['backups'];
 const ACTIVE_POLL_MS = 1000;
-const IDLE_POLL_MS = 5000; // The plan may begin one.
+const IDLE_POLL_MS = 5000; // A scheduled backup may start at any time.
 
 export function useBackups() {
   return useQuery({

@@ -1,4 +1,4 @@
-/** Asks before a machine gets another run level or log level, or one of its processes is restarted. */
+/** Confirms a change of a machine's run level or log level, or the restart of a process. */
 import { NativeSelect } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';

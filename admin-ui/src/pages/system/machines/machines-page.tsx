@@ -1,4 +1,4 @@
-/** Each gateway as a machine: its run level, what it still has to deliver, its processes, its log level. */
+/** Each gateway's machine: its run level, undelivered messages, processes and log level. */
 
 import { Button, Group, SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -15,7 +15,7 @@ import { BodyText, Caption, Hint, LongText, RowTitle, StatusBadge } from '../../
 import { SystemTabs } from '../system-tabs.tsx';
 import { type MachineAction, MachineDialog } from './machine-dialog.tsx';
 
-const POLL_MS = 3000; // Who drains a gateway watches its mails go.
+const POLL_MS = 3000; // An operator who is draining a gateway watches the count fall.
 
 export function MachinesPage() {
   const { t } = useTranslation();
@@ -43,7 +43,7 @@ type MachineState = NonNullable<MachineRow['state']>;
 const TONES = { running: 'good', draining: 'warn', stopped: 'bad' } as const;
 const LEVELS = ['running', 'draining', 'stopped'] as const;
 
-/** One machine, and what can be done to it. */
+/** One machine and its actions. */
 function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void }) {
   const { t } = useTranslation();
   const can = useCan();

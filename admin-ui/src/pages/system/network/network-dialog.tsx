@@ -1,4 +1,4 @@
-/** Tries another setting of one interface, or of the machine's name, DNS and time servers. */
+/** Applies a trial change to one interface, or to the host name, DNS and time servers. */
 import { Checkbox, NativeSelect, Textarea, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -13,7 +13,7 @@ type Change = Parameters<typeof api.network.try.mutate>[0]['change'];
 
 interface DialogProps {
   readonly state: NetworkView['state'];
-  /** Null: name, DNS and time. */
+  /** Null to edit the host name, DNS and time servers. */
   readonly link: LinkState | null;
   onClose(): void;
   onDone(): void;
@@ -36,7 +36,7 @@ function formOf({ state, link }: DialogProps) {
 }
 type NetworkValues = ReturnType<typeof formOf>;
 
-/** Only what differs: the rest of the machine is not touched. */
+/** Includes only the changed settings, so that the rest is left untouched. */
 function changeOf(form: NetworkValues, before: NetworkValues, link: LinkState | null): Change {
   const differs = (...names: (keyof NetworkValues)[]): boolean =>
     names.some((name) => form[name] !== before[name]);

@@ -1,4 +1,4 @@
-/** This machine's network: as it is, and a change that is being tried. */
+/** This machine's network configuration, and any change awaiting confirmation. */
 import { Button, Group, Text } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -127,7 +127,7 @@ function TrialNotice({ trial: { id, stage, change }, untilMs, onEnded }: TrialPr
   const undo = useMutation({ mutationFn: () => api.network.undo.mutate({ id }), onSuccess: onEnded });
   const addresses =
     change.interfaces?.flatMap((link) => link.addresses.map((one) => one.split('/')[0])) ?? [];
-  // To the minute: a text that changed with each look would be read out again and again.
+  // Rounded to the minute, because screen readers would announce a text that changed with every poll.
   const at = new Intl.DateTimeFormat(i18n.language, { timeStyle: 'short' }).format(untilMs);
   return (
     <>

@@ -1,4 +1,4 @@
-/** The ways in which a server gets another certificate: from files, by ACME, or of the own authority. */
+/** Replaces a server's certificate by upload, through ACME or from the gateway's own CA. */
 import { Checkbox, FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -20,7 +20,7 @@ interface DialogProps {
 
 const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 
-/** What all four say and do alike. */
+/** The dialog props that all four methods share. */
 function useFrame({ row, method, onClose, onDone }: DialogProps) {
   const { t } = useTranslation();
   return {

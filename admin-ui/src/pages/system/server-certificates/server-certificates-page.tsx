@@ -1,4 +1,4 @@
-/** The certificates that this machine's pages and STARTTLS show: where each comes from, and the ways to replace it. */
+/** This machine's HTTPS and STARTTLS certificates, with the source of each and the ways to replace it. */
 import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -18,8 +18,8 @@ import {
   type ServerRow,
 } from './server-certificate-dialog.tsx';
 
-const POLL_MS = 3000; // An order by ACME takes seconds.
-const SOON_MS = 14 * 86_400_000; // As the alarm.
+const POLL_MS = 3000; // An ACME order takes seconds.
+const SOON_MS = 14 * 86_400_000; // The same threshold as the alert.
 
 export function ServerCertificatesPage() {
   const { t } = useTranslation();

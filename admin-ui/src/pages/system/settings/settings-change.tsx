@@ -7,7 +7,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
 import type { SettingsState } from './use-settings.ts';
 
-/** How the last change of the settings goes, or why it was undone. */
+/** Shows that a settings change is being applied, or why it was rolled back. */
 export function RestartNotice({ state: { isRestarting, last } }: { state: SettingsState }) {
   const { t } = useTranslation();
   if (isRestarting)
@@ -33,7 +33,7 @@ interface DifferenceProps {
   readonly entries: readonly { readonly name: string; readonly before: string; readonly after: string }[];
 }
 
-/** Entries of `sealgate.yaml` as they are and as they would be. */
+/** The old and new values of entries in `sealgate.yaml`. */
 export function SettingsDifference({ entries }: DifferenceProps) {
   const { t } = useTranslation();
   return entries.map((entry) => (

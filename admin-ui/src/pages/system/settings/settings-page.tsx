@@ -1,4 +1,4 @@
-/** What is this machine's own: the entries of `sealgate.yaml`, and the way to change those that an operator may. */
+/** This machine's settings from `sealgate.yaml`, with a dialog for those that the operator may change. */
 import { Group, Stack, Textarea } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -92,7 +92,7 @@ function Entries({ state }: { state: SettingsState }) {
 
 const ADMIN_URL_SETTINGS = ['web.address', 'web.port', 'web.tls'];
 
-/** Changes one entry: the new value, its difference to the present one, and why. */
+/** Changes one setting, after previewing the difference and asking for a reason. */
 function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(): void }) {
   const { t } = useTranslation();
   const follow = useFollowChange();

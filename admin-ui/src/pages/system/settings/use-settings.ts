@@ -1,4 +1,4 @@
-/** `sealgate.yaml` of this gateway, followed through the restart that a change brings. */
+/** This gateway's `sealgate.yaml`, polled during the restart that follows a change. */
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { api } from '../../../api/client.ts';
 import { invalidate } from '../../../api/query-client.ts';
@@ -17,7 +17,7 @@ export function useSettings() {
   });
 }
 
-/** After a change. That a restart follows is known from the answer: the process that gave it may be gone before it is asked again. */
+/** Call after a change. The restart is inferred from the response, because the process may be gone before the next poll. */
 export function useFollowChange(): (outcome: { kind: string } | undefined) => Promise<void> {
   const client = useQueryClient();
   return (outcome) => {

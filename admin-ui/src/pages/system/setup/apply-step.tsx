@@ -1,4 +1,4 @@
-/** What the answers change, whether the try-out ends, and doing it. */
+/** Previews and applies the wizard's answers, optionally leaving demo mode. */
 import { Button, Group, List, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
@@ -64,7 +64,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
   useEffect(() => {
     if (outcome === undefined || outcome === 'written') return;
     reset();
-    // All of it: the menu, too, is another one without the try-out.
+    // Refetch everything, because leaving demo mode changes even the menu.
     void invalidate(ALL_QUERIES).then(() => hasWorked && onNext());
   }, [outcome, hasWorked, reset, onNext]);
   if (settings && isRestarting) return <RestartNotice state={settings} />;

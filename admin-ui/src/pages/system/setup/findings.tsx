@@ -1,4 +1,4 @@
-/** What a test has found, each with its cause and what to do. */
+/** The findings of a test, each with its cause and remedy. */
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../../components/notice.tsx';

@@ -1,4 +1,4 @@
-/** One question: its fields, the test of the answer, and on to the next. */
+/** One question of the setup wizard, with its fields and an optional test. */
 import { Button, Group, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -34,7 +34,7 @@ function Field({ name, value, onChange }: { name: string; value: string; onChang
   );
 }
 
-/** Whether a server, a name or a port can be tested with it. */
+/** Whether the answer includes a server, name or port that can be tested. */
 const isTestable = ({ mailServer, authority, rules }: Answers): boolean =>
   !rules &&
   !(mailServer && !('host' in mailServer)) &&

@@ -1,9 +1,9 @@
-/** The questions of the first run: what their fields begin with, which are shown, and the answer that they make. */
+/** The setup wizard's questions: initial field values, visible fields, and the resulting answer. */
 
 import { splitList } from '../../../components/use-form.ts';
 import type { Answers, QuestionName, SetupState } from './use-setup.ts';
 
-/** The fields as they are typed. A field's texts are `setup.field.<name>` and `setup.help.<name>`. */
+/** The field values as typed. A field's translation keys are `setup.field.<name>` and `setup.help.<name>`. */
 export type StepValues = Readonly<Record<string, string>>;
 
 interface Question {

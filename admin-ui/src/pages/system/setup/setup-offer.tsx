@@ -1,4 +1,4 @@
-/** On the first page of a new gateway: the way into the first run, until it is done or declined. */
+/** Offers the setup wizard on a new gateway's overview, until it is completed or declined. */
 import { Button, Group } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';

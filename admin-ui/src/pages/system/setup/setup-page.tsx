@@ -1,4 +1,4 @@
-/** The first run: from a try-out to the first protected mail, a step at a time. It goes on where it stood. */
+/** The setup wizard, which leads from demo mode to the first protected message. It resumes at the first unanswered step. */
 import { Button, Group, Stack, Title } from '@mantine/core';
 import { IconCheck } from '@tabler/icons-react';
 import { getRouteApi } from '@tanstack/react-router';
@@ -109,7 +109,7 @@ function MailServerSetup({ state: { tryOut, answers, lines, inside } }: { state:
   );
 }
 
-/** What is to be done on the other side: lines for the own mail server, or the way into the guide for a cloud. */
+/** How to configure the mail server: the lines to add to it, or a link to the cloud setup guide. */
 function ConnectStep({ state, onNext }: StepProps) {
   const { t } = useTranslation();
   return (

@@ -1,4 +1,4 @@
-/** A test mail through the own mail server, and its way through the gateway as the trace has it. */
+/** Sends a test message through the organisation's mail server and shows its trace. */
 import { Button, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
@@ -19,7 +19,7 @@ const POLL_MS = 2_000;
 const route = getRouteApi('/system/setup');
 const TONES = { protected: 'good', kept: 'calm', going: 'calm', clear: 'warn', stopped: 'bad' } as const;
 
-/** Good only for a mail that the gateway has encrypted and that a real server has taken. */
+/** Reports success only for a message that the gateway encrypted and a real server accepted. */
 function verdictOf(mail: MessageTrace, tryOut: boolean): keyof typeof TONES {
   if (mail.state === 'in-line' || mail.state === 'sending') return 'going';
   if (mail.state !== 'sent') return 'stopped';

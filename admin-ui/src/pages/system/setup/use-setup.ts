@@ -1,4 +1,4 @@
-/** The first run as the gateway keeps it, and its steps. */
+/** The setup wizard's server-side state and its steps. */
 import { useQuery } from '@tanstack/react-query';
 import { api } from '../../../api/client.ts';
 

@@ -1,4 +1,4 @@
-/** Directories of the company that the gateway reads by itself: how each of them is, and what can be done. */
+/** The directories that the gateway synchronises with, and the status and actions of each. */
 import { Group } from '@mantine/core';
 import { IconPlugConnected } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';

@@ -1,4 +1,4 @@
-/** Connects a directory step by step; what was typed can be tried on the way, and nothing is recorded before the last step. */
+/** A wizard for connecting a directory. The settings can be tested along the way, and nothing is saved before the last step. */
 import { Button, Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -27,7 +27,7 @@ interface DirectoryDialogProps {
   readonly settings: DirectorySettings;
   readonly isNew: boolean;
   onClose(): void;
-  /** It is recorded. */
+  /** Called once the settings are saved. */
   onDone(name: string): void;
 }
 

@@ -1,4 +1,4 @@
-/** One directory: how it is, what stopped it, and what can be done. */
+/** One directory: its status, the reasons for any halt, and its actions. */
 import { Button, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
@@ -10,7 +10,7 @@ import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../../co
 
 interface DirectoryItemProps {
   readonly row: DirectoryRow;
-  /** Shows the difference, which can be let through there. */
+  /** Opens the preview, where the changes can be applied. */
   onPreview(): void;
   onChange(): void;
   onRemove(): void;
@@ -20,7 +20,7 @@ type State = 'new' | DirectoryRow['condition']['kind'];
 
 const TONES: Readonly<Record<State, Tone>> = { new: 'warn', well: 'good', silent: 'warn', halted: 'bad' };
 
-/** Nothing reads it before it is confirmed, so its condition may be long past. */
+/** A directory is not read until it has been confirmed, so until then its condition may be stale. */
 export const stateOf = (row: DirectoryRow): State => (row.isStarted ? row.condition.kind : 'new');
 
 export function DirectoryItem({ row, onPreview, onChange, onRemove }: DirectoryItemProps) {

@@ -17,9 +17,9 @@ import { hostOf, isServer, serverOf } from './new-directory.ts';
 export interface StepProps {
   readonly form: Form<DirectorySettings>;
   readonly isNew: boolean;
-  /** Of the last test; null: none was made of these settings. */
+  /** The result of the last test, or null if these settings have not been tested. */
   readonly found: DirectoryTest | null;
-  /** What a server is asked for once: nothing is kept, and only what that needs is asked. */
+  /** The purpose of a one-time query. Nothing is saved, and only the fields needed for that purpose are shown. */
   readonly once?: 'people' | 'groups' | 'certificates' | 'outlook';
 }
 
@@ -140,7 +140,7 @@ export function UsersStep({ form, once }: StepProps) {
   );
 }
 
-/** Who gets a seat by a directory. */
+/** Chooses which directory users get a seat. */
 export function SeatsStep({ form }: StepProps) {
   const { seats } = form.values;
   const { t } = useTranslation();
@@ -188,7 +188,7 @@ const TIMES = [
   ['waitMinutes', 0, 120],
 ] as const;
 
-/** Whether a directory is asked when a mail needs it, and what becomes of a mail while it is silent. */
+/** Chooses whether the directory is queried per message, and what happens to a message while it is unreachable. */
 export function LookupStep({ form }: StepProps) {
   const { lookup } = form.values;
   const { t } = useTranslation();
@@ -231,7 +231,7 @@ export function LookupStep({ form }: StepProps) {
   );
 }
 
-/** What becomes of certificates in the entries of a directory. */
+/** Chooses whether certificates are read from and published to directory entries. */
 export function CertificatesStep({ form }: StepProps) {
   const { t } = useTranslation();
   return (
@@ -262,7 +262,7 @@ const NUMBERS = [
   ['patienceHours', 1, 8760],
 ] as const;
 
-/** How often a directory is read, when an operator is asked or warned, and into which lists it goes. */
+/** The sync interval, the thresholds for confirmation and alerts, and the lists to import into. */
 export function ReadingStep({ form }: StepProps) {
   const { t } = useTranslation();
   return (

@@ -1,4 +1,4 @@
-/** A file of people or groups for rules: what it changes is shown before it is imported. */
+/** Imports a file of users or groups for use in rules, after previewing the changes. */
 import { Autocomplete, Checkbox, FileInput, Select, Stack, TagsInput } from '@mantine/core';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -19,7 +19,7 @@ type Options = Required<Omit<Request, 'base64'>>;
 const BEGIN: Options = { list: '', isPartial: false, encoding: null, columns: [] };
 
 interface ImportListDialogProps {
-  /** What a directory server gave, instead of a file. */
+  /** Data read from a directory server, used instead of a file. */
   readonly read?: {
     readonly base64: string;
     readonly notAsked: readonly string[];
@@ -42,7 +42,7 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
     enabled: isGiven,
     placeholderData: keepPreviousData,
     retry: false,
-    gcTime: 0, // The lists may change meanwhile.
+    gcTime: 0, // The lists may change in the meantime.
   });
   const shown = !isGiven || preview.isError ? null : (preview.data ?? null);
   const change = (next: Partial<Options>): void => {

@@ -1,4 +1,4 @@
-/** What an import would change: numbers first, then the first names of each, then what an operator should look at. */
+/** The preview of an import: counts, then samples of each kind of change, then warnings. */
 import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportPreview } from '../../../api/types.ts';
@@ -61,7 +61,7 @@ interface SampleListProps {
   readonly count: number;
 }
 
-/** Closed at first: most operators look at the numbers. */
+/** Collapsed initially, since most operators only need the counts. */
 export function SampleList({ title, lines, count }: SampleListProps) {
   const { t } = useTranslation();
   if (count === 0) return null;
@@ -80,7 +80,7 @@ export function SampleList({ title, lines, count }: SampleListProps) {
   );
 }
 
-/** Groups that contain each other: they do no harm, but nobody has meant them. */
+/** Groups that contain each other. This is harmless but never intended. */
 export function GroupCycles({ circles }: { circles: readonly (readonly string[])[] }) {
   const { t } = useTranslation();
   return (

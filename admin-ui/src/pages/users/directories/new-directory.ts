@@ -1,4 +1,4 @@
-/** The settings of a directory while they are typed. */
+/** Defaults and input helpers for a directory's settings. */
 import type { DirectorySettings } from '../../../api/types.ts';
 
 const NEW_DIRECTORY: DirectorySettings = {
@@ -23,13 +23,13 @@ const NEW_DIRECTORY: DirectorySettings = {
   patienceHours: 72, // legacy name
 };
 
-/** People write the name of a server alone; the password must not cross the network in clear. */
+/** Defaults a bare host name to `ldaps://`, so that the password is not sent unencrypted. */
 export const serverOf = (written: string): string => {
   const text = written.trim().replace(/\/+$/, '');
   return text === '' || /^\w+:\/\//.test(text) ? text : `ldaps://${text}`;
 };
 
-/** Those that a directory refers to are written without a protocol: they are asked as it is. */
+/** Referral hosts are stored without a scheme, since they are contacted in the same way as the directory. */
 export const hostOf = (written: string): string =>
   written
     .trim()

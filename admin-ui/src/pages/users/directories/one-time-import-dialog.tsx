@@ -1,4 +1,4 @@
-/** A directory server that is asked once, with a password that is not kept: for a list, or to write certificates there. */
+/** Queries a directory server once, without storing the password, to import a list or to publish certificates. */
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';

@@ -1,4 +1,4 @@
-/** What reading a directory would change now, and the word that lets it. */
+/** Previews what a directory sync would change, and applies it. */
 import { Checkbox, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -20,12 +20,12 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
     queryKey: ['directories-difference', name],
     queryFn: () => api.directories.preview.mutate({ name }),
     retry: false,
-    gcTime: 0, // The directory may change meanwhile.
+    gcTime: 0, // The directory may change in the meantime.
     refetchOnWindowFocus: false,
   });
   const halts = preview.data?.halts ?? [];
   const sync = async (reason: string): Promise<void> => {
-    // It is read again: what would vanish only since the preview is not let through unseen.
+    // The sync reads the directory again, so mass removals that the preview did not show must not count as confirmed.
     const isSeen = preview.data?.isStarted === false || halts.length > 0;
     await api.directories.sync.mutate({ name, confirmed: isSeen, reason });
   };

@@ -1,4 +1,4 @@
-/** What a test of a directory has found: how far each server was reached, in words, and some of the people. */
+/** The result of a directory test: the outcome for each server, and some sample users. */
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DirectoryTest } from '../../../api/types.ts';
@@ -7,7 +7,7 @@ import { LongText } from '../../../components/text.tsx';
 
 const EXAMPLES = 5;
 
-/** Others that a directory refers to for more people. */
+/** Referral hosts that were not queried. */
 export function SkippedReferrals({ hosts }: { hosts: readonly string[] }) {
   const { t } = useTranslation();
   if (hosts.length === 0) return null;

@@ -187,7 +187,9 @@ describe('a restore', () => {
   });
 
   it('refuses a wrong key', async () => {
-    await refused(/This key does not decrypt the backup/, good, { privateKey: (await newAgeKey()).privateKey });
+    await refused(/This key does not decrypt the backup/, good, {
+      privateKey: (await newAgeKey()).privateKey,
+    });
   });
 
   it('refuses a file that is cut off, damaged, or something else', async () => {
