@@ -1,77 +1,76 @@
-/** Organisations and mail domains in the file of `sealgate apply`. */
+/** Organisations and mail domains in the `sealgate apply` file. */
+
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { FIRST_ORGANISATION, organisationDecider } from '#domain/users/organisation.ts';
-import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
-import type { MailDomainRow } from '#node/admin/features/users/users/users-service.ts';
-import { difference } from './difference.ts';
+import type { Api } from '#node/admin/client/api.ts';
+import { diff } from './diff.ts';
 import {
-  checked,
-  entriesOf,
-  fieldOf,
-  type Gateway,
+  inputSchema,
+  namesToPrune,
   type Path,
-  type Planning,
+  type PlanContext,
+  parseEntries,
   type Section,
   type Step,
-  surplus,
+  validate,
 } from './section.ts';
 
-async function organisationNames(gateway: Gateway): Promise<string[]> {
-  const rows = await gateway.query<OrganisationRow[]>('organisations.list');
+async function organisationNames(api: Api): Promise<string[]> {
+  const rows = await api.organisations.list.query();
   return rows.map(({ name }) => name).filter((name) => name !== FIRST_ORGANISATION);
 }
 
 export const organisationsSection: Section = {
   name: 'organisations',
-  present: organisationNames,
-  async plan(given, planning) {
-    const { gateway, will } = planning;
-    const names = checked(planning, ['organisations'], z.array(z.string()), given);
+  current: organisationNames,
+  async plan(input, context) {
+    const { api, planned } = context;
+    const names = validate(context, ['organisations'], z.array(z.string()), input);
     if (!names) return [];
     const steps: Step[] = [];
     for (const [index, name] of names.entries()) {
-      if (will.organisations.has(name)) continue;
+      if (planned.organisations.has(name)) continue;
       const decision = organisationDecider.decide(
         { type: 'AddOrganisation', name, at: 0 },
         organisationDecider.zero,
       );
       if (decision.kind === 'refused')
-        planning.problem(
+        context.problem(
           ['organisations', index],
-          `'${name}' cannot be a name: up to 40 lower-case letters, digits and hyphens, and not 'all'`,
+          `'${name}' is not a valid name: use up to 40 lower-case letters, digits and hyphens, and not 'all'`,
         );
-      will.organisations.add(name);
-      const run = (reason: string) => gateway.change('organisations.add', { name, reason });
+      planned.organisations.add(name);
+      const run = (reason: string) => api.organisations.add.mutate({ name, reason });
       steps.push({ sign: '+', path: ['organisations', name], lines: [], run });
     }
-    for (const name of surplus(planning, 'organisations', await organisationNames(gateway), new Set(names))) {
-      will.organisations.delete(name);
-      const run = (reason: string) => gateway.change('organisations.remove', { name, reason });
+    for (const name of namesToPrune(context, 'organisations', await organisationNames(api), new Set(names))) {
+      planned.organisations.delete(name);
+      const run = (reason: string) => api.organisations.remove.mutate({ name, reason });
       steps.push({ sign: '-', path: ['organisations', name], lines: [], run });
     }
     return steps;
   },
 };
 
-export function knownOrganisation(planning: Planning, name: string, path: Path): string | null {
-  if (planning.will.organisations.has(name)) return name;
-  planning.problem(path, `there is no organisation ${name}: add it under organisations`);
+export function knownOrganisation(context: PlanContext, name: string, path: Path): string | null {
+  if (context.planned.organisations.has(name)) return name;
+  context.problem(path, `there is no organisation ${name}: add it under organisations`);
   return null;
 }
 
 const domainSchema = z
   .strictObject({
     organisation: z.string(),
-    language: fieldOf<string>('people.setDomainLanguage', 'language'),
-    recipients: fieldOf<string>('people.setRecipientCheck', 'check'),
+    language: inputSchema('people.setDomainLanguage', 'language'),
+    recipients: inputSchema('people.setRecipientCheck', 'check'),
     published: z.boolean(),
   })
   .partial();
 type Domain = z.infer<typeof domainSchema>;
 
-async function presentDomains(gateway: Gateway): Promise<Map<string, Domain>> {
-  const rows = await gateway.query<MailDomainRow[]>('people.domains');
+async function currentDomains(api: Api): Promise<Map<string, Domain>> {
+  const rows = await api.people.domains.query();
   return new Map(
     rows.map(({ domain, organisation = FIRST_ORGANISATION, language, recipientCheck, published }) => [
       domain,
@@ -81,62 +80,65 @@ async function presentDomains(gateway: Gateway): Promise<Map<string, Domain>> {
 }
 
 async function setDomain(
-  gateway: Gateway,
+  api: Api,
   domain: string,
-  present: Domain | undefined,
-  wanted: Domain,
+  current: Domain | undefined,
+  desired: Domain,
   reason: string,
 ): Promise<void> {
-  const { organisation, language, recipients: check, published } = wanted;
-  const differs = (key: keyof Domain): boolean => wanted[key] !== undefined && wanted[key] !== present?.[key];
-  if (!present) await gateway.change('people.addDomain', { domain, organisation, reason });
-  else if (differs('organisation'))
-    await gateway.change('organisations.giveDomain', { domain, organisation, reason });
-  if (differs('language')) await gateway.change('people.setDomainLanguage', { domain, language, reason });
-  if (differs('recipients')) await gateway.change('people.setRecipientCheck', { domain, check, reason });
-  if (differs('published')) await gateway.change('people.setPublished', { domain, published, reason });
+  const { organisation, language, recipients: check, published } = desired;
+  if (!current) await api.people.addDomain.mutate({ domain, organisation, reason });
+  else if (organisation !== undefined && organisation !== current.organisation)
+    await api.organisations.giveDomain.mutate({ domain, organisation, reason });
+  if (language !== undefined && language !== current?.language)
+    await api.people.setDomainLanguage.mutate({ domain, language, reason });
+  if (check !== undefined && check !== current?.recipients)
+    await api.people.setRecipientCheck.mutate({ domain, check, reason });
+  if (published !== undefined && published !== current?.published)
+    await api.people.setPublished.mutate({ domain, published, reason });
 }
 
 export const domainsSection: Section = {
   name: 'domains',
-  present: async (gateway) => Object.fromEntries(await presentDomains(gateway)),
-  async plan(given, planning) {
-    const { gateway, will } = planning;
-    const all = await presentDomains(gateway);
-    const nameOf = (written: string, path: Path): string | null => {
-      const domain = canonicalDomain(written);
-      if (domain !== null && fieldOf('people.addDomain', 'domain').safeParse(domain).success) return domain;
-      planning.problem(path, `'${written}' is not a domain name`);
+  current: async (api) => Object.fromEntries(await currentDomains(api)),
+  async plan(input, context) {
+    const { api, planned } = context;
+    const all = await currentDomains(api);
+    const parseName = (rawName: string, path: Path): string | null => {
+      const domain = canonicalDomain(rawName);
+      if (domain !== null && inputSchema('people.addDomain', 'domain').safeParse(domain).success)
+        return domain;
+      context.problem(path, `'${rawName}' is not a domain name`);
       return null;
     };
-    const entries = entriesOf(planning, given, { section: 'domains', nameOf, schema: domainSchema });
+    const entries = parseEntries(context, input, { section: 'domains', parseName, schema: domainSchema });
     const steps: Step[] = [];
-    for (const [domain, { path, wanted = {} }] of entries) {
-      const present = all.get(domain);
-      const after = { ...present, ...wanted };
-      if (wanted.organisation !== undefined)
-        knownOrganisation(planning, wanted.organisation, [...path, 'organisation']);
-      will.domains.set(domain, after.organisation ?? FIRST_ORGANISATION);
-      if (present && present.published === undefined && wanted.published !== undefined) {
-        planning.doubt([...path, 'published'], 'left as it is: this gateway has no key server');
+    for (const [domain, { path, desired = {} }] of entries) {
+      const current = all.get(domain);
+      const after = { ...current, ...desired };
+      if (desired.organisation !== undefined)
+        knownOrganisation(context, desired.organisation, [...path, 'organisation']);
+      planned.domains.set(domain, after.organisation ?? FIRST_ORGANISATION);
+      if (current && current.published === undefined && desired.published !== undefined) {
+        context.warn([...path, 'published'], 'left unchanged: this gateway has no key server');
         delete after.published;
       }
-      const lines = difference(present ?? {}, after);
-      if (present && lines.length === 0) continue;
+      const lines = diff(current ?? {}, after);
+      if (current && lines.length === 0) continue;
       steps.push({
-        sign: present ? '~' : '+',
+        sign: current ? '~' : '+',
         path,
         lines,
-        run: (reason) => setDomain(gateway, domain, present, after, reason),
+        run: (reason) => setDomain(api, domain, current, after, reason),
       });
     }
-    for (const domain of surplus(planning, 'domains', all.keys(), entries)) {
-      will.domains.delete(domain);
-      const run = (reason: string) => gateway.change('people.removeDomain', { domain, reason });
+    for (const domain of namesToPrune(context, 'domains', all.keys(), entries)) {
+      planned.domains.delete(domain);
+      const run = (reason: string) => api.people.removeDomain.mutate({ domain, reason });
       steps.push({
         sign: '-',
         path: ['domains', domain],
-        lines: ['mail for it is no longer accepted from outside'],
+        lines: ['incoming mail for it is no longer accepted'],
         run,
       });
     }

@@ -1,59 +1,58 @@
-/** Custom roles and operators in the file of `sealgate apply`. */
+/** Custom roles and operators in the `sealgate apply` file. */
+
 import { z } from 'zod';
 import { isRole, ROLES } from '#domain/admin/operators/role.ts';
-import type { OperatorRow } from '#node/admin/features/access/operators/operators-service.ts';
-import type { OwnRoleRow } from '#node/admin/features/access/roles/roles-service.ts';
-import { difference } from './difference.ts';
+import type { Api } from '#node/admin/client/api.ts';
+import { diff } from './diff.ts';
 import { knownOrganisation } from './domain-sections.ts';
 import {
-  checked,
-  entriesOf,
-  fieldOf,
-  type Gateway,
+  inputSchema,
+  namesToPrune,
   type Path,
-  type Planning,
+  type PlanContext,
+  parseEntries,
   type Section,
   type Step,
-  surplus,
+  validate,
 } from './section.ts';
 
 const sorted = (words: readonly string[]): string[] => [...new Set(words)].sort();
 
-export async function presentRoles(gateway: Gateway): Promise<Map<string, string[]>> {
-  const { roles } = await gateway.query<{ roles: OwnRoleRow[] }>('roles.list');
+export async function currentRoles(api: Api): Promise<Map<string, string[]>> {
+  const { roles } = await api.roles.list.query();
   return new Map(roles.map(({ name, permissions }) => [name, sorted(permissions)]));
 }
 
 export const rolesSection: Section = {
   name: 'roles',
-  present: async (gateway) => Object.fromEntries(await presentRoles(gateway)),
-  async plan(given, planning) {
-    const { gateway, will } = planning;
-    const all = await presentRoles(gateway);
-    const nameOf = (written: string, path: Path): string | null => {
-      if (isRole(written)) planning.problem(path, 'this is one of the seven roles, which cannot be changed');
-      return checked(planning, path, fieldOf<string>('roles.set', 'name'), written) ?? null;
+  current: async (api) => Object.fromEntries(await currentRoles(api)),
+  async plan(input, context) {
+    const { api, planned } = context;
+    const all = await currentRoles(api);
+    const parseName = (rawName: string, path: Path): string | null => {
+      if (isRole(rawName)) context.problem(path, 'this is a built-in role, which cannot be changed');
+      return validate(context, path, inputSchema('roles.set', 'name'), rawName) ?? null;
     };
-    const entries = entriesOf(planning, given, {
+    const entries = parseEntries(context, input, {
       section: 'roles',
-      nameOf,
-      schema: fieldOf<string[]>('roles.set', 'permissions'),
+      parseName,
+      schema: inputSchema('roles.set', 'permissions'),
     });
     const steps: Step[] = [];
-    for (const [name, { path, wanted = [] }] of entries) {
-      will.roles.add(name);
-      const permissions = sorted(wanted);
-      const lines = difference(all.get(name) ?? [], permissions);
-      const run = (reason: string) => gateway.change('roles.set', { name, permissions, reason });
+    for (const [name, { path, desired = [] }] of entries) {
+      planned.roles.add(name);
+      const permissions = sorted(desired);
+      const lines = diff(all.get(name) ?? [], permissions);
+      const run = (reason: string) => api.roles.set.mutate({ name, permissions, reason });
       if (lines.length > 0) steps.push({ sign: all.has(name) ? '~' : '+', path, lines, run });
     }
-    for (const name of surplus(planning, 'roles', all.keys(), entries)) {
-      will.roles.delete(name);
+    for (const name of namesToPrune(context, 'roles', all.keys(), entries)) {
+      planned.roles.delete(name);
       steps.push({
         sign: '-',
         path: ['roles', name],
         lines: [],
-        run: (reason) => gateway.change('roles.remove', { name, reason }),
+        run: (reason) => api.roles.remove.mutate({ name, reason }),
       });
     }
     return steps;
@@ -62,21 +61,21 @@ export const rolesSection: Section = {
 
 interface Operator {
   readonly name: string;
-  /** Of the seven, and custom ones. */
+  /** Built-in and custom roles. */
   readonly roles: readonly string[];
   readonly organisation: string | null;
   readonly enabled: boolean;
 }
 
 const operatorSchema = z.strictObject({
-  name: fieldOf<string>('operators.create', 'name').exactOptional(),
+  name: inputSchema('operators.create', 'name').exactOptional(),
   roles: z.array(z.string()).min(1).transform(sorted),
   organisation: z.string().nullable().exactOptional(),
   enabled: z.boolean().exactOptional(),
 });
 
-async function presentOperators(gateway: Gateway): Promise<Map<string, Operator>> {
-  const rows = await gateway.query<OperatorRow[]>('operators.list');
+async function currentOperators(api: Api): Promise<Map<string, Operator>> {
+  const rows = await api.operators.list.query();
   return new Map(
     rows.map(({ id, name, roles, ownRoles = [], organisation, enabled }) => [
       id,
@@ -89,82 +88,82 @@ const isAdministrator = ({ roles, organisation, enabled }: Operator): boolean =>
   enabled && organisation === null && roles.includes('administrator');
 const ownRolesOf = ({ roles }: Operator): string[] => roles.filter((role) => !isRole(role));
 
-/** What takes rights away comes first, so that nobody has more in between than before or after. */
+/** Restrictions come first, so that the operator never has more rights in between than before or after. */
 async function setOperator(
-  gateway: Gateway,
+  api: Api,
   id: string,
-  present: Operator | undefined,
+  current: Operator | undefined,
   after: Operator,
   reason: string,
 ): Promise<string | null> {
   const { name, organisation, enabled } = after;
   const roles = { roles: after.roles.filter(isRole), ownRoles: ownRolesOf(after) };
-  const setEnabled = () => gateway.change('operators.setEnabled', { id, enabled, reason });
-  const setScope = () => gateway.change('operators.setScope', { id, organisation, reason });
-  if (!present) {
+  const setEnabled = () => api.operators.setEnabled.mutate({ id, enabled, reason });
+  const setScope = () => api.operators.setScope.mutate({ id, organisation, reason });
+  if (!current) {
     const input = { id, name, ...roles, organisation: organisation ?? undefined, reason };
-    const { password } = await gateway.change<{ password: string }>('operators.create', input);
+    const { password } = await api.operators.create.mutate(input);
     if (!enabled) await setEnabled();
     return `password of ${id}, shown only now: ${password}`;
   }
   if (!enabled) await setEnabled();
   if (organisation !== null) await setScope();
-  if (present.roles.join() !== after.roles.join())
-    await gateway.change('operators.setRoles', { id, ...roles, reason });
+  if (current.roles.join() !== after.roles.join())
+    await api.operators.setRoles.mutate({ id, ...roles, reason });
   if (organisation === null) await setScope();
   if (enabled) await setEnabled();
   return null;
 }
 
-function checkOperator(planning: Planning, path: Path, after: Operator): void {
-  if (after.organisation !== null) knownOrganisation(planning, after.organisation, [...path, 'organisation']);
-  const known = [...ROLES, ...planning.will.roles];
+function checkOperator(context: PlanContext, path: Path, after: Operator): void {
+  if (after.organisation !== null) knownOrganisation(context, after.organisation, [...path, 'organisation']);
+  const known = [...ROLES, ...context.planned.roles];
   for (const role of after.roles.filter((one) => !known.includes(one)))
-    planning.problem([...path, 'roles'], `'${role}' is none of ${known.join(', ')}`);
+    context.problem([...path, 'roles'], `'${role}' is not one of ${known.join(', ')}`);
 }
 
 export const operatorsSection: Section = {
   name: 'operators',
-  present: async (gateway) => Object.fromEntries(await presentOperators(gateway)),
-  async plan(given, planning) {
-    const { gateway, will } = planning;
-    const all = await presentOperators(gateway);
-    const nameOf = (written: string, path: Path) =>
-      checked(planning, path, fieldOf<string>('operators.create', 'id'), written) ?? null;
-    const entries = entriesOf(planning, given, { section: 'operators', nameOf, schema: operatorSchema });
+  current: async (api) => Object.fromEntries(await currentOperators(api)),
+  async plan(input, context) {
+    const { api, planned } = context;
+    const all = await currentOperators(api);
+    const parseName = (rawName: string, path: Path) =>
+      validate(context, path, inputSchema('operators.create', 'id'), rawName) ?? null;
+    const entries = parseEntries(context, input, { section: 'operators', parseName, schema: operatorSchema });
     const result = new Map(all);
     const steps: Step[] = [];
-    for (const [id, { path, wanted }] of entries) {
-      if (!wanted) continue;
-      const present = all.get(id);
-      const name = present?.name ?? wanted.name ?? '';
-      if (name !== (wanted.name ?? name))
-        planning.doubt([...path, 'name'], `stays '${name}': a name cannot be changed`);
-      const after: Operator = { organisation: null, enabled: true, ...present, ...wanted, name };
-      if (!after.enabled && wanted.enabled === undefined)
-        planning.doubt(path, 'stays disabled; write `enabled: true` to change that');
-      checkOperator(planning, path, after);
+    for (const [id, { path, desired }] of entries) {
+      if (!desired) continue;
+      const current = all.get(id);
+      const name = current?.name ?? desired.name ?? '';
+      if (name !== (desired.name ?? name))
+        context.warn([...path, 'name'], `stays '${name}': a name cannot be changed`);
+      const after: Operator = { organisation: null, enabled: true, ...current, ...desired, name };
+      if (!after.enabled && desired.enabled === undefined)
+        context.warn(path, 'stays disabled; write `enabled: true` to change that');
+      checkOperator(context, path, after);
       result.set(id, after);
-      will.operators.set(id, { organisation: after.organisation, ownRoles: ownRolesOf(after) });
-      const lines = difference(present ?? {}, after);
+      planned.operators.set(id, { organisation: after.organisation, ownRoles: ownRolesOf(after) });
+      const lines = diff(current ?? {}, after);
       if (lines.length === 0) continue;
-      const run = (reason: string) => setOperator(gateway, id, present, after, reason);
-      // The new administrator is there before the old one goes.
-      steps[isAdministrator(after) ? 'unshift' : 'push']({ sign: present ? '~' : '+', path, lines, run });
+      const run = (reason: string) => setOperator(api, id, current, after, reason);
+      // A new administrator is added before the old one is removed.
+      steps[isAdministrator(after) ? 'unshift' : 'push']({ sign: current ? '~' : '+', path, lines, run });
     }
     const enabled = [...all].filter(([, operator]) => operator.enabled).map(([id]) => id);
-    for (const id of surplus(planning, 'operators', enabled, entries)) {
+    for (const id of namesToPrune(context, 'operators', enabled, entries)) {
       result.delete(id);
-      const run = (reason: string) => gateway.change('operators.setEnabled', { id, enabled: false, reason });
+      const run = (reason: string) => api.operators.setEnabled.mutate({ id, enabled: false, reason });
       steps.push({
         sign: '-',
         path: ['operators', id],
-        lines: ['is disabled, which ends its tokens; the name stays in the log'],
+        lines: ['is disabled, which invalidates their tokens; the name stays in the log'],
         run,
       });
     }
     if (![...result.values()].some(isAdministrator))
-      planning.problem(['operators'], 'no administrator of the whole gateway would be left: name one');
+      context.problem(['operators'], 'no administrator of the whole gateway would be left: name one');
     return steps;
   },
 };

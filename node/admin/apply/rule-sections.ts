@@ -1,4 +1,4 @@
-/** Rule books, connection rules and limits in the file of `sealgate apply`. */
+/** Rule sets, connection rules and limits in the `sealgate apply` file. */
 
 import { z } from 'zod';
 import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
@@ -6,139 +6,133 @@ import { coverageGaps, describeGap } from '#domain/policy/coverage.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
-import type {
-  ConnectionRulesChangeResult,
-  ConnectionRulesState,
-} from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import type { RuleBookState } from '#node/admin/features/policy/rules/policy-types.ts';
-import type { RuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
-import { difference, type Mapping, overlaid } from './difference.ts';
+import type { Api } from '#node/admin/client/api.ts';
+import type { ConnectionRulesChangeResult } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import { diff, type Mapping, merge } from './diff.ts';
 import { knownOrganisation } from './domain-sections.ts';
 import {
-  checked,
-  entriesOf,
-  fieldOf,
-  type Gateway,
+  inputSchema,
+  namesToPrune,
   type Path,
-  type Planning,
-  refuseLoss,
+  type PlanContext,
+  parseEntries,
+  rejectLostEntries,
   type Section,
   type Step,
-  surplus,
+  validate,
 } from './section.ts';
 
 const within = (path: Path, dotted: string): Path => [...path, ...dotted.split('.').filter(Boolean)];
-const stateOf = (gateway: Gateway, organisation?: string) =>
-  gateway.query<RuleBookState>('policy.state', { organisation });
-const organisationsOf = (gateway: Gateway) => gateway.query<OrganisationRow[]>('organisations.list');
+const policyState = (api: Api, organisation?: string) => api.policy.state.query({ organisation });
+const listOrganisations = (api: Api) => api.organisations.list.query();
 
-async function planBook(
-  planning: Planning,
+async function planRules(
+  context: PlanContext,
   path: Path,
-  given: unknown,
+  input: unknown,
   organisation?: string,
 ): Promise<Step[]> {
-  const { gateway } = planning;
-  const read = parseRuleSet(given);
+  const { api } = context;
+  const read = parseRuleSet(input);
   if ('problems' in read) {
-    for (const problem of read.problems) planning.problem(within(path, problem.path), problem.message);
+    for (const problem of read.problems) context.problem(within(path, problem.path), problem.message);
     return [];
   }
   const { book } = read;
   const isNew =
-    organisation !== undefined && !(await organisationsOf(gateway)).some(({ name }) => name === organisation);
-  const state = isNew ? null : await stateOf(gateway, organisation);
-  const present = state?.published?.book ?? DEFAULT_RULE_SET;
-  const lines = difference(present, book);
-  if (state?.isCommon) lines.push('~ rules of its own, in place of the common ones');
+    organisation !== undefined && !(await listOrganisations(api)).some(({ name }) => name === organisation);
+  const state = isNew ? null : await policyState(api, organisation);
+  const current = state?.published?.book ?? DEFAULT_RULE_SET;
+  const lines = diff(current, book);
+  if (state?.isCommon) lines.push('~ its own rules instead of the common ones');
   if (lines.length === 0) return [];
-  if (!isNew) refuseLoss(planning, [...path, 'rules'], present.rules, book.rules);
+  if (!isNew) rejectLostEntries(context, [...path, 'rules'], current.rules, book.rules);
   const draft = state?.draft ?? null;
-  if (draft && difference(draft.book, book).length > 0)
-    planning.problem(path, `${draft.by} has saved another draft: publish it, or run sealgate policy discard`);
-  // The gateway knows the groups and attributes of people, too.
-  const { doubts } = await gateway.change<RuleSource>('policy.checkSource', { source: JSON.stringify(book) });
-  for (const doubt of doubts) planning.doubt(within(path, doubt.path), doubt.message);
-  for (const gap of coverageGaps(book)) planning.doubt(path, describeGap(gap));
+  if (draft && diff(draft.book, book).length > 0)
+    context.problem(path, `${draft.by} has saved another draft: publish it, or run sealgate policy discard`);
+  // Only the gateway can check user groups and attributes.
+  const { doubts } = await api.policy.checkSource.mutate({ source: JSON.stringify(book) });
+  for (const warning of doubts) context.warn(within(path, warning.path), warning.message);
+  for (const gap of coverageGaps(book)) context.warn(path, describeGap(gap));
   const run = async (reason: string): Promise<void> => {
-    const { version } = state ?? (await stateOf(gateway, organisation));
-    // A draft that is there waits for a second person, whose approval is for that version.
-    if (!draft) await gateway.change('policy.saveDraft', { organisation, book, version, reason });
-    const saved = await stateOf(gateway, organisation);
-    if (difference(saved.draft?.book, book).length > 0)
-      throw new CommandFailed('Somebody else has changed the draft meanwhile.');
-    await gateway.change('policy.publish', { organisation, version: saved.version, reason });
+    const { version } = state ?? (await policyState(api, organisation));
+    // An existing draft may await four-eyes approval, which is tied to its version.
+    if (!draft) await api.policy.saveDraft.mutate({ organisation, book, version, reason });
+    const saved = await policyState(api, organisation);
+    if (diff(saved.draft?.book, book).length > 0)
+      throw new CommandFailed('Someone else has changed the draft in the meantime.');
+    await api.policy.publish.mutate({ organisation, version: saved.version, reason });
   };
   return [{ sign: '~', path, lines, run }];
 }
 
 export const ruleBookSection: Section = {
   name: 'ruleBook',
-  present: async (gateway) => (await stateOf(gateway)).published?.book ?? DEFAULT_RULE_SET,
-  plan: (given, planning) => planBook(planning, ['ruleBook'], given),
+  current: async (api) => (await policyState(api)).published?.book ?? DEFAULT_RULE_SET,
+  plan: (input, context) => planRules(context, ['ruleBook'], input),
 };
 
 export const organisationRuleBooksSection: Section = {
   name: 'organisationRuleBooks',
-  async present(gateway) {
+  async current(api) {
     const books: Record<string, unknown> = {};
-    for (const { name, ownRules } of await organisationsOf(gateway))
-      if (ownRules) books[name] = (await stateOf(gateway, name)).published?.book;
+    for (const { name, ownRules } of await listOrganisations(api))
+      if (ownRules) books[name] = (await policyState(api, name)).published?.book;
     return books;
   },
-  async plan(given, planning) {
-    const nameOf = (written: string, path: Path) => knownOrganisation(planning, written, path);
-    const entries = entriesOf(planning, given, {
+  async plan(input, context) {
+    const parseName = (rawName: string, path: Path) => knownOrganisation(context, rawName, path);
+    const entries = parseEntries(context, input, {
       section: 'organisationRuleBooks',
-      nameOf,
+      parseName,
       schema: z.unknown(),
     });
     const steps: Step[] = [];
-    for (const [name, { path, wanted }] of entries)
-      steps.push(...(await planBook(planning, path, wanted, name)));
+    for (const [name, { path, desired }] of entries)
+      steps.push(...(await planRules(context, path, desired, name)));
     return steps;
   },
 };
 
-const doorOf = (gateway: Gateway) => gateway.query<ConnectionRulesState>('door.state');
+const connectionState = (api: Api) => api.door.state.query(); // legacy name
 
-function objections({ problems, missed }: ConnectionRulesChangeResult): string[] {
-  const force = 'To set these rules anyway: sealgate door set --anyway';
+function listObjections({ problems, missed }: ConnectionRulesChangeResult): string[] {
+  const force = 'To set these rules anyway: sealgate connection-rules set --force';
   return [
     ...problems.map(({ message }) => message),
     ...missed.map(
       ({ rule, peer }) =>
-        `the rule '${rule}' would have refused mail of the last 7 days from ${peer}. ${force}`,
+        `the rule '${rule}' would have rejected mail from ${peer} in the last 7 days. ${force}`,
     ),
   ];
 }
 
 export const connectionRulesSection: Section = {
   name: 'connectionRules',
-  present: async (gateway) => (await doorOf(gateway)).rules,
-  async plan(given, planning) {
-    const { gateway } = planning;
+  current: async (api) => (await connectionState(api)).rules,
+  async plan(input, context) {
+    const { api } = context;
     const path = ['connectionRules'];
-    const read = readConnectionRules(given);
+    const read = readConnectionRules(input);
     if ('problems' in read) {
-      for (const problem of read.problems) planning.problem(within(path, problem.path), problem.message);
+      for (const problem of read.problems) context.problem(within(path, problem.path), problem.message);
       return [];
     }
-    const { rules, version } = await doorOf(gateway);
-    const lines = difference(rules, read.rules);
+    const { rules, version } = await connectionState(api);
+    const lines = diff(rules, read.rules);
     if (lines.length === 0) return [];
-    refuseLoss(planning, path, rules, read.rules);
+    rejectLostEntries(context, path, rules, read.rules);
     const set = async (reason: string, dryRun: boolean): Promise<string[]> =>
-      objections(
-        await gateway.change<ConnectionRulesChangeResult>('door.setRules', {
-          source: JSON.stringify(given),
+      listObjections(
+        await api.door.setRules.mutate({
+          // legacy name
+          source: JSON.stringify(input),
           version,
           dryRun,
           reason,
         }),
       );
-    for (const objection of await set('dry run', true)) planning.problem(path, objection);
+    for (const objection of await set('dry run', true)) context.problem(path, objection);
     const run = async (reason: string): Promise<void> => {
       const [objection] = await set(reason, false);
       if (objection !== undefined) throw new CommandFailed(objection);
@@ -147,9 +141,9 @@ export const connectionRulesSection: Section = {
   },
 };
 
-/** Those that the log sets; the others are as `sealgate.yaml` has them. */
-async function presentLimits(gateway: Gateway): Promise<Mapping> {
-  const { limits } = await doorOf(gateway);
+/** Only the limits set in the event log. The others come from `sealgate.yaml`. */
+async function currentLimits(api: Api): Promise<Mapping> {
+  const { limits } = await connectionState(api);
   return Object.fromEntries(
     limits.filter(({ from }) => from === 'log').map(({ name, value }) => [name, value]),
   );
@@ -157,31 +151,26 @@ async function presentLimits(gateway: Gateway): Promise<Mapping> {
 
 export const connectionLimitsSection: Section = {
   name: 'connectionLimits',
-  present: presentLimits,
-  async plan(given, planning) {
-    const { gateway } = planning;
+  current: currentLimits,
+  async plan(input, context) {
+    const { api } = context;
     const path = ['connectionLimits'];
-    const present = await presentLimits(gateway);
-    const all = checked(
-      planning,
-      path,
-      fieldOf<Mapping>('door.setLimits', 'limits'),
-      overlaid(present, given),
-    );
+    const current = await currentLimits(api);
+    const all = validate(context, path, inputSchema('door.setLimits', 'limits'), merge(current, input));
     if (!all) return [];
-    const dropped = surplus(
-      planning,
+    const dropped = namesToPrune(
+      context,
       'connectionLimits',
-      Object.keys(present),
-      new Set(Object.keys(given as Mapping)),
+      Object.keys(current),
+      new Set(Object.keys(input as Mapping)),
     );
     const limits = { ...all, ...Object.fromEntries(dropped.map((name) => [name, null])) };
-    const lines = difference(
-      present,
+    const lines = diff(
+      current,
       Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== null)),
     );
     return lines.length === 0
       ? []
-      : [{ sign: '~', path, lines, run: (reason) => gateway.change('door.setLimits', { limits, reason }) }];
+      : [{ sign: '~', path, lines, run: (reason) => api.door.setLimits.mutate({ limits, reason }) }]; // legacy name
   },
 };

@@ -1,15 +1,11 @@
-/** One part of the file of `sealgate apply`: how it is read from a gateway, and which steps lead to what the file says. */
+/** A section of the `sealgate apply` file: how to export it from a gateway, and how to plan the steps that make the gateway match it. */
+
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
+import type { Api, Input, ProcedureName } from '#node/admin/client/api.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
-import { isMapping } from './difference.ts';
-
-/** The running gateway. Both reject with a text for people. */
-export interface Gateway {
-  query<T>(procedure: string, input?: unknown): Promise<T>;
-  change<T>(procedure: string, input: unknown): Promise<T>;
-}
+import { isMapping } from './diff.ts';
 
 export type Path = readonly (string | number)[];
 
@@ -17,20 +13,20 @@ export interface Step {
   readonly sign: '+' | '~' | '-';
   readonly path: Path;
   readonly lines: readonly string[];
-  /** Resolves with a text if the operator has to be told something. */
+  /** A string result is shown to the operator. */
   run(reason: string): Promise<unknown>;
 }
 
-/** What the sections share while they look at the file, one after the other. Nothing is changed meanwhile. */
-export interface Planning {
-  readonly gateway: Gateway;
+/** Shared by the sections, which are planned in order. Planning changes nothing. */
+export interface PlanContext {
+  readonly api: Api;
   readonly prune: boolean;
-  /** Where the file lies; it may name others. */
+  /** The directory of the file; paths in the file are relative to it. */
   readonly folder: string;
-  /** As they will be after the sections before. */
-  readonly will: {
+  /** The state once the earlier sections are applied. */
+  readonly planned: {
     readonly organisations: Set<string>;
-    /** With its organisation. */
+    /** Domain → organisation. */
     readonly domains: Map<string, string>;
     readonly roles: Set<string>;
     readonly operators: Map<
@@ -39,30 +35,33 @@ export interface Planning {
     >;
     hasWebmail: boolean;
   };
-  /** Keeps the whole file from being applied. */
+  /** Prevents the whole file from being applied. */
   problem(path: Path, message: string): void;
-  /** Is told, and stops nothing. */
-  doubt(path: Path, message: string): void;
+  /** Reported, but does not prevent anything. */
+  warn(path: Path, message: string): void;
 }
 
 export interface Section {
   readonly name: string;
-  /** As the file would say it. */
-  present(gateway: Gateway): Promise<unknown>;
-  plan(given: unknown, planning: Planning): Promise<readonly Step[]>;
+  /** The gateway's current state, in the format of the file. */
+  current(api: Api): Promise<unknown>;
+  plan(input: unknown, context: PlanContext): Promise<readonly Step[]>;
 }
 
-/** The schema with which the gateway will check this field. */
-export function fieldOf<T = unknown>(procedure: string, field: string): z.ZodType<T> {
+/** The schema that the gateway validates this input field with. */
+export function inputSchema<Name extends ProcedureName, Field extends keyof Input<Name> & string>(
+  procedure: Name,
+  field: Field,
+) {
   const input = ADMIN_PROCEDURES.find(({ name }) => name === procedure)?.input;
   const schema: unknown = input instanceof z.ZodObject ? input.shape[field] : undefined;
   if (schema === undefined) throw new Error(`${procedure} has no field ${field}`);
-  return schema as z.ZodType<T>;
+  return schema as z.ZodType<Input<Name>[Field]>;
 }
 
-/** Undefined: the problems are told. */
-export function checked<T>(
-  planning: Planning,
+/** Returns undefined after reporting the problems. */
+export function validate<T>(
+  context: PlanContext,
   path: Path,
   schema: z.ZodType<T>,
   value: unknown,
@@ -70,72 +69,72 @@ export function checked<T>(
   const read = schema.safeParse(value);
   if (read.success) return read.data;
   for (const issue of read.error.issues) {
-    const there = issue.path.reduce(
+    const actual = issue.path.reduce(
       (inner, step) => (inner as Record<PropertyKey, unknown> | null)?.[step],
       value,
     );
     const key = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
-    planning.problem([...path, ...issue.path.map(String), ...key], valueProblem(issue, there));
+    context.problem([...path, ...issue.path.map(String), ...key], valueProblem(issue, actual));
   }
   return undefined;
 }
 
-interface Entries<Wanted> {
+interface Entries<Value> {
   readonly section: string;
-  /** The name as the gateway has it; null: it is none, and this is told. */
-  nameOf(written: string, path: Path): string | null;
-  readonly schema: z.ZodType<Wanted>;
+  /** Returns the canonical name, or null after reporting an invalid one. */
+  parseName(rawName: string, path: Path): string | null;
+  readonly schema: z.ZodType<Value>;
 }
 
-/** The entries of a section that has names with values below; one without values has none. `written` is its name in the file. */
-export function entriesOf<Wanted>(
-  planning: Planning,
-  given: unknown,
-  { section, nameOf, schema }: Entries<Wanted>,
-): Map<string, { readonly path: Path; readonly wanted: Wanted | undefined }> {
-  const entries = new Map<string, { path: Path; wanted: Wanted | undefined }>();
-  if (!isMapping(given))
-    planning.problem([section], 'names with values below are expected; write {} for none');
-  for (const [written, value] of Object.entries(isMapping(given) ? given : {})) {
-    const path = [section, written];
-    const name = nameOf(written, path);
+/** Parses a section that maps names to values. An entry without a value counts as an empty mapping. */
+export function parseEntries<Value>(
+  context: PlanContext,
+  input: unknown,
+  { section, parseName, schema }: Entries<Value>,
+): Map<string, { readonly path: Path; readonly desired: Value | undefined }> {
+  const entries = new Map<string, { path: Path; desired: Value | undefined }>();
+  if (!isMapping(input))
+    context.problem([section], 'expected a mapping of names to values; write {} for none');
+  for (const [rawName, value] of Object.entries(isMapping(input) ? input : {})) {
+    const path = [section, rawName];
+    const name = parseName(rawName, path);
     if (name === null) continue;
-    if (entries.has(name)) planning.problem(path, `${name} stands here twice`);
-    entries.set(name, { path, wanted: checked(planning, path, schema, value ?? {}) });
+    if (entries.has(name)) context.problem(path, `${name} is listed twice`);
+    entries.set(name, { path, desired: validate(context, path, schema, value ?? {}) });
   }
   return entries;
 }
 
-/** What the gateway has and the file has not: removed with `--prune`, else only told. */
-export function surplus(
-  planning: Planning,
+/** The names that the gateway has and the file lacks. Without `--prune` they are only reported, and none is returned. */
+export function namesToPrune(
+  context: PlanContext,
   section: string,
-  present: Iterable<string>,
+  current: Iterable<string>,
   named: { has(name: string): boolean },
 ): string[] {
-  const names = [...present].filter((name) => !named.has(name));
-  if (planning.prune || names.length === 0) return names;
-  planning.doubt([section], `not in the file, and kept without --prune: ${names.join(', ')}`);
+  const names = [...current].filter((name) => !named.has(name));
+  if (context.prune || names.length === 0) return names;
+  context.warn([section], `not in the file, and kept without --prune: ${names.join(', ')}`);
   return [];
 }
 
-/** A list with an order is replaced as a whole, so it cannot keep what the file lacks. */
-export function refuseLoss(
-  planning: Planning,
+/** An ordered list is replaced as a whole, so entries that the file lacks would be lost. */
+export function rejectLostEntries(
+  context: PlanContext,
   path: Path,
-  present: readonly { name: string }[],
-  wanted: readonly { name: string }[],
+  current: readonly { name: string }[],
+  desired: readonly { name: string }[],
 ): void {
-  const lost = present
-    .filter(({ name }) => !wanted.some((one) => one.name === name))
+  const lost = current
+    .filter(({ name }) => !desired.some((one) => one.name === name))
     .map(({ name }) => `'${name}'`);
-  if (lost.length > 0 && !planning.prune)
-    planning.problem(path, `this would remove ${lost.join(', ')}: add it to the file, or give --prune`);
+  if (lost.length > 0 && !context.prune)
+    context.problem(path, `this would remove ${lost.join(', ')}: add it to the file, or give --prune`);
 }
 
-export function ownDomain(planning: Planning, written: string, path: Path): string | null {
-  const domain = canonicalDomain(written);
-  if (domain !== null && planning.will.domains.has(domain)) return domain;
-  planning.problem(path, `${written} is not one of our mail domains: add it under domains`);
+export function ownDomain(context: PlanContext, rawName: string, path: Path): string | null {
+  const domain = canonicalDomain(rawName);
+  if (domain !== null && context.planned.domains.has(domain)) return domain;
+  context.problem(path, `${rawName} is not one of your mail domains: add it under domains`);
   return null;
 }

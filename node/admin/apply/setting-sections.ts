@@ -1,224 +1,227 @@
-/** The plain settings in the file of `sealgate apply`: one value for the gateway, or one for each mail domain. */
+/** The plain settings in the `sealgate apply` file: one value for the gateway, or one for each mail domain. */
+
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
-import type { MailChecks } from '#domain/mail/dkim/mail-checks.ts';
-import type { DigestSettings } from '#domain/mail/held-digest.ts';
 import {
   ALL_DOMAINS,
   type NoticeTemplate,
   noticeProblems,
 } from '#domain/partners/notices/notice-template.ts';
-import { type PdfPolicy, pdfPolicyDecider, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
-import { type WebmailPolicy, webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
-import type { CertificateProfile } from '#domain/pki/certificates/certificate-profile.ts';
-import type { Seats } from '#domain/users/seats.ts';
-import type { ConnectionRulesState } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import type { ProfileRow } from '#node/admin/features/pki/authorities/issuance-service.ts';
+import { pdfPolicyDecider, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
+import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
+import type { Api, Input } from '#node/admin/client/api.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
-import { difference, overlaid } from './difference.ts';
+import { diff, merge } from './diff.ts';
 import {
-  checked,
-  entriesOf,
-  fieldOf,
-  type Gateway,
+  inputSchema,
+  namesToPrune,
   ownDomain,
   type Path,
-  type Planning,
+  type PlanContext,
+  parseEntries,
   type Section,
   type Step,
-  surplus,
+  validate,
 } from './section.ts';
 
 interface Setting<Value> {
   readonly name: string;
   readonly schema: z.ZodType<Value>;
-  present(gateway: Gateway): Promise<Value>;
-  /** What the gateway would refuse beyond the schema. */
-  check?(value: Value, planning: Planning, path: Path): void | Promise<void>;
-  set(gateway: Gateway, value: Value, reason: string): Promise<unknown>;
+  current(api: Api): Promise<Value>;
+  /** Checks that the gateway makes in addition to the schema. */
+  check?(value: Value, context: PlanContext, path: Path): void | Promise<void>;
+  set(api: Api, value: Value, reason: string): Promise<unknown>;
 }
 
-/** Fields that the file does not name stay as they are. */
-function setting<Value>({ name, schema, present, check, set }: Setting<Value>): Section {
+/** Fields that the file omits keep their values. */
+function setting<Value>({ name, schema, current, check, set }: Setting<Value>): Section {
   return {
     name,
-    present,
-    async plan(given, planning) {
-      const before = await present(planning.gateway);
-      const after = checked(planning, [name], schema, overlaid(before, given));
+    current,
+    async plan(input, context) {
+      const before = await current(context.api);
+      const after = validate(context, [name], schema, merge(before, input));
       if (after === undefined) return [];
-      const lines = difference(before, after);
+      const lines = diff(before, after);
       if (lines.length === 0) return [];
-      await check?.(after, planning, [name]);
-      return [{ sign: '~', path: [name], lines, run: (reason) => set(planning.gateway, after, reason) }];
+      await check?.(after, context, [name]);
+      return [{ sign: '~', path: [name], lines, run: (reason) => set(context.api, after, reason) }];
     },
   };
 }
 
-interface DomainSetting<Value> extends Pick<Setting<Value>, 'name' | 'check'> {
-  /** Procedures, and the field of the first that takes the value. */
-  readonly set: string;
-  readonly remove: string;
-  readonly field: string;
-  present(gateway: Gateway): Promise<readonly (readonly [string, Value])[]>;
+interface DomainSetting<Value> extends Pick<Setting<Value>, 'name' | 'schema' | 'check'> {
+  set(api: Api, domain: string, value: Value, reason: string): Promise<unknown>;
+  remove(api: Api, domain: string, reason: string): Promise<unknown>;
+  current(api: Api): Promise<readonly (readonly [string, Value])[]>;
 }
 
-function domainSetting<Value>({ name, set, remove, field, present, check }: DomainSetting<Value>): Section {
+function domainSetting<Value>({ name, schema, set, remove, current, check }: DomainSetting<Value>): Section {
   return {
     name,
-    present: async (gateway) => Object.fromEntries(await present(gateway)),
-    async plan(given, planning) {
-      const { gateway } = planning;
-      const all = new Map(await present(gateway));
-      const nameOf = (written: string, path: Path) =>
-        written === ALL_DOMAINS || all.has(written) ? written : ownDomain(planning, written, path);
-      const entries = entriesOf(planning, given, { section: name, nameOf, schema: z.unknown() });
+    current: async (api) => Object.fromEntries(await current(api)),
+    async plan(input, context) {
+      const { api } = context;
+      const all = new Map(await current(api));
+      const parseName = (rawName: string, path: Path) =>
+        rawName === ALL_DOMAINS || all.has(rawName) ? rawName : ownDomain(context, rawName, path);
+      const entries = parseEntries(context, input, { section: name, parseName, schema: z.unknown() });
       const steps: Step[] = [];
-      for (const [domain, { path, wanted }] of entries) {
-        const after = checked(planning, path, fieldOf<Value>(set, field), overlaid(all.get(domain), wanted));
-        const lines = difference(all.get(domain) ?? {}, after);
+      for (const [domain, { path, desired }] of entries) {
+        const after = validate(context, path, schema, merge(all.get(domain), desired));
+        const lines = diff(all.get(domain) ?? {}, after);
         if (after === undefined || (all.has(domain) && lines.length === 0)) continue;
-        await check?.(after, planning, path);
-        const run = (reason: string) => gateway.change(set, { domain, [field]: after, reason });
+        await check?.(after, context, path);
+        const run = (reason: string) => set(api, domain, after, reason);
         steps.push({ sign: all.has(domain) ? '~' : '+', path, lines, run });
       }
-      for (const domain of surplus(planning, name, all.keys(), entries))
+      for (const domain of namesToPrune(context, name, all.keys(), entries))
         steps.push({
           sign: '-',
           path: [name, domain],
           lines: [],
-          run: (reason) => gateway.change(remove, { domain, reason }),
+          run: (reason) => remove(api, domain, reason),
         });
       return steps;
     },
   };
 }
 
-const webmailPolicy = setting<WebmailPolicy>({
+const webmailPolicy = setting({
   name: 'webmailPolicy',
   schema: webmailPolicySchema,
-  present: (gateway) => gateway.query('webmail.policy'),
-  check({ url }, { will }) {
-    will.hasWebmail = url !== null;
+  current: (api) => api.webmail.policy.query(),
+  check({ url }, { planned }) {
+    planned.hasWebmail = url !== null;
   },
-  set: (gateway, policy, reason) => gateway.change('webmail.setPolicy', { policy, reason }),
+  set: (api, policy, reason) => api.webmail.setPolicy.mutate({ policy, reason }),
 });
 
-const pdfPolicy = setting<PdfPolicy>({
+const pdfPolicy = setting({
   name: 'pdfPolicy',
   // The gateway keeps `readOnline` only while it is true.
   schema: pdfPolicySchema.transform(({ readOnline, ...others }) =>
     readOnline ? { ...others, readOnline } : others,
   ),
-  present: async (gateway) => (await gateway.query<{ policy: PdfPolicy }>('pdf.policy')).policy,
-  check(policy, planning, path) {
-    const command = { type: 'SetPdfPolicy', policy, hasWebmail: planning.will.hasWebmail, at: 0 } as const;
+  current: async (api) => (await api.pdf.policy.query()).policy,
+  check(policy, context, path) {
+    const command = { type: 'SetPdfPolicy', policy, hasWebmail: context.planned.hasWebmail, at: 0 } as const;
     const decision = pdfPolicyDecider.decide(command, pdfPolicyDecider.zero);
-    if (decision.kind === 'refused') planning.problem(path, refusal(decision.refusal).message);
+    if (decision.kind === 'refused') context.problem(path, refusal(decision.refusal).message);
   },
-  set: (gateway, policy, reason) => gateway.change('pdf.setPolicy', { policy, reason }),
+  set: (api, policy, reason) => api.pdf.setPolicy.mutate({ policy, reason }),
 });
 
-const mailChecks = setting<MailChecks>({
+const mailChecks = setting({
   name: 'mailChecks',
   schema: z.strictObject({
-    listeners: fieldOf<MailChecks['listeners']>('dkim.chooseChecks', 'listeners').transform((names) =>
+    listeners: inputSchema('dkim.chooseChecks', 'listeners').transform((names) =>
       names === 'all' ? names : [...new Set(names)].sort(),
     ),
     seals: z.boolean(),
     sealer: z
       .string()
-      .transform((written) => canonicalDomain(written) ?? written)
+      .transform((rawName) => canonicalDomain(rawName) ?? rawName)
       .nullable(),
   }),
-  present: async (gateway) => (await gateway.query<{ checks: MailChecks }>('dkim.state')).checks,
-  async check({ listeners, sealer }, planning, path) {
-    if (sealer !== null) ownDomain(planning, sealer, [...path, 'sealer']);
-    const known = (await planning.gateway.query<ConnectionRulesState>('door.state')).listeners.map(
+  current: async (api) => (await api.dkim.state.query()).checks,
+  async check({ listeners, sealer }, context, path) {
+    if (sealer !== null) ownDomain(context, sealer, [...path, 'sealer']);
+    const known = (await context.api.door.state.query()).listeners.map(
+      // legacy name
       ({ name }) => name,
     );
     for (const name of listeners === 'all' ? [] : listeners)
       if (!known.includes(name))
-        planning.problem([...path, 'listeners'], `'${name}' is none of ${known.join(', ')}`);
+        context.problem([...path, 'listeners'], `'${name}' is not one of ${known.join(', ')}`);
   },
-  set: (gateway, checks, reason) => gateway.change('dkim.chooseChecks', { ...checks, reason }),
+  set: (api, checks, reason) =>
+    api.dkim.chooseChecks.mutate({ ...checks, reason } as Input<'dkim.chooseChecks'>),
 });
 
-const heldDigest = setting<DigestSettings | null>({
+const heldDigest = setting({
   name: 'heldDigest',
-  schema: fieldOf('queue.setDigest', 'settings'),
-  present: (gateway) => gateway.query('queue.digest'),
-  check(settings, planning, path) {
+  schema: inputSchema('queue.setDigest', 'settings'),
+  current: (api) => api.queue.digest.query(),
+  check(settings, context, path) {
     if (settings === null) return;
     for (const address of settings.to)
-      ownDomain(planning, address.slice(address.indexOf('@') + 1), [...path, 'to']);
+      ownDomain(context, address.slice(address.indexOf('@') + 1), [...path, 'to']);
     try {
       new Intl.DateTimeFormat('en', { timeZone: settings.zone });
     } catch {
-      planning.problem([...path, 'zone'], `${settings.zone} is no time zone: write it like Europe/Berlin`);
+      context.problem([...path, 'zone'], `${settings.zone} is not a time zone such as Europe/Berlin`);
     }
   },
-  set: (gateway, settings, reason) => gateway.change('queue.setDigest', { settings, reason }),
+  set: (api, settings, reason) =>
+    api.queue.setDigest.mutate({ settings, reason } as Input<'queue.setDigest'>),
 });
 
-const ownerNotices = setting<boolean>({
+const ownerNotices = setting({
   name: 'ownerNotices',
   schema: z.boolean(),
-  present: async (gateway) => (await gateway.query<{ wanted: boolean }>('certificates.ownerNotices')).wanted,
-  set: (gateway, wanted, reason) => gateway.change('certificates.chooseOwnerNotices', { wanted, reason }),
+  current: async (api) => (await api.certificates.ownerNotices.query()).wanted,
+  set: (api, desired, reason) => api.certificates.chooseOwnerNotices.mutate({ wanted: desired, reason }),
 });
 
-const seatLimit = setting<number | null>({
+const seatLimit = setting({
   name: 'seatLimit',
-  schema: fieldOf('directory.limitSeats', 'limit'),
-  present: async (gateway) => (await gateway.query<Seats>('directory.seats')).limit,
-  set: (gateway, limit, reason) => gateway.change('directory.limitSeats', { limit, reason }),
+  schema: inputSchema('directory.limitSeats', 'limit'),
+  current: async (api) => (await api.directory.seats.query()).limit,
+  set: (api, limit, reason) => api.directory.limitSeats.mutate({ limit, reason }),
 });
 
-const certificateProfiles = domainSetting<CertificateProfile>({
+const certificateProfiles = domainSetting({
   name: 'certificateProfiles',
-  ...{ set: 'issuance.setProfile', remove: 'issuance.removeProfile', field: 'profile' },
-  present: async (gateway) =>
-    (await gateway.query<ProfileRow[]>('issuance.profiles')).map((row) => [row.domain, row.profile]),
-  check({ organization }, planning, path) {
+  schema: inputSchema('issuance.setProfile', 'profile'),
+  set: (api, domain, profile, reason) => api.issuance.setProfile.mutate({ domain, profile, reason }),
+  remove: (api, domain, reason) => api.issuance.removeProfile.mutate({ domain, reason }),
+  current: async (api) => (await api.issuance.profiles.query()).map((row) => [row.domain, row.profile]),
+  check({ organization }, context, path) {
     if (organization && !isOrganizationIdentifier(organization.identifier))
-      planning.problem(
+      context.problem(
         [...path, 'organization', 'identifier'],
-        'write it with its register and country, as in NTRNL-12345678',
+        'include the register and country, as in NTRNL-12345678',
       );
   },
 });
 
-type TemplateRows<Template> = readonly { readonly domain: string; readonly template: Template }[];
-
-const noticeTemplates = domainSetting<NoticeTemplate>({
+const noticeTemplates = domainSetting({
   name: 'noticeTemplates',
-  ...{ set: 'notices.setTemplate', remove: 'notices.removeTemplate', field: 'template' },
-  async present(gateway) {
-    const { templates } = await gateway.query<{ templates: TemplateRows<NoticeTemplate> }>(
-      'notices.templates',
-    );
+  schema: inputSchema('notices.setTemplate', 'template'),
+  set: (api, domain, template, reason) => api.notices.setTemplate.mutate({ domain, template, reason }),
+  remove: (api, domain, reason) => api.notices.removeTemplate.mutate({ domain, reason }),
+  async current(api) {
+    const { templates } = await api.notices.templates.query();
     return templates.map((row) => [row.domain, row.template]);
   },
-  check(template, planning, path) {
-    for (const { language, kind, word, problem } of noticeProblems(template))
-      planning.problem(
+  check(template, context, path) {
+    for (const { language, kind, word, problem } of noticeProblems(template as NoticeTemplate))
+      context.problem(
         [...path, language, kind],
-        `{${word}} ${problem === 'missing' ? 'is missing' : 'is not known here'}`,
+        `{${word}} ${problem === 'missing' ? 'is missing' : 'is not a known placeholder'}`,
       );
   },
 });
 
-const pdfTemplates = domainSetting<unknown>({
+const pdfTemplates = domainSetting({
   name: 'pdfTemplates',
-  ...{ set: 'pdf.setTemplate', remove: 'pdf.removeTemplate', field: 'template' },
-  present: async (gateway) =>
-    (await gateway.query<TemplateRows<unknown>>('pdf.templates')).map((row) => [row.domain, row.template]),
+  schema: inputSchema('pdf.setTemplate', 'template'),
+  set: (api, domain, template, reason) => api.pdf.setTemplate.mutate({ domain, template, reason }),
+  remove: (api, domain, reason) => api.pdf.removeTemplate.mutate({ domain, reason }),
+  current: async (api) => (await api.pdf.templates.query()).map((row) => [row.domain, row.template]),
 });
 
-/** That of PDF mail may need the address of webmail. */
+/** The webmail policy comes first, because the PDF policy may need its URL. */
 export const SETTING_SECTIONS: readonly Section[] = [
-  ...[webmailPolicy, pdfPolicy, pdfTemplates, noticeTemplates, certificateProfiles],
-  ...[mailChecks, heldDigest, ownerNotices, seatLimit],
+  webmailPolicy,
+  pdfPolicy,
+  pdfTemplates,
+  noticeTemplates,
+  certificateProfiles,
+  mailChecks,
+  heldDigest,
+  ownerNotices,
+  seatLimit,
 ];

@@ -26,13 +26,11 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     const at = past && momentText(past);
     const operator = readCredentials(globals);
     const input = readInput();
-    const admin = adminClient(layout, operator, at);
-    const api = createApi(admin);
+    const api = createApi(adminClient(layout, operator, at));
     const { json } = globals;
     const context: CommandContext = {
       layout,
       settings,
-      admin,
       api,
       json,
       hasOperator: operator !== null,

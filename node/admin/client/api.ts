@@ -8,7 +8,9 @@ import type { AdminClient } from './admin-client.ts';
 export type Api = TRPCClient<AdminRouter>;
 
 type Inputs = inferRouterInputs<AdminRouter>;
-type ProcedureName = { [Router in keyof Inputs]: `${Router}.${keyof Inputs[Router] & string}` }[keyof Inputs];
+export type ProcedureName = {
+  [Router in keyof Inputs]: `${Router}.${keyof Inputs[Router] & string}`;
+}[keyof Inputs];
 type Lookup<Routers, Name> = Name extends `${infer Router extends keyof Routers & string}.${infer Procedure}`
   ? Routers[Router][Procedure & keyof Routers[Router]]
   : never;

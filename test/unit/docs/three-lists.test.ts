@@ -70,7 +70,7 @@ for (const text of commandText.split(/^(?=(?:export )?(?:async )?(?:function|con
 const COMMANDS = [...(await loadAllCommands())].filter(([, { run }]) => run);
 
 function asksGateway(code: string, seen = new Set<string>()): boolean {
-  if (/\.(?:query|mutate)\(|\bapplyToOne\(|\bplanFile\(|\bpresentState\(/.test(code)) return true;
+  if (/\.(?:query|mutate)\(|\bapplyToOne\(|\bplanFile\(|\bexportState\(/.test(code)) return true;
   const called = [...found(code, /(?<![.\w])(\w+)\s*\(/g)].filter((name) => !seen.has(name));
   for (const name of called) seen.add(name);
   return called.some((name) => asksGateway(declarations.get(name) ?? '', seen));
@@ -109,14 +109,5 @@ describe('procedures, page and commands', () => {
       'keys',
       'webmail',
     ]);
-  });
-
-  it('no command calls what is no procedure', () => {
-    const called = found(commandText, /\.(?:query|change)(?:<[^(]*>)?\(\s*'([^']+)'/g);
-    assert.ok(called.size > 10, 'this test sees nothing');
-    assert.deepEqual(
-      [...called].filter((name) => !procedures.includes(name)),
-      [],
-    );
   });
 });

@@ -2,14 +2,14 @@
 
 import { writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { Plan } from '#node/admin/apply/declared-file.ts';
+import type { Plan } from '#node/admin/apply/plan.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { type Commands, command, dryRun, flag, option, optionalArg, UsageError } from '../core/command.ts';
 import { indent, plural, printable } from '../core/output.ts';
 import { outputFile } from '../core/values.ts';
 
 /** Loaded on demand, because it imports the schemas of all procedures. */
-const loadPlanner = () => import('#node/admin/apply/declared-file.ts');
+const loadPlanner = () => import('#node/admin/apply/plan.ts');
 
 export const commands: Commands = {
   apply: command({
@@ -22,12 +22,12 @@ export const commands: Commands = {
       prune: flag('Also remove what the file does not contain'),
       reason: option('TEXT', 'Reason, recorded in the audit log (default: the file name)'),
     },
-    async run({ admin, print }, input) {
+    async run({ api, print }, input) {
       const file = input.file ?? input.path;
       if (!file || (input.file !== undefined && input.path !== undefined))
         throw new UsageError('exactly one file is required');
       const { planFile } = await loadPlanner();
-      const { problems, doubts, steps } = await planFile(admin, file, input.prune);
+      const { problems, warnings: doubts, steps } = await planFile(api, file, input.prune);
       if (problems.length > 0) {
         print({ problems, doubts, changes: [], applied: 0 }, problems, 'Nothing was changed.');
         return false;
@@ -57,9 +57,9 @@ export const commands: Commands = {
   'apply export': command({
     summary: 'Export the current configuration as a file for `sealgate apply`',
     options: { out: option(outputFile, 'File to write (default: standard output)') },
-    async run({ admin, json, print }, { out }) {
-      const { presentState } = await loadPlanner();
-      const { value, text } = await presentState(admin);
+    async run({ api, json, print }, { out }) {
+      const { exportState } = await loadPlanner();
+      const { value, text } = await exportState(api);
       if (out !== undefined) writeFileSync(out, text);
       // Bypasses `print`, which would strip tabs and directional marks from the values.
       if (out === undefined && !json) console.log(text.trimEnd());

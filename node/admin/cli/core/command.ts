@@ -1,5 +1,4 @@
 /** The declaration of a command. Parsing, help, shell completion, the man page and the CLI reference are all derived from it. */
-import type { AdminClient } from '#node/admin/client/admin-client.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -12,8 +11,6 @@ export interface CommandContext {
   readonly layout: Layout;
   readonly settings: Settings;
   readonly api: Api;
-  /** The untyped client behind `api`. */
-  readonly admin: AdminClient;
   readonly json: boolean;
   /** Whether `--operator` was given. */
   readonly hasOperator: boolean;

@@ -271,7 +271,7 @@ describe('sealgate apply --prune', () => {
     assert.match(await refused({ operators: {} }, '--prune'), /no administrator/);
     assert.match(
       await refused({ organisations: [], roles: {} }, '--prune'),
-      /town cannot be removed while town\.example, tom/,
+      /town cannot be removed while it is used by town\.example, tom/,
     );
 
     const all = { ...less, ruleBook: DEFAULT_RULE_SET, noticeTemplates: {} };

@@ -1,0 +1,69 @@
+/** Compares two values, with one line for each difference. */
+
+const VALUE_CHARS_MAX = 300; // Logos are long Base64 strings.
+
+export type Mapping = Readonly<Record<string, unknown>>;
+
+export const isMapping = (value: unknown): value is Mapping =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** The names in a list of uniquely named entries, such as rules; otherwise null. */
+function entryNames(value: unknown): string[] | null {
+  if (!Array.isArray(value)) return null;
+  const names = value.map((entry: unknown) => (isMapping(entry) ? entry.name : null));
+  return names.every((name) => typeof name === 'string') && new Set(names).size === names.length
+    ? names
+    : null;
+}
+
+function formatValue(value: unknown): string {
+  const text = JSON.stringify(value);
+  return text.length > VALUE_CHARS_MAX
+    ? `${text.slice(0, VALUE_CHARS_MAX)}… (${text.length} characters)`
+    : text;
+}
+
+export function diff(before: unknown, after: unknown, path: readonly string[] = []): string[] {
+  const at = path.length === 0 ? '' : `${path.join('.')}: `;
+  const field = (mapping: Mapping, key: string) => (Object.hasOwn(mapping, key) ? mapping[key] : undefined);
+  const diffFields = (from: Mapping, to: Mapping): string[] =>
+    [...new Set([...Object.keys(to), ...Object.keys(from)])].flatMap((key) =>
+      diff(field(from, key), field(to, key), [...path, key]),
+    );
+  if (isMapping(before) && isMapping(after)) return diffFields(before, after);
+  if (Array.isArray(before) && Array.isArray(after)) {
+    const [oldNames, newNames] = [entryNames(before), entryNames(after)];
+    if (oldNames && newNames) {
+      const byName = (names: string[], list: unknown[]) =>
+        Object.fromEntries(names.map((name, i) => [name, list[i]]));
+      const staying = oldNames.filter((name) => newNames.includes(name));
+      const isAppended = staying.every((name, i) => newNames[i] === name);
+      const order = isAppended ? [] : [`~ ${at}in the order ${newNames.join(', ')}`];
+      return [...diffFields(byName(oldNames, before), byName(newNames, after)), ...order];
+    }
+    if (before.some(isMapping) || after.some(isMapping)) return diffFields({ ...before }, { ...after });
+    // One line per entry, so that truncating a long list of addresses cannot hide an added one.
+    const only = (sign: string, one: unknown[], other: unknown[]): string[] => {
+      const known = new Set(other.map((entry) => JSON.stringify(entry)));
+      return one
+        .filter((entry) => !known.has(JSON.stringify(entry)))
+        .map((entry) => `${sign} ${at}${formatValue(entry)}`);
+    };
+    const lines = [...only('+', after, before), ...only('-', before, after)];
+    if (lines.length > 0) return lines;
+  }
+  if (JSON.stringify(before) === JSON.stringify(after)) return [];
+  if (before === undefined) return [`+ ${at}${formatValue(after)}`];
+  return [
+    after === undefined
+      ? `- ${at}${formatValue(before)}`
+      : `~ ${at}${formatValue(before)} → ${formatValue(after)}`,
+  ];
+}
+
+/** Deep merge. A list is replaced as a whole. */
+export function merge(current: unknown, input: unknown): unknown {
+  if (!isMapping(current) || !isMapping(input)) return input;
+  const named = Object.entries(input).map(([key, value]) => [key, merge(current[key], value)]);
+  return { ...current, ...Object.fromEntries(named) };
+}

@@ -1,0 +1,139 @@
+/**
+ * Turns a `sealgate apply` file into steps for a running gateway, and exports such a file from a gateway (docs/reference/api.md).
+ *
+ * Sections that the file omits are left alone. Only running the steps changes the gateway.
+ */
+
+import { dirname } from 'node:path';
+import { stringify } from 'yaml';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import type { Api } from '#node/admin/client/api.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { readWrittenText } from '#node/platform/config/written-text.ts';
+import { isMapping, type Mapping } from './diff.ts';
+import { domainsSection, organisationsSection } from './domain-sections.ts';
+import { currentRoles, operatorsSection, rolesSection } from './operator-sections.ts';
+import {
+  connectionLimitsSection,
+  connectionRulesSection,
+  organisationRuleBooksSection,
+  ruleBookSection,
+} from './rule-sections.ts';
+import type { Path, PlanContext, Section, Step } from './section.ts';
+import { keyServersSection, timeStampServersSection } from './server-sections.ts';
+import { SETTING_SECTIONS } from './setting-sections.ts';
+
+/** A section precedes those that refer to it, and its removals follow theirs. Rules come last, because they can refer to everything. */
+const SECTIONS: readonly Section[] = [
+  organisationsSection,
+  domainsSection,
+  rolesSection,
+  operatorsSection,
+  connectionRulesSection,
+  connectionLimitsSection,
+  keyServersSection,
+  timeStampServersSection,
+  ...SETTING_SECTIONS,
+  ruleBookSection,
+  organisationRuleBooksSection,
+];
+
+const LINE_CHARS = 110;
+const HEAD = `# For: sealgate apply -f FILE
+# Passwords of servers and certificates of time-stamp authorities are not included. Another gateway needs them as passwordFile and trustedFile.
+`;
+
+export interface Plan {
+  /** Each begins with the file and line. If there are any, there are no steps. */
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+  /** In execution order. `place` is the file and line. */
+  readonly steps: readonly (Step & { readonly place: string })[];
+}
+
+export async function planFile(api: Api, file: string, prune: boolean): Promise<Plan> {
+  const refused = (...problems: string[]): Plan => ({ problems, warnings: [], steps: [] });
+  const { text, lossIn } = readWrittenText(file);
+  const yaml = readYaml(text);
+  if ('problems' in yaml)
+    return refused(...yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`));
+  const loss = lossIn(yaml.value);
+  if (loss !== null) return refused(`${loss.place}: ${loss.problem}`);
+  if (!isMapping(yaml.value))
+    return refused(
+      `${file}:1: expected a mapping of sections; sealgate apply export writes a file to start from`,
+    );
+
+  const locate = (path: Path, message: string) => ({
+    line: yaml.lineOf(path),
+    text: `${path.join('.')}: ${message}`,
+  });
+  const problems: ReturnType<typeof locate>[] = [];
+  const warnings: typeof problems = [];
+  const context: PlanContext = {
+    api,
+    prune,
+    folder: dirname(file),
+    planned: await currentNames(api),
+    problem: (path, message) => void problems.push(locate(path, message)),
+    warn: (path, message) => void warnings.push(locate(path, message)),
+  };
+  const steps = await planSections(yaml.value, context);
+  const lines = (all: typeof problems): string[] =>
+    all.sort((a, b) => a.line - b.line).map(({ line, text }) => `${file}:${line}: ${text}`);
+  if (problems.length > 0) return refused(...lines(problems));
+  return {
+    problems: [],
+    warnings: lines(warnings),
+    steps: steps.map((step) => ({ ...step, place: `${file}:${yaml.lineOf(step.path)}` })),
+  };
+}
+
+async function planSections(input: Mapping, context: PlanContext): Promise<Step[]> {
+  const names = SECTIONS.map(({ name }) => name);
+  for (const name of Object.keys(input).filter((one) => !names.includes(one)))
+    context.problem([name], `there is no such section; the sections are ${names.join(', ')}`);
+  const [settings, removals]: [Step[], Step[]] = [[], []];
+  for (const { name, plan } of SECTIONS.filter((section) => Object.hasOwn(input, section.name))) {
+    const steps = await plan(input[name], context);
+    settings.push(...steps.filter(({ sign }) => sign !== '-'));
+    removals.unshift(...steps.filter(({ sign }) => sign === '-'));
+  }
+  for (const { path } of removals) rejectIfInUse(path, context);
+  return [...settings, ...removals];
+}
+
+function rejectIfInUse([section, name]: Path, context: PlanContext): void {
+  const { domains, operators } = context.planned;
+  const users = [
+    ...[...domains].filter(([, organisation]) => section === 'organisations' && organisation === name),
+    ...[...operators].filter(([, { organisation, ownRoles }]) =>
+      section === 'organisations'
+        ? organisation === name
+        : section === 'roles' && ownRoles?.includes(String(name)),
+    ),
+  ];
+  if (users.length > 0)
+    context.problem(
+      [String(section)],
+      `${name} cannot be removed while it is used by ${users.map(([user]) => user).join(', ')}`,
+    );
+}
+
+async function currentNames(api: Api): Promise<PlanContext['planned']> {
+  const organisations = await api.organisations.list.query();
+  const operators = await api.operators.list.query();
+  return {
+    organisations: new Set([FIRST_ORGANISATION, ...organisations.map(({ name }) => name)]),
+    domains: new Map(organisations.flatMap(({ name, domains }) => domains.map((domain) => [domain, name]))),
+    roles: new Set((await currentRoles(api)).keys()),
+    operators: new Map(operators.map((operator) => [operator.id, operator])),
+    hasWebmail: (await api.webmail.policy.query()).url !== null,
+  };
+}
+
+export async function exportState(api: Api): Promise<{ value: Mapping; text: string }> {
+  const value: Record<string, unknown> = {};
+  for (const { name, current } of SECTIONS) value[name] = await current(api);
+  return { value, text: HEAD + stringify(value, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false }) };
+}
