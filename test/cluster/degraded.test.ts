@@ -85,6 +85,9 @@ describe('a pair without a third box', () => {
       /is unreachable: no changes can be made/,
     );
     assert.ok(told.ready);
-    await assert.rejects(addDomain(standby, 'nobody-agrees.example'), /No changes can be made now/);
+    await assert.rejects(
+      addDomain(standby, 'nobody-agrees.example'),
+      /Changes cannot be saved at the moment/,
+    );
   });
 });

@@ -71,7 +71,7 @@ describe('a gateway that is gone with its engine', () => {
     await stopEngines(second.layout);
     await tellsCondition(cluster, first, 'cut-off', /Not accepting mail: this gateway is isolated/);
     const refused = change(first, 'nobody-agrees.example');
-    await assert.rejects(refused, /No changes can be made now/);
+    await assert.rejects(refused, /Changes cannot be saved at the moment/);
     const { code, out } = await cli(first.settingsFile, 'cluster');
     assert.equal(code, 1);
     assert.match(out, /no changes can be made/);
@@ -161,7 +161,10 @@ async function renewed(): Promise<void> {
 
 /** The removed gateway changes nothing any more, and says why. */
 async function refusedNow(removed: Gateway): Promise<void> {
-  await assert.rejects(change(removed, 'i-am-gone.example'), /No changes can be made now|does not answer/);
+  await assert.rejects(
+    change(removed, 'i-am-gone.example'),
+    /Changes cannot be saved at the moment|is not responding/,
+  );
   await assert.rejects(appearsSoon(cluster.first, 'i-am-gone.example'));
 }
 

@@ -11,7 +11,7 @@ const START_PAGE = 'index.html';
 const NONCE_PLACE = '__STYLE_NONCE__';
 const YEAR_SECONDS = 365 * 86_400; // Files under assets/ carry their hash in their name.
 
-const NOT_BUILT = 'The page is not built. Run: npm run build --workspace admin-ui\n';
+const NOT_BUILT = 'The admin UI is not built. Run: npm run build --workspace admin-ui\n';
 
 /** A path that a person may have typed or reloaded; anything with an extension is a file that is not there. */
 function isPagePath(url: string): boolean {

@@ -55,7 +55,7 @@ export function serveHealth(app: FastifyInstance, sources: HealthSources): void 
 
   app.get('/metrics', async (request, reply) => {
     if (!isLocal(request) && !(await sources.isSignedIn(request))) {
-      return reply.code(403).type('text/plain').send('metrics are for this machine\n');
+      return reply.code(403).type('text/plain').send('metrics are available only from this host\n');
     }
     record(await statusOrNull(sources.status), sources.signIn);
     const flow = flowMetrics(await sources.flow.totals());
@@ -77,18 +77,18 @@ type MakeGauge = <L extends string>(name: string, help: string, labelNames?: L[]
 function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signIn: SignIn) => void {
   const gauge: MakeGauge = (name, help, labelNames = []) =>
     new Gauge({ name: `sealgate_${name}`, help, labelNames, registers: [registry] });
-  const ready = gauge('ready', 'Whether the gateway accepts mail and finishes it');
-  const up = gauge('process_up', 'Whether a process of the gateway answers', ['process']);
-  const head = gauge('log_position', 'Position of the newest event of the log');
+  const ready = gauge('ready', 'Whether the gateway accepts and processes mail');
+  const up = gauge('process_up', 'Whether a gateway process responds', ['process']);
+  const head = gauge('log_position', 'Position of the newest event in the event log');
   const writable = gauge('log_writable', 'Whether changes can be recorded');
-  const notice = gauge('log_notice', 'Whether the log tells something that operators should look at');
-  const spool = gauge('spool_mails', 'Mails accepted and not yet through the line', ['state']);
-  const facts = gauge('outbox_facts', 'Facts that wait until changes can be recorded');
+  const notice = gauge('log_notice', 'Whether the event log has a notice for operators');
+  const spool = gauge('spool_mails', 'Messages accepted and not yet processed', ['state']);
+  const facts = gauge('outbox_facts', 'Events waiting for the event log to become writable');
   const free = gauge('spool_free_bytes', 'Free space of the spool');
-  const queue = gauge('queue_mails', 'Mails on their way to the next server', ['state']);
-  const copies = gauge('spool_copies', 'Second copies of accepted mails in the cluster', ['state']);
-  const age = gauge('queue_oldest_seconds', 'Age of the oldest mail in the queue');
-  const signIns = gauge('sign_ins', 'Sign-ins to the management since its start', ['outcome']);
+  const queue = gauge('queue_mails', 'Messages queued for the next hop', ['state']);
+  const copies = gauge('spool_copies', 'Second copies of accepted messages in the cluster', ['state']);
+  const age = gauge('queue_oldest_seconds', 'Age of the oldest message in the queue');
+  const signIns = gauge('sign_ins', 'Sign-ins to the admin UI since the process started', ['outcome']);
   const open = gauge('sessions', 'Open sessions of operators');
   const recordCluster = clusterGauges(gauge);
   const recordWebmail = webmailGauges(gauge);
@@ -125,13 +125,18 @@ function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signI
 
 /** Alarms as they are at this moment, and what ends. */
 function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
-  const alarms = gauge('alarms', 'Alarms at this moment, however new', ['code', 'severity']);
-  const ends = gauge('expiry_timestamp_seconds', 'When the first certificate, key or list of a kind ends', [
-    'kind',
+  const alarms = gauge('alarms', 'Alerts that are currently active, including new ones', [
+    'code',
+    'severity',
   ]);
+  const ends = gauge(
+    'expiry_timestamp_seconds',
+    'When the first certificate, key or CRL of each kind expires',
+    ['kind'],
+  );
   const backup = gauge(
     'backup_last_success_timestamp_seconds',
-    'When the newest tested backup was begun; 0: none',
+    'When the newest verified backup started; 0 if there is none',
   );
   return (status) => {
     for (const item of [alarms, ends]) item.reset();
@@ -145,11 +150,11 @@ function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void
 
 /** Only while the gateway knows a webmail server. */
 function webmailGauges(gauge: MakeGauge): (webmail: GatewayStatus['webmail']) => void {
-  const up = gauge('webmail_server_up', 'Whether a webmail server answers and takes mail', ['server']);
+  const up = gauge('webmail_server_up', 'Whether a webmail server responds and accepts mail', ['server']);
   const free = gauge('webmail_free_bytes', 'Free space of a webmail server', ['server']);
-  const items = gauge('webmail_items', 'Mails, drafts and answers on a webmail server', ['server']);
-  const waiting = gauge('webmail_mails_waiting', 'Mails that no webmail server has taken yet');
-  const refused = gauge('webmail_answers_refused', 'What partners have written, and could not be taken');
+  const items = gauge('webmail_items', 'Messages, drafts and replies on a webmail server', ['server']);
+  const waiting = gauge('webmail_mails_waiting', 'Messages that no webmail server has accepted yet');
+  const refused = gauge('webmail_answers_refused', 'Messages from external users that could not be accepted');
   return (webmail) => {
     for (const item of [up, free, items]) item.reset();
     waiting.set(webmail?.mails ?? 0);
@@ -165,12 +170,10 @@ function webmailGauges(gauge: MakeGauge): (webmail: GatewayStatus['webmail']) =>
 
 /** Only while this gateway is a member of a cluster. */
 function clusterGauges(gauge: MakeGauge): (cluster: ClusterGlance | null) => void {
-  const condition = gauge('cluster_condition', 'How the cluster is: 1 for the word that is true', [
-    'condition',
-  ]);
+  const condition = gauge('cluster_condition', 'Cluster condition: 1 for the current one', ['condition']);
   const generation = gauge('cluster_generation', 'Generation of the cluster');
-  const up = gauge('cluster_member_up', 'Whether a member of the cluster is there', ['member', 'role']);
-  const behind = gauge('cluster_member_behind_events', 'Events that a member lacks, by its own word', [
+  const up = gauge('cluster_member_up', 'Whether a cluster member is up', ['member', 'role']);
+  const behind = gauge('cluster_member_behind_events', 'Events that a member reports it is behind', [
     'member',
   ]);
   return (cluster) => {

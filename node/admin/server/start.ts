@@ -56,7 +56,7 @@ export const start: StartProcess = async (context) => {
   const models = new ReadModels(textFile(layout.modelTexts, { keeps: false }));
   const feed = shutdown.add(await feedModels(ledger, models));
   feed.done.catch((error: Error) => {
-    log.fatal({ error: error.message }, 'the log cannot be followed');
+    log.fatal({ error: error.message }, 'cannot follow the event log');
     process.exit(1); // The supervisor starts it again.
   });
   const nowMs = (): number => Date.now();

@@ -116,7 +116,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   if (https === null && !isLoopback(address)) {
     log.warn(
       { address },
-      'the management page is open to the network without TLS: passwords can be read on the way',
+      'the admin UI is exposed to the network without TLS: passwords can be read in transit',
     );
   }
   return {

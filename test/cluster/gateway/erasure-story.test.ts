@@ -164,7 +164,7 @@ describe('an erasure', () => {
       reason: 'case 7',
     });
     await assert.rejects(slip, /Nothing was erased/);
-    await assert.rejects(erase('nobody@partner.example'), /Nothing that can be erased/);
+    await assert.rejects(erase('nobody@partner.example'), /no erasable data/);
     assert.match(await answerToOldKey('still-opened'), /the answer is 42/);
     assert.equal((await stage.visitor().signIn(walter, earlier.webmail)).status, 303);
     assert.equal(keysOnDisk(), 3);
@@ -185,7 +185,7 @@ describe('an erasure', () => {
     assert.equal((await stage.visitor().signIn(walter, earlier.webmail)).status, 403);
     await assert.rejects(
       stage.gateway.admin.change('webmail.reopen', { address: walter, reason: 'test' }),
-      /not known/,
+      /No such entry/,
     );
     const revoked = await query<{ rows: AuditRow[] }>('audit.events', { search: 'CertificateRevoked' });
     assert.equal(revoked.rows.length, 2);

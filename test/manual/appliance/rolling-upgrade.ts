@@ -173,7 +173,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     await says(0, 'sealgate cluster upgrade --dry-run && echo well', /^well/m);
     assert.match(
       await upgrade(0, '0.1.3 --reason early'),
-      /cannot begin: .*0\.1\.3 is not on offer on gateway-3/,
+      /cannot start: .*0\.1\.3 is not on offer on gateway-3/,
     );
     offer(file, 'srv/apt', machines.slice(2));
     const source = join(machines[2]!.folder, 'srv/apt');

@@ -297,7 +297,7 @@ async function onceWritable(command: () => Promise<CliAnswer>): Promise<CliAnswe
   await until(
     async () => {
       made = await command();
-      return !/does not answer now|can make no changes now/.test(made.error);
+      return !/does not answer now|is not responding|can make no changes now/.test(made.error);
     },
     SETTLE_MS,
     () => `no changes: ${made?.error}`,

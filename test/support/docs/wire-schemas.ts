@@ -42,7 +42,9 @@ function declaredNames(checker: ts.TypeChecker, files: readonly ts.SourceFile[])
     for (const said of file.statements) {
       if (!(ts.isInterfaceDeclaration(said) || ts.isTypeAliasDeclaration(said)) || said.typeParameters)
         continue;
-      if (said.getText().includes(' = Extract<') && !said.modifiers) continue; // Local shorthand for a union member.
+      // Outside the domain, a local shorthand for a union member is not a name of the API.
+      if (!said.modifiers && said.getText().includes(' = Extract<') && !file.fileName.includes('domain/'))
+        continue;
       const symbol = checker.getSymbolAtLocation(said.name)!;
       const type = checker.getDeclaredTypeOfSymbol(symbol);
       if (!(type.flags & (Is.Object | Is.UnionOrIntersection)) || type.flags & Is.Boolean) continue;

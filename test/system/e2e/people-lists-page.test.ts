@@ -65,7 +65,7 @@ describe('the lists on the page People', () => {
       dialog.getByLabel('File').click(),
     ]);
     await chooser.setFiles(csv('a;b\n1;2\n'));
-    await dialog.getByText('No column has a title').waitFor();
+    await dialog.getByText('No column has a header').waitFor();
     await dialog.getByRole('button', { name: 'Cancel' }).click();
   });
 

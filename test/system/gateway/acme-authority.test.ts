@@ -148,7 +148,7 @@ describe('a challenge mail', () => {
     assert.equal(mailsTo(stage.server.from).length, 1);
     assert.deepEqual(mailsTo('eve@other.example'), []);
     const [problem] = (await row()).problems;
-    assert.match(problem?.why ?? '', /the mail that proves the address does not count: .* DKIM signature/);
+    assert.match(problem?.why ?? '', /the address validation message was not accepted: .* DKIM signature/);
   });
 
   it('that comes twice is answered once, and the order goes on', async () => {

@@ -146,7 +146,7 @@ describe('a mail that waits in the queue', () => {
       () => 'still there',
     );
     for (const id of ['test-gateway', one.spoolId.slice(0, one.spoolId.lastIndexOf('.') + 1)])
-      assert.match((await sealgate('queue', 'delete', id, '--reason', 'test')).err, /not in the queue/);
+      assert.match((await sealgate('queue', 'delete', id, '--reason', 'test')).err, /no longer in the queue/);
     await done('queue', 'delete', one.spoolId, '--reason', 'test');
   });
 });
@@ -207,7 +207,7 @@ describe('a mail that a rule holds', () => {
     const waits = await held(secret, 'recipient-key-missing');
     assert.equal(waits.rule, null);
     const end = await sealgate('queue', 'release', waits.holdId, '--past-rule', '--reason', 'out with it');
-    assert.match(end.err, /No rule holds this mail/);
+    assert.match(end.err, /not quarantined by a rule/);
   });
 
   it('stays when no other rule says how it leaves', async () => {

@@ -81,7 +81,7 @@ describe('Exchange Online', () => {
     assert.equal(row?.settings.host, 'example-org.mail.protection.outlook.com');
     assert.equal(row?.settings.tenantId, TENANT);
     const early = await sealgate('cloud', 'script', 'office', 'connect', '--out', inFolder('early.ps1'));
-    assert.match(early.err, /Set the certificate/);
+    assert.match(early.err, /First set the certificate/);
   });
 
   it('gets a certificate, and a script that connects the tenant', async () => {
@@ -101,7 +101,7 @@ describe('Exchange Online', () => {
   it('is not given mail back before the tests have passed', async () => {
     const refused = await sealgate('cloud', 'return', 'office', 'on', ...WHY);
     assert.equal(refused.code, 1);
-    assert.match(refused.err, /First a report has to go through/);
+    assert.match(refused.err, /A test bounce must be delivered first/);
   });
 
   it('follows a new secret word when the script runs again, while the old one still counts', async () => {
@@ -145,6 +145,6 @@ describe('Google Workspace', () => {
     await good(sealgate('cloud', 'change', 'school', ...user, ...WHY));
     await good(sealgate('cloud', 'change', 'school', '--way-out', 'tenant', ...WHY));
     const elsewhere = await sealgate('cloud', 'change', 'school', '--relay-host', 'evil.example', ...WHY);
-    assert.match(elsewhere.err, /Enter the password/);
+    assert.match(elsewhere.err, /Enter this user's password/);
   });
 });

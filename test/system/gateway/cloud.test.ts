@@ -133,7 +133,7 @@ describe('the way back', () => {
   it('is refused until a mail without a sender has gone through', async () => {
     const { admin } = stage.gateway;
     const on = (name: string) => admin.change('cloud.switchReturn', { name, on: true, ...WHY });
-    await assert.rejects(on('contoso'), /First give the gateway the certificate/);
+    await assert.rejects(on('contoso'), /First set the certificate that the gateway presents/);
     const refused = await bounce('contoso', 'bounce-out', BOB);
     assert.equal(refused.taken, false, JSON.stringify(refused));
     for (const [name, tenant] of [
@@ -142,7 +142,7 @@ describe('the way back', () => {
     ] as const) {
       const { key, cert } = stage.world.issue([tenant.gatewayName]);
       await admin.change('cloud.setCertificate', { name, pem: key + cert });
-      await assert.rejects(on(name), /First a report has to go through/);
+      await assert.rejects(on(name), /A test bounce must be delivered first/);
       assert.deepEqual((await bounce(name, 'bounce-in', `alice@${tenant.domains[0]}`)).taken, true);
       assert.deepEqual((await bounce(name, 'bounce-out', BOB)).taken, true);
       await on(name);

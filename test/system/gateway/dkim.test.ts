@@ -47,7 +47,7 @@ describe('a mail domain with DKIM keys', () => {
   it('does not sign before DNS has their records', async () => {
     const { admin } = stage.gateway;
     const { name } = await admin.change<DkimKeysRow>('dkim.make', { domain, reason });
-    await assert.rejects(admin.change('dkim.use', { domain, name, reason }), /there is none/);
+    await assert.rejects(admin.change('dkim.use', { domain, name, reason }), /no record found/);
     assert.deepEqual(selectorsIn(await stage.leaves({ id: 'early' })), []);
     await admin.change('dkim.revoke', { domain, name, reason });
   });
@@ -158,7 +158,7 @@ describe('a mail domain with DKIM keys', () => {
     const made = run('dkim', 'make', domain, '--reason', 'next');
     const name = /sealgate dkim activate example\.org (\S+)/.exec(made)?.[1] ?? made;
     assert.match(run('dkim', 'check', domain, name), /not published/);
-    assert.match(run('dkim', 'use', domain, name, '--reason', 'next'), /does not have the records/);
+    assert.match(run('dkim', 'use', domain, name, '--reason', 'next'), /are not published yet/);
     assert.match(run('dkim', 'use', domain, name, '--unchecked', '--reason', 'next'), /signs with/);
     assert.match(run('dkim', 'checks', '--listeners', 'outside', '--reason', 'test'), /done/);
     assert.match(

@@ -163,10 +163,7 @@ describe('the first run of a try-out that stays one', () => {
     const mailServer = { kind: 'postfix', ...server, peers: ['127.0.0.1'] };
     const loop = { mailServer, nextHop: { kind: 'relay', ...server }, listen: null };
     await admin.change('setup.answer', { answers: loop });
-    await assert.rejects(
-      admin.change('setup.carryOut', { leaveTryOut: true, reason: 'now' }),
-      /delivery loop/,
-    );
+    await assert.rejects(admin.change('setup.carryOut', { leaveTryOut: true, reason: 'now' }), /mail loop/);
   });
 });
 
@@ -218,7 +215,7 @@ describe('changing the settings of a running gateway', () => {
       'cluster.etcd.binary',
       'send.tlsCaFile',
     ])
-      await refused('System', name, 'x', /on the machine only/);
+      await refused('System', name, 'x', /only on the host/);
     await refused('Network', 'send.routes', routes, /send.routes.passwordFile: files and programs/);
     await refused(
       'Network',
@@ -226,8 +223,8 @@ describe('changing the settings of a running gateway', () => {
       { tlsCertificate: passwordFile, tlsKey: passwordFile },
       /files and programs/,
     );
-    await refused('System', 'send.routes', [route], /is the network operator's/);
-    await refused('Network', 'hostname', 'a\r\nX: y', /write a name/);
+    await refused('System', 'send.routes', [route], /is managed by the network operator/);
+    await refused('Network', 'hostname', 'a\r\nX: y', /enter a name/);
     await refused(
       'Network',
       'receive.listeners',

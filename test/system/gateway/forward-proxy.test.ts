@@ -117,7 +117,7 @@ it('keeps the password of the proxy from the log, and from a proxy that an opera
   const value = JSON.stringify({ ...proxy.proxy, url: `http://${hookHost}` });
   await assert.rejects(
     gateway.admin.change('settings.preview', { entries: [{ name: 'fetch.proxy', value }] }),
-    /can only be changed on the machine/,
+    /can be changed only on the host/,
   );
   assert.doesNotMatch(gateway.output(), /canary/);
 });

@@ -319,7 +319,7 @@ describe('a held mail in the hands of an operator', () => {
     const end = await sealgate('queue', 'return', ...ids, gone, '--reason', 'all of them');
     assert.equal(end.code, 1);
     assert.match(end.out, /3 messages/);
-    assert.match(end.err, /not held/);
+    assert.match(end.err, /not in quarantine/);
     await until(
       () => reports().length === 4,
       WAIT_MS,

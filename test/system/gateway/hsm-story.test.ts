@@ -77,7 +77,7 @@ describe('a person whose signing key is in a security module', () => {
     const staying = (await detailsOf()).filter(({ exports }) => !exports.includes('p12'));
     assert.deepEqual([rows.length, staying.length], [2, 1]);
     const asked = { id: staying[0]?.id, password: 'seven green pianos on a hill', reason };
-    await assert.rejects(gateway.admin.change('certificates.exportPrivate', asked), /is in the HSM/);
+    await assert.rejects(gateway.admin.change('certificates.exportPrivate', asked), /is stored in the HSM/);
     assert.doesNotMatch(JSON.stringify(await detailsOf()), /PrivateKeyExported/);
   });
 

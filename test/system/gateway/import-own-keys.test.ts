@@ -137,7 +137,7 @@ describe('a PKCS#12 file', () => {
     certificate('lara', { addresses: [...addresses, 'lara@elsewhere.example'] });
     const report = await importFile('lara.p12', p12('lara'), PASSWORD);
     assert.deepEqual(outcomes(report, 'private-key'), [`${addresses.join(', ')} imported`]);
-    assert.match(report.entries[0]?.note ?? '', /lara@elsewhere\.example.*none of our mail domains/);
+    assert.match(report.entries[0]?.note ?? '', /lara@elsewhere\.example.*not in any of your mail domains/);
     for (const address of addresses) {
       assert.equal((await signerOf(address)).signer, fingerprint('lara.pem'), address);
       await opens(address, 'lara');
@@ -164,7 +164,7 @@ describe('a PKCS#12 file', () => {
   it('that signs only is completed by the own CA, so that partners can answer encrypted', async () => {
     certificate('olga', { addresses: ['olga@example.org'], usage: 'digitalSignature' });
     const report = await importFile('olga.p12', p12('olga'), PASSWORD);
-    assert.match(report.entries[0]?.note ?? '', /only signs/);
+    assert.match(report.entries[0]?.note ?? '', /only for signing/);
     const { signer, others } = await signerOf('olga@example.org');
     assert.equal(signer, fingerprint('olga.pem'));
     assert.match(others, /Key Encipherment|Key Agreement/);
@@ -179,7 +179,7 @@ describe('a PKCS#12 file', () => {
     assert.equal((await signerOf('paul@example.org')).signer, fingerprint('paul-short.pem'), 'until it ends');
     await importFile('good.p12', p12('paul-good'), PASSWORD);
     const { entries } = await importFile('old.p12', p12('paul-old'), PASSWORD);
-    assert.match(entries[0]?.note ?? '', /ended on .*only opens old mail/);
+    assert.match(entries[0]?.note ?? '', /expired on .*only to decrypt old messages/);
     assert.equal((await signerOf('paul@example.org')).signer, fingerprint('paul-good.pem'));
     for (const name of ['paul-good', 'paul-old', 'paul-short']) await opens('paul@example.org', name);
   });
@@ -207,7 +207,7 @@ describe('a PEM file', () => {
     const key = partner.run(['rsa', '-in', 'tina.key', '-traditional']);
     const { entries } = await importFile('tina.key', key);
     assert.deepEqual([entries[0]?.outcome, entries.length], ['refused', 1]);
-    assert.match(entries[0]?.note ?? '', /certificate is not known: import that first/);
+    assert.match(entries[0]?.note ?? '', /certificate is unknown. Import the certificate first/);
     await importFile('tina.pem', partner.run(['x509', '-in', 'tina.pem']));
     assert.deepEqual(outcomes(await importFile('tina.key', key), 'private-key'), [
       'tina@example.org imported',
@@ -261,7 +261,7 @@ describe('an OpenPGP file', () => {
     gnupg.run(['--quick-generate-key', `<${person}>`, 'default', 'default', '1y']);
     const { entries } = await importFile('gerd.gpg', gnupg.run(['--export-secret-subkeys', person]));
     assert.equal(entries[0]?.outcome, 'imported');
-    assert.match(entries[0]?.note ?? '', /opens mail, and does not sign.*smartcard, or kept offline/);
+    assert.match(entries[0]?.note ?? '', /can decrypt but not sign.*smartcard or kept offline/);
     assert.match(await openPgpSignerOf(person), /ERRSIG|NO_PUBKEY/, 'by a key that Pia does not know yet');
     await opensOpenPgp(person, person);
   });
@@ -300,7 +300,7 @@ describe('an OpenPGP file', () => {
     const again = await importFile('frida.asc', secret);
     assert.match(
       again.entries[0]?.note ?? '',
-      /^(\S+@example\.org: It is revoked, and that is final\. ?){2}$/,
+      /^(\S+@example\.org: It has been revoked, which cannot be undone\. ?){2}$/,
     );
   });
 });
@@ -321,7 +321,7 @@ describe('somebody with a new name', () => {
       await opens(address, 'anna');
       await opensOpenPgp(address, 'anna.smit@example.org');
     }
-    await assert.rejects(assign(smime, 'anna@elsewhere.example'), /none of our mail domains/);
+    await assert.rejects(assign(smime, 'anna@elsewhere.example'), /not in any of your mail domains/);
   });
 });
 

@@ -84,7 +84,7 @@ describe('an authority that issues by itself', () => {
     gateway.admin.change<IssuerOutcome>('issuers.request', { address: cora, reason: 'contracts' });
 
   it('is connected by an operator, with a password that no export shows', async () => {
-    await assert.rejects(request(), /No other authority is chosen/);
+    await assert.rejects(request(), /No external CA is configured/);
     const { url, trust } = server;
     const { name: user, password } = EST_USER;
     const issuer = {
@@ -130,6 +130,6 @@ describe('an authority that issues by itself', () => {
 
   it('issues no longer when it is disconnected', async () => {
     await gateway.admin.change('issuers.remove', { domain: 'example.org', reason: 'too slow' });
-    await assert.rejects(request(), /No other authority is chosen/);
+    await assert.rejects(request(), /No external CA is configured/);
   });
 });

@@ -137,7 +137,7 @@ describe('rules about people', () => {
     assert.match(preview, /eva@example\.org {2}department: Personal → Vertrieb; \+ Sales; − HR/);
     assert.match(preview, /Board and HR always encrypt: nobody .* 'HR'/);
     const refused = await sealgate('people', 'import', list, '--yes', '--reason', 'Eva moves');
-    assert.match(refused.err, /Nobody would meet these rules/);
+    assert.match(refused.err, /These rules would no longer match/);
     await done('people', 'import', list, '--yes', '--take-away', '--reason', 'Eva moves');
     const told = await done('policy', 'explain', '--sender', 'eva@example.org', '--recipient', bob, '--json');
     assert.equal((JSON.parse(told) as DryRunDecision[])[0]?.rule, 'Sales signs nothing');
@@ -157,7 +157,7 @@ describe('rules about people', () => {
     const list = file('cut.csv', staff('Eva;eva@example.org;Vertrieb;Sales'));
     const end = await sealgate('people', 'import', list, '--yes', '--reason', 'nightly');
     assert.equal(end.code, 1);
-    assert.match(end.err, /one in ten/);
+    assert.match(end.err, /more than 10%/);
     assert.match(await arrives('joerg@example.org', 'still board'), /smime-type=enveloped-data/);
   });
 

@@ -119,7 +119,7 @@ describe('the certificate of a page', () => {
     ];
     await sealgate('acme', 'portal', ...wish, '--trust', files.path('root.pem'), '--port', `${ports.unused}`);
     await when(async () => Boolean((await rowOf('portal'))?.acme?.problem));
-    assert.match((await rowOf('portal'))?.acme?.problem ?? '', /has not reached this gateway/);
+    assert.match((await rowOf('portal'))?.acme?.problem ?? '', /could not reach this gateway/);
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /acme-failed/);
     assert.equal((await shown(ports.portal))?.fingerprint256, fingerprint('server.pem'));
 
@@ -142,7 +142,7 @@ describe('the certificate of a page', () => {
   it('is of the own authority on request, but never for partners', async () => {
     const use = (server: string) =>
       gateway.admin.change('serverCertificates.useOwnAuthority', { server, reason: 'test' });
-    await assert.rejects(use('portal'), /do not know your own authority/);
+    await assert.rejects(use('portal'), /do not trust your own CA/);
     assert.deepEqual(await use('web'), { restarts: true });
     await when(
       async () =>

@@ -123,7 +123,7 @@ describe('the sign-in of a gateway', () => {
 
   it('believes a provider only by the authority that is named, which may be the issuing one, as DER', async () => {
     const words = ['--issuer', provider.issuer, '--secret-file', file('secret', CLIENT.secret), '--trust'];
-    assert.match((await setProvider(...words, '')).out, /cannot be used.*name that authority/);
+    assert.match((await setProvider(...words, '')).out, /cannot be used.*specify that CA/);
     const withKey = file('with-key.pem', readFileSync(tls.root, 'utf8') + readFileSync(tls.key, 'utf8'));
     assert.match((await setProvider(...words, withKey)).out, /without a private key/);
     const set = await setProvider(

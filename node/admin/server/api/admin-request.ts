@@ -54,7 +54,7 @@ export class AdminRefusal extends Error {
 export const needsConfirmation = (): AdminRefusal =>
   new AdminRefusal(
     'needs-confirmation',
-    'Confirm that it is you (session.confirm, or sign in again), then repeat the call.',
+    'Confirm your identity (session.confirm, or sign in again), then repeat the call.',
   );
 
 export interface Page<T> {

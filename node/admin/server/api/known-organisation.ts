@@ -7,6 +7,6 @@ export function knownOrganisation(
   { organisations }: Pick<ReadModels, 'organisations'>,
   name: string,
 ): string {
-  if (!organisations.has(name)) throw new AdminRefusal('unknown', 'There is no organisation of this name.');
+  if (!organisations.has(name)) throw new AdminRefusal('unknown', 'There is no organisation with this name.');
   return name;
 }

@@ -30,112 +30,109 @@ export function metaOf(by: Actor): CommandMeta {
 
 /** The words of deciders → the words of the management, with a text for the operator. */
 const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
-  'already-exists': ['already-known', 'It exists already.'],
-  'already-known': ['already-known', 'It is known already.'],
-  'already-lives-there': ['already-known', 'The cluster key lives there already.'],
+  'already-exists': ['already-known', 'This entry already exists.'],
+  'already-known': ['already-known', 'This entry is already known.'],
+  'already-lives-there': ['already-known', 'The cluster key is already stored there.'],
   'not-ready': [
     'not-allowed',
-    'The security modules are not ready for the cluster key: sealgate hsm move-in --dry-run says what is missing.',
+    'The HSMs are not ready for the cluster key. Run sealgate hsm move-in --dry-run to see what is missing.',
   ],
-  'already-open': ['already-known', 'This account is open.'],
-  'already-ours': ['already-known', 'This mail domain is ours already.'],
-  'not-ours': ['unknown', 'This is not one of our mail domains.'],
+  'already-open': ['already-known', 'This account is already active.'],
+  'already-ours': ['already-known', 'This is already one of your mail domains.'],
+  'not-ours': ['unknown', 'This is not one of your mail domains.'],
   'not-a-domain': ['malformed', 'This is not a domain name.'],
-  'not-enrolled': ['unknown', 'There is no person with this address.'],
-  withdrawn: ['not-allowed', 'This person was removed. Add the person again first.'],
-  'list-changed': ['conflict', 'Somebody else has changed this list meanwhile. Look at the file again.'],
+  'not-enrolled': ['unknown', 'There is no user with this address.'],
+  withdrawn: ['not-allowed', 'This user was removed. Add the user again first.'],
+  'list-changed': ['conflict', 'Someone else has changed this list in the meantime. Preview the file again.'],
   'list-of-other-kind': [
     'not-allowed',
-    'This list has people and the file has groups, or the reverse. Give it another name.',
+    'This list contains users and the file contains groups, or the reverse. Choose another list name.',
   ],
   'takes-many': [
     'not-allowed',
-    'It takes something away from more than one in ten people of the list. Look at the preview, and confirm it.',
+    'This removes data from more than 10% of the users in the list. Review the preview and confirm it.',
   ],
   'no-such-directory': ['unknown', 'There is no directory with this name.'],
   'list-of-another-directory': [
     'not-allowed',
-    'Another directory fills this list already. Give its people and its groups lists of their own.',
+    "Another directory already maintains this list. Use separate lists for this directory's users and groups.",
   ],
-  'list-too-large': ['not-allowed', 'It changes too much at once. Divide the file into several lists.'],
-  'own-deputy': ['malformed', 'Nobody is their own deputy.'],
+  'list-too-large': ['not-allowed', 'There are too many changes at once. Split the file into several lists.'],
+  'own-deputy': ['malformed', 'A user cannot be their own delegate.'],
   'no-such-time': [
     'malformed',
-    'The end has to be in the future, after the beginning, and within 400 days of it.',
+    'The end must be in the future, after the start, and within 400 days of the start.',
   ],
-  'no-deputy': ['unknown', 'This person has no deputy now.'],
-  'malformed-address': ['malformed', 'This is not a mail address.'],
-  'malformed-name': ['malformed', 'This is not a name.'],
-  malformed: ['malformed', 'It cannot be read.'],
+  'no-deputy': ['unknown', 'This user has no delegate.'],
+  'malformed-address': ['malformed', 'This is not an email address.'],
+  'malformed-name': ['malformed', 'This is not a valid name.'],
+  malformed: ['malformed', 'The input cannot be read.'],
   'shared-name': [
     'not-allowed',
-    'All customers of this cloud show a certificate with this name. Add it as a mail server in the cloud instead.',
+    'All customers of this cloud service present a certificate with this name. Add it as a cloud mail server instead.',
   ],
   'not-tested': [
     'not-allowed',
-    'First a report has to go through: sealgate cloud bounce, or the test on the page.',
+    'A test bounce must be delivered first. Run sealgate cloud bounce, or the test in the admin UI.',
   ],
-  'in-use': ['not-allowed', 'Mail is given back on this way now. Turn that off first.'],
-  'old-word-counts': ['not-allowed', 'The word before it still counts. Drop that one first.'],
-  'no-certificate': ['not-allowed', 'First give the gateway the certificate that it shows this tenant.'],
-  'nobody-to-do': ['not-allowed', 'Nobody there has a certificate that could be replaced.'],
-  'one-is-under-way': [
-    'conflict',
-    'Certificates are being issued anew already. Finish or cancel that first.',
-  ],
-  'none-is-under-way': ['unknown', 'No certificates are being issued anew.'],
+  'in-use': ['not-allowed', 'Mail is currently returned through this route. Turn that off first.'],
+  'old-word-counts': ['not-allowed', 'The previous secret word is still valid. Remove it first.'],
+  'no-certificate': ['not-allowed', 'First set the certificate that the gateway presents to this tenant.'],
+  'nobody-to-do': ['not-allowed', 'No user in this scope has a certificate to replace.'],
+  'one-is-under-way': ['conflict', 'A reissue is already in progress. Finish or cancel it first.'],
+  'none-is-under-way': ['unknown', 'No reissue is in progress.'],
   'no-draft': ['unknown', 'There is no draft.'],
-  'built-in-role': ['already-known', 'One of the seven roles has this name. Choose another.'],
-  'role-is-held': ['not-allowed', 'Operators have this role. Give them other roles first.'],
-  'draft-changed': ['conflict', 'Somebody else has changed the draft meanwhile. Look at it again.'],
+  'built-in-role': ['already-known', 'A built-in role has this name. Choose another.'],
+  'role-is-held': ['not-allowed', 'This role is assigned to operators. Give them other roles first.'],
+  'draft-changed': ['conflict', 'Someone else has changed the draft in the meantime. Review it again.'],
   'draft-is-scheduled': [
     'not-allowed',
-    'The draft waits for its time. Call that off first: sealgate policy unschedule.',
+    'The draft is scheduled for publication. Cancel the schedule first: sealgate policy unschedule.',
   ],
-  'time-is-past': ['malformed', 'This time is over. Choose one in the future, or publish now.'],
-  'nothing-before': ['unknown', 'No other rules were in force before these.'],
-  'no-role': ['malformed', 'At least one role is needed.'],
+  'time-is-past': ['malformed', 'This time is in the past. Choose a future time, or publish now.'],
+  'nothing-before': ['unknown', 'There is no earlier published rule set.'],
+  'no-role': ['malformed', 'At least one role is required.'],
   'last-administrator': ['last-administrator', 'This is the last administrator.'],
-  'no-address': ['malformed', 'It contains no mail address, so no mail can be encrypted with it.'],
+  'no-address': ['malformed', 'It contains no email address, so it cannot be used for encryption.'],
   'key-of-another-owner': ['not-allowed', 'The same key already belongs to another address.'],
-  'address-change-needs-operator': ['not-allowed', 'It contains other mail addresses than before.'],
-  unknown: ['unknown', 'It is not known.'],
-  revoked: ['revoked', 'It is revoked, and that is final.'],
+  'address-change-needs-operator': ['not-allowed', 'Its email addresses have changed.'],
+  unknown: ['unknown', 'No such entry exists.'],
+  revoked: ['revoked', 'It has been revoked, which cannot be undone.'],
   expired: ['expired', 'It has expired.'],
   'no-password': ['unknown', 'There is no such password.'],
   'another-pair': [
     'not-allowed',
-    'The sender is not told this password: the partner chose it, or it is the same for all senders.',
+    'This password is not sent to the sender: the recipient chose it, or it is shared by all senders.',
   ],
   'registration-needs-portal': [
     'not-allowed',
-    'Partners choose their password in the browser. Enter the address of the portal first, or that of webmail on the page Webmail.',
+    'External users choose their password in the browser. First enter the portal URL, or the webmail URL on the Webmail page.',
   ],
   'too-many-bits-for-aes-128': [
     'not-allowed',
-    'With AES-128, PDF programs read only 32 characters of a password. Choose fewer bits.',
+    'With AES-128, PDF readers use only the first 32 characters of a password. Choose fewer bits.',
   ],
-  'two-of-one-name': ['conflict', 'Two of them have the same name. Give each a name of its own.'],
+  'two-of-one-name': ['conflict', 'Two entries have the same name. Give each a unique name.'],
   'another-replacement': ['conflict', 'Another member is being replaced. Finish or cancel that first.'],
-  'another-upgrade': ['conflict', 'An upgrade is under way or has stopped. Finish or cancel that first.'],
-  'no-upgrade': ['unknown', 'No upgrade is under way.'],
-  'nothing-to-upgrade': ['not-allowed', 'All gateways run this version already.'],
-  'too-many': ['not-allowed', 'There are too many already. Remove one first.'],
+  'another-upgrade': ['conflict', 'An upgrade is in progress or has stopped. Finish or cancel it first.'],
+  'no-upgrade': ['unknown', 'No upgrade is in progress.'],
+  'nothing-to-upgrade': ['not-allowed', 'All gateways already run this version.'],
+  'too-many': ['not-allowed', 'The limit has been reached. Remove an entry first.'],
   'messenger-needs-address': ['not-allowed', 'Enter the address of the delivery service (messenger).'],
   'own-request': ['not-allowed', 'This is your own request. Another operator has to approve it.'],
   'wrong-role': ['not-allowed', 'Your roles do not allow you to approve this.'],
   'not-a-person': [
     'not-allowed',
-    'Say who you are, so that two persons agree: --operator NAME --operator-password-file FILE',
+    'Four-eyes approval requires you to identify yourself: --operator NAME --operator-password-file FILE',
   ],
-  'request-ended': ['expired', 'This request has ended: it was declined or used, or its time is over.'],
+  'request-ended': ['expired', 'This request is closed: it was declined, was used or has expired.'],
   'others-wait': [
     'not-allowed',
-    'New DKIM keys of this mail domain wait for their records in DNS already. Use or revoke them first.',
+    'New DKIM keys for this mail domain are already waiting for their DNS records. Activate or revoke them first.',
   ],
   'no-second-person': [
     'not-allowed',
-    'There is no second operator who could approve. Add one who may do the same first.',
+    'No second operator could approve this. First add one who is allowed to do the same.',
   ],
 };
 
@@ -170,19 +167,16 @@ export function toRefusal(error: Error & { code?: string }): Error {
   switch (error.code) {
     case 'disconnected':
     case 'unavailable':
-      return new AdminRefusal(
-        'unavailable',
-        'A part of the gateway does not answer now. Try again in a moment.',
-      );
+      return new AdminRefusal('unavailable', 'A gateway process is not responding. Try again in a moment.');
     case 'version-conflict':
-      return new AdminRefusal('conflict', 'Somebody else has changed it meanwhile. Look at it again.');
+      return new AdminRefusal('conflict', 'Someone else has changed this in the meantime. Review it again.');
     case 'no-quorum':
     case 'log-damaged':
     case 'quota-full':
     case 'fenced':
-      return new AdminRefusal('not-writable', `No changes can be made now: ${error.message}`);
+      return new AdminRefusal('not-writable', `Changes cannot be saved at the moment: ${error.message}`);
     case 'wrong-password':
-      return new AdminRefusal('wrong-password', 'The password does not open this file.');
+      return new AdminRefusal('wrong-password', 'The password for this file is incorrect.');
     case 'malformed':
     case 'wrong-key-type':
     case 'unsupported':
@@ -190,7 +184,7 @@ export function toRefusal(error: Error & { code?: string }): Error {
     case 'key-stays':
       return new AdminRefusal(
         'not-allowed',
-        'This private key lives in a hardware security module (HSM), which never gives it out. Make a new key where a copy is needed.',
+        'This private key is stored in a hardware security module (HSM) and cannot be exported. If you need a copy, create a new key.',
       );
     case 'no-such-key':
       return new AdminRefusal('unknown', 'There is no such key.');

@@ -37,5 +37,8 @@ export function resolveShortId<C extends Candidate>(
   const named = meant
     .slice(0, CANDIDATES_MAX)
     .map(({ id, recipients }) => (recipients.length > 0 ? `${id} (to ${recipients.join(', ')})` : id));
-  throw new AdminRefusal('malformed', `${typed} fits ${meant.length}, name one of them: ${named.join('; ')}`);
+  throw new AdminRefusal(
+    'malformed',
+    `${typed} matches ${meant.length} entries; specify one of them: ${named.join('; ')}`,
+  );
 }

@@ -73,13 +73,13 @@ const withAccess = t.middleware(({ path, ctx, meta, next }) => {
   if (ctx.caller?.mustChange && !path.startsWith('session.')) {
     throw new TRPCError({
       code: 'PRECONDITION_FAILED',
-      message: 'Sign in to the admin page first, and set a password of your own.',
+      message: 'Sign in to the admin UI first and set your own password.',
     });
   }
   if (ctx.caller?.mustSetUpFactor && !path.startsWith('session.')) {
     throw new TRPCError({
       code: 'PRECONDITION_FAILED',
-      message: 'Sign in to the admin page first, and set up a second factor.',
+      message: 'Sign in to the admin UI first and set up two-factor authentication.',
     });
   }
   // The CLI and API tokens have no session and are never asked to authenticate again.
@@ -94,9 +94,12 @@ const withMoment = t.middleware(async ({ ctx, meta, next }) => {
   if (at === undefined || meta?.past === 'ignored') return next();
   if (meta?.changes) throw new AdminRefusal('only-now', 'Nothing can be changed in the past.');
   if (!caller?.procedures.has('audit.moment'))
-    throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow a look at the past' });
+    throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow viewing the past' });
   if (!meta?.past)
-    throw new AdminRefusal('only-now', 'This is not in the log, so it is known for the present only.');
+    throw new AdminRefusal(
+      'only-now',
+      'This information is not in the event log, so it is available for the present only.',
+    );
   return ctx.services.past.visit(at, caller.organisation, ({ services, trace }) =>
     next({ ctx: { services, trace } }),
   );
@@ -114,7 +117,7 @@ const REASON_CHARS_MAX = 500; // A sentence for the auditor, not a report.
 const REASON_CHARS_MIN = 3;
 export const reason = line(REASON_CHARS_MAX).min(
   REASON_CHARS_MIN,
-  `say why, in ${REASON_CHARS_MIN} characters or more`,
+  `enter a reason of at least ${REASON_CHARS_MIN} characters`,
 );
 export const optionalReason = line(REASON_CHARS_MAX).default('');
 

@@ -6,6 +6,6 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/;
 export const trustedAuthorities = z
   .string()
   .max(100_000)
-  .refine((text) => text === '' || CERTIFICATE.test(text), 'certificates of authorities, as PEM')
+  .refine((text) => text === '' || CERTIFICATE.test(text), 'CA certificates in PEM format')
   // It stands in the log in clear, for ever.
   .refine((text) => !text.includes('PRIVATE KEY'), 'certificates only, without a private key');

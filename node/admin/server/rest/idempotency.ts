@@ -67,7 +67,7 @@ export function idempotent(
     // The caller gets the outcome even if the log does not: a repetition then finds an attempt without an end.
     const end = (outcome: RequestOutcome, answer: string | null): Promise<unknown> =>
       record({ type: 'EndApiRequest', attempt, outcome, answer, at: nowMs() }).catch((error: Error) =>
-        log.warn({ actor, procedure, error: error.message }, 'end of a request not recorded'),
+        log.warn({ actor, procedure, error: error.message }, 'cannot record the end of a request'),
       );
     const json = await run().catch(async (error: unknown) => {
       await end(problemOf(error).status >= 500 ? 'interrupted' : 'refused', null);
@@ -81,7 +81,8 @@ export function idempotent(
   };
 }
 
-const underWay = (): Problem => new Problem('under-way', 'A request with this Idempotency-Key is under way.');
+const underWay = (): Problem =>
+  new Problem('under-way', 'A request with this Idempotency-Key is in progress.');
 
 async function refuseSecondRun(
   deps: Deps,
@@ -92,11 +93,11 @@ async function refuseSecondRun(
   if (ended?.outcome === 'done')
     throw new Problem(
       'answer-not-kept',
-      'This request is done. Its answer was not kept: it may hold a secret, or is large.',
+      'This request has completed. Its response was not stored because it is large or may contain a secret.',
     );
   if (ended === null && deps.nowMs() - started.at < IN_PROGRESS_MS) throw underWay();
   if (await mayHaveRecorded(deps, actor, BigInt(started.position))) {
-    const detail = `This request was interrupted, and may be done: see the events of this token after position ${started.position}.`;
+    const detail = `This request was interrupted and may have completed. See this token's events after position ${started.position}.`;
     throw new Problem('outcome-unknown', detail);
   }
 }

@@ -6,38 +6,38 @@ import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-req
 
 /** Status, and what to do. */
 const OWN_PROBLEMS = {
-  'no-token': [401, 'Make a token under Operators, Tokens, and send it as "Authorization: Bearer TOKEN".'],
-  'out-of-scope': [403, 'Use a token whose scope has this procedure, and whose maker may call it.'],
-  'for-persons': [403, 'Do this on the admin page or with the command line.'],
+  'no-token': [401, 'Create a token under Operators, Tokens, and send it as "Authorization: Bearer TOKEN".'],
+  'out-of-scope': [403, 'Use a token whose scope includes this procedure and whose creator may call it.'],
+  'for-persons': [403, 'Use the admin UI or the command line.'],
   'no-such-procedure': [404, 'Look it up in /api/v1/openapi.json.'],
   'wrong-method': [405, 'Send POST, with the input as JSON.'],
   'invalid-input': [400, 'Correct the input; /api/v1/openapi.json describes it.'],
-  'too-large': [413, 'Send less at once.'],
+  'too-large': [413, 'Send a smaller request.'],
   'not-json': [415, 'Send "Content-Type: application/json".'],
-  'key-reused': [422, 'Take a new Idempotency-Key for each new request.'],
+  'key-reused': [422, 'Use a new Idempotency-Key for each new request.'],
   'under-way': [409, 'Send the same request again in a moment.'],
   'answer-not-kept': [
     409,
-    'Do not repeat it. If you need the password or file that it made, ask for a new one with a new key.',
+    'Do not repeat the request. If you need the password or file that it created, request a new one with a new key.',
   ],
-  'outcome-unknown': [409, 'Look at the present state. If something is missing, ask for it with a new key.'],
+  'outcome-unknown': [409, 'Check the current state. If something is missing, request it with a new key.'],
   fault: [
     500,
-    'Look for "fault" in the log of the web process. Check the present state before you repeat a change.',
+    'Look for "fault" in the log of the web process. Check the current state before you repeat a change.',
   ],
 } as const;
 
-const RETRYABLE = 'Send the same request again later. sealgate status says what is wrong.';
+const RETRYABLE = 'Send the same request again later. Run sealgate status to see what is wrong.';
 const REMEDIES: Readonly<Partial<Record<RefusalCode, string>>> = {
-  unknown: 'Check the name or id against the list of this topic.',
-  'already-known': 'Nothing needs to be added. Change what is there, if it differs.',
-  conflict: 'Read the present state, then decide again.',
-  'needs-consent': 'Have another operator approve the request, then send the same again.',
+  unknown: 'Check the name or ID against the corresponding list.',
+  'already-known': 'The entry already exists. Update it if it differs.',
+  conflict: 'Read the current state, then try again.',
+  'needs-consent': 'Have another operator approve the request, then send it again.',
   'last-administrator': 'Add another administrator first.',
   unavailable: RETRYABLE,
   'not-writable': RETRYABLE,
 };
-const CHANGE_REQUEST = 'The same request is refused again. Change what the detail names.';
+const CHANGE_REQUEST = 'Repeating the request will not help. Correct the problem that the detail describes.';
 
 export const problemSchema = z.object({
   title: z.string(),
@@ -92,5 +92,5 @@ export function problemOf(error: unknown): ProblemBody {
   if (statusCode === 413) return own('too-large', 'The request is too large.');
   if (statusCode === 415) return own('not-json', 'The body is not marked as JSON.');
   if (statusCode === 400) return own('invalid-input', 'The body is not JSON.');
-  return own('fault', 'The gateway has failed.');
+  return own('fault', 'The gateway encountered an internal error.');
 }

@@ -37,7 +37,7 @@ export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
   const admit = async (request: FastifyRequest): Promise<void> => {
     const holder = await holderOf(request);
     const procedure = byPath.get((request.params as { '*': string })['*']);
-    if (!procedure) throw new Problem('no-such-procedure', 'There is no procedure at this address.');
+    if (!procedure) throw new Problem('no-such-procedure', 'There is no procedure at this URL.');
     if (request.method !== 'POST') throw new Problem('wrong-method', 'Procedures are called with POST.');
     const { actor, procedures } = holder.caller;
     if (!procedures.has(procedure.name)) {

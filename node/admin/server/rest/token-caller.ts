@@ -15,7 +15,7 @@ export interface TokenCaller {
 const ENDED: Readonly<Record<Exclude<TokenRow['state'], 'valid'>, string>> = {
   expired: 'This token has expired.',
   revoked: 'This token is revoked.',
-  'maker-disabled': 'This token ended when its maker was disabled.',
+  'maker-disabled': 'This token became invalid when its creator was disabled.',
 };
 
 const MACHINE = { roles: ['administrator'], organisation: null, enabled: true } as const;
@@ -36,7 +36,7 @@ export async function tokenCaller(
   if (!maker?.enabled) return new Problem('no-token', ENDED['maker-disabled']);
   const organisation = row.organisation ?? maker.organisation;
   if (maker.organisation !== null && maker.organisation !== organisation)
-    return new Problem('no-token', 'The maker of this token no longer sees its organisation.');
+    return new Problem('no-token', "This token's creator no longer has access to its organisation.");
   const ofMaker = access.allowedFor({ ...maker, organisation });
   const allowed = access.procedures.filter(
     (item) => ofMaker.has(item.name) && scopesFor(item).some((word) => row.scope.includes(word)),

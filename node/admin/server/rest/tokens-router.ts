@@ -62,21 +62,18 @@ export const tokensRouter = router({
       const own = ctx.caller?.organisation ?? null;
       const organisation = input.organisation ?? own;
       if (own !== null && organisation !== own)
-        throw new AdminRefusal('not-allowed', 'You can make tokens only for your own organisation.');
+        throw new AdminRefusal('not-allowed', 'You can create tokens only for your own organisation.');
       const known = scopeWords(ctx);
       const unknown = scope.filter((word) => !known.includes(word));
       if (unknown.length > 0) {
-        const choose = 'Choose from the list on the page, or from: sealgate tokens scopes';
+        const choose = 'Choose from the list in the admin UI, or from: sealgate tokens scopes';
         throw new AdminRefusal(
           'malformed',
-          `A token of yours cannot have the scope ${unknown.join(', ')}. ${choose}`,
+          `Your tokens cannot have the scope ${unknown.join(', ')}. ${choose}`,
         );
       }
       if (organisation !== null && scope.includes(METRICS_SCOPE))
-        throw new AdminRefusal(
-          'not-allowed',
-          'Metrics are of the whole gateway. Leave the organisation out.',
-        );
+        throw new AdminRefusal('not-allowed', 'Metrics cover the whole gateway. Omit the organisation.');
       return ctx.services.tokens.make(
         { name, scope: [...new Set(scope)], days, organisation },
         actorOf(ctx, why),
@@ -87,7 +84,7 @@ export const tokensRouter = router({
     .input(z.strictObject({ id: line(100).min(1), reason }))
     .mutation(async ({ ctx, input }) => {
       if (!(await tokensOf(ctx)).some(({ id }) => id === input.id))
-        throw new AdminRefusal('unknown', 'There is no token with this id.');
+        throw new AdminRefusal('unknown', 'There is no token with this ID.');
       await ctx.services.tokens.revoke({ id: input.id }, actorOf(ctx, input.reason));
     }),
 });

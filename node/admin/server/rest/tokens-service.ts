@@ -41,7 +41,7 @@ export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number
         organisation: organisation === null ? null : knownOrganisation(deps.models, organisation),
       };
       const made = await perform(deps, apiTokenDecider, apiTokenStream(id), command, by);
-      if (made.status === 'absent') throw new Error('a token was made and is absent');
+      if (made.status === 'absent') throw new Error('the new token is missing from the read model');
       return { id, token, untilMs: made.facts.until };
     },
     async revoke({ id }: { id: string }, by: Actor) {

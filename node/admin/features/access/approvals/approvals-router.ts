@@ -52,7 +52,7 @@ export const approvalsRouter = router({
       if (others.length > 0) {
         throw new AdminRefusal(
           'not-allowed',
-          `You choose this only for what you may do yourself, not for ${others.join(', ')}.`,
+          `You can change this only for actions that you may perform yourself, which excludes ${others.join(', ')}.`,
         );
       }
       await ctx.services.approvals.setPolicy({ acts: input.acts }, actorOf(ctx, input.reason));

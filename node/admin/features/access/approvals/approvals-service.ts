@@ -1,13 +1,20 @@
 /** Requests for consent and its policy, from the read models; changes by their deciders. */
 
-import { APPROVABLE_ACTIONS, APPROVAL_POLICY_STREAM, approvalPolicyDecider, mayApprove, type ChosenAct, type GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
-import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
-import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
+import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
+import {
+  APPROVABLE_ACTIONS,
+  APPROVAL_POLICY_STREAM,
+  approvalPolicyDecider,
+  type ChosenAct,
+  type GuardedAct,
+  mayApprove,
+} from '#domain/admin/approvals/approval-policy.ts';
+import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
-import { type AccessRules } from '#node/admin/server/api/access-rules.ts';
-import { type Actor } from '#node/admin/server/api/admin-request.ts';
-import { type KnownApproval } from '#projections/approvals.ts';
+import type { KnownApproval } from '#projections/approvals.ts';
 import { withApproval } from './require-approval.ts';
 
 export interface ApprovalRow {
@@ -90,7 +97,7 @@ export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => num
       const candidates = approvals
         .open(by.atMs)
         .map(({ facts }) => ({ id: facts.approvalId, recipients: [] }));
-      const resolved = resolveShortId(id, candidates, 'No open request has this id.');
+      const resolved = resolveShortId(id, candidates, 'No pending request has this ID.');
       const type = decision === 'approve' ? ('Approve' as const) : ('Decline' as const);
       const command = { type, by: by.actor, acts, at: by.atMs };
       await perform(deps, approvalDecider, approvalStream(resolved.id), command, by);

@@ -61,12 +61,12 @@ export async function requestApproval(
   if (by.actor.startsWith('token/') && personBehind(by.actor) === 'cli')
     throw new AdminRefusal(
       'not-allowed',
-      'Two persons have to agree to this. Use a token that an operator made.',
+      'This action requires four-eyes approval. Use a token that an operator created.',
     );
   if (!personBehind(by.actor).startsWith('operator/')) {
     throw new AdminRefusal(
       'needs-consent',
-      'Two persons have to agree to this. Say who you are: --operator NAME --operator-password-file FILE',
+      'This action requires four-eyes approval. Identify yourself with: --operator NAME --operator-password-file FILE',
     );
   }
   const digest = digestOf(action);
@@ -89,7 +89,7 @@ export async function requestApproval(
   }
   throw new AdminRefusal(
     'needs-consent',
-    `Another operator has to approve it: request ${approvalId.slice(0, 8)}. Then do the same again.`,
+    `Another operator has to approve request ${approvalId.slice(0, 8)}. Then repeat the action.`,
   );
 }
 

@@ -28,20 +28,23 @@ export async function approvedReason(
   if (!first.startsWith('operator/')) {
     throw new AdminRefusal(
       'not-allowed',
-      'Two persons have to agree to this. Use a token that an operator made.',
+      'This action requires four-eyes approval. Use a token that an operator created.',
     );
   }
   if (!second)
-    throw new AdminRefusal('needs-consent', 'A second operator has to give name and password here.');
+    throw new AdminRefusal('needs-consent', 'A second operator must enter their name and password here.');
   const other = await ctx.signIn.secondPerson(second, ctx.address);
   if (!other || other.mustChange || other.mustSetUpFactor) {
     throw new AdminRefusal(
       'not-allowed',
-      'The name, the password or the code of the second operator is wrong. Who has only passkeys, or signs in at the provider, cannot agree here: then use sealgate cluster recover on the machine.',
+      "The second operator's name, password or code is incorrect. Operators who use only passkeys or single sign-on cannot approve here; in that case, run sealgate cluster recover on the host.",
     );
   }
   if (other.actor === first || !ctx.access.approvableWith(other.procedures).includes(act)) {
-    throw new AdminRefusal('not-allowed', 'The second one has to be another operator who may do this, too.');
+    throw new AdminRefusal(
+      'not-allowed',
+      'The approver must be a different operator who is also allowed to do this.',
+    );
   }
   return `${reason} (agreed by ${other.actor})`;
 }

@@ -30,7 +30,7 @@ export async function bind(
 ): Promise<void> {
   const other = identity && boundTo(deps, identity);
   if (other !== null && other !== id) {
-    throw new AdminRefusal('already-known', `The operator ${other} is this person already.`);
+    throw new AdminRefusal('already-known', `This identity is already linked to the operator ${other}.`);
   }
   await record(deps, credentialsDecider, credentialsStream(id), { type: 'Bind', identity, at: by.atMs }, by);
 }

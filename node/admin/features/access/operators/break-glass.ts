@@ -19,7 +19,10 @@ const ID = 'break-glass';
 export async function makeBreakGlass(deps: SessionDeps, operators: OperatorsService, by: Actor) {
   const known = await operators.credential(ID);
   if (known !== null && deps.models.signIn.settings.breakGlass !== ID && known.enabled) {
-    throw new AdminRefusal('already-known', `An ordinary operator is called ${ID}. Disable that one first.`);
+    throw new AdminRefusal(
+      'already-known',
+      `A regular operator is named ${ID}. Disable that operator first.`,
+    );
   }
   // A request's id is good for one stream, once.
   const step = (name: string): Actor => ({ ...by, requestId: `${by.requestId}/${name}` });

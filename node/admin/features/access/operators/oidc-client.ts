@@ -45,9 +45,10 @@ const through =
       body: body ? Buffer.from(String(body)) : undefined,
       trust: trust || undefined,
     });
-    if (end.kind === 'refused') throw new Error(`${end.detail}; a private address needs fetch.allowPrivate`);
+    if (end.kind === 'refused')
+      throw new Error(`${end.detail}; a private address requires fetch.allowPrivate`);
     if (end.kind === 'failed' && isUnknownCa(end.code))
-      throw new Error(`${end.detail}; if it is from your own authority, name that authority (--trust)`);
+      throw new Error(`${end.detail}; if your own CA issued the certificate, specify that CA (--trust)`);
     if (end.kind !== 'ok') throw new Error(`${end.kind}: ${end.detail}`);
     const fields = Object.entries(end.headers).flatMap(([name, all]) => all.map((item) => [name, item]));
     return new Response(end.bytes.length > 0 ? Buffer.from(end.bytes) : null, {
@@ -78,7 +79,7 @@ export async function discover(deps: SignInDeps, provider: Provider): Promise<Co
   // Stricter than the package, which lets the address that all tenants of Microsoft share stand for each of them.
   const issuerValue = configuration.serverMetadata().issuer;
   if (issuerValue !== provider.issuer)
-    throw new Error(`it calls itself ${issuerValue}: give exactly this as the issuer`);
+    throw new Error(`the provider identifies itself as ${issuerValue}: use exactly this value as the issuer`);
   return configuration;
 }
 

@@ -73,7 +73,7 @@ export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcS
         const { provider } = deps.models.signIn.settings;
         const started = await openTicket(deps, 'provider', ticket);
         if (!provider || started?.issuer !== provider.issuer)
-          throw new Error('not begun here, or too long ago');
+          throw new Error('the sign-in was not started here, or has expired');
         const person = await personOf(await configurationOf(provider), provider, query, started);
         guard.succeeded(networkOf(address), address);
         const found = await operatorFor(deps, operators, provider, person);

@@ -43,7 +43,7 @@ export function operatorsService(deps: ServiceDeps) {
     if (unknown === undefined) return;
     throw new AdminRefusal(
       'unknown',
-      `There is no role ${unknown}. There are: ${[...ROLES, ...roles.all.keys()].join(', ')}.`,
+      `Unknown role ${unknown}. Available roles: ${[...ROLES, ...roles.all.keys()].join(', ')}.`,
     );
   };
   const otherAdministrators = (id: string): number =>

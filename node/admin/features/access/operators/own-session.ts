@@ -14,7 +14,7 @@ declare module '#node/admin/server/api/context.ts' {
 export function ownSession({ caller, signIn }: AdminContext): Session & { readonly id: string } {
   const id = caller?.session?.id ?? '';
   const session = sessionOf(signIn.parts, id);
-  if (session === null) throw new AdminRefusal('not-allowed', 'This needs a sign-in to the admin page.');
+  if (session === null) throw new AdminRefusal('not-allowed', 'This requires signing in to the admin UI.');
   return { ...session, id };
 }
 

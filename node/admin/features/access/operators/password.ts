@@ -30,7 +30,7 @@ const waiting: (() => void)[] = [];
 async function tagOf(password: string, salt: Uint8Array, length: number, cost: Cost): Promise<Uint8Array> {
   if (running >= VERIFY_CONCURRENCY) {
     if (waiting.length >= VERIFY_WAITING_MAX) {
-      throw Object.assign(new Error('too many sign-ins at once'), { code: 'busy' });
+      throw Object.assign(new Error('too many concurrent sign-ins'), { code: 'busy' });
     }
     await new Promise<void>((resolve) => waiting.push(resolve));
   } else running += 1;

@@ -66,7 +66,9 @@ export function sessionOutbox(deps: SignInDeps, shelf: Shelf): SessionOutbox {
   }
   function send(): Promise<void> {
     sending ??= sendAll()
-      .catch((error: Error) => deps.log.warn({ error: error.message }, 'sessions wait for the log'))
+      .catch((error: Error) =>
+        deps.log.warn({ error: error.message }, 'session changes are waiting for the event log'),
+      )
       .finally(() => {
         sending = null;
       });
@@ -93,7 +95,7 @@ function shelved({ log }: SignInDeps, shelf: Shelf): SessionFact[] {
   try {
     return [...(JSON.parse(shelf.read() ?? '[]') as SessionFact[])];
   } catch (error) {
-    log.error({ error: (error as Error).message }, 'the sessions that waited for the log cannot be read');
+    log.error({ error: (error as Error).message }, 'cannot read pending session changes');
     return [];
   }
 }

@@ -148,14 +148,17 @@ export const sessionRouter = router({
       // By the actor: the name of another kind of caller may be an operator's, too.
       const proven =
         by.actor === `operator/${self}` ? await signIn.proofs.password(self, input.current, address) : null;
-      if (proven?.kind !== 'proven') throw unfit('the present password is another one');
-      if (proven.method === 'break-glass') throw unfit('the password of this account is made by the gateway');
+      if (proven?.kind !== 'proven') throw unfit('the current password is incorrect');
+      if (proven.method === 'break-glass') throw unfit("the gateway generates this account's password");
       // Whoever made or saw the present one would go on knowing it. Compared as the hash takes it (password.ts).
       if (input.next.normalize('NFC') === input.current.normalize('NFC')) {
-        throw unfit('the new password is the present one: choose another');
+        throw unfit('the new password must differ from the current one');
       }
       if (await isGuessable(input.next, [self, proven.account.name, 'sealgate'], GUESSES_MIN)) {
-        throw new AdminRefusal('guessable', 'This password is soon guessed. Take several unrelated words.');
+        throw new AdminRefusal(
+          'guessable',
+          'This password is too easy to guess. Use several unrelated words.',
+        );
       }
       const passwordHash = await hashPassword(input.next);
       await ctx.services.operators.setPassword({ id: self, passwordHash, mustChange: false }, by);

@@ -11,7 +11,7 @@ const id = line(64).min(1);
 const issuer = line(300).refine((text) => {
   const url = URL.parse(text);
   return url !== null && (url.protocol === 'https:' || (url.protocol === 'http:' && isLoopback(url)));
-}, 'an address that begins with https://');
+}, 'a URL that begins with https://');
 
 const provider = z
   .strictObject({
@@ -31,7 +31,7 @@ const provider = z
   })
   .refine(({ rolesClaim, roles }) => (rolesClaim === '') === (roles.length === 0), {
     path: ['roles'],
-    message: 'give a claim and which of its values mean which role, or neither',
+    message: 'specify both a claim and its role mapping, or neither',
   });
 
 export const signInRouter = router({

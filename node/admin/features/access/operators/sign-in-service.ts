@@ -72,7 +72,8 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
       // The secret of one provider is never sent to another.
       const kept = before?.issuer === settings.issuer ? before.secret : null;
       const secret = given === undefined ? kept : await sealSecret(deps, given);
-      if (secret === null) throw new AdminRefusal('not-allowed', 'Give the client secret for this provider.');
+      if (secret === null)
+        throw new AdminRefusal('not-allowed', 'Enter the client secret for this provider.');
       const provider = { ...settings, secret };
       await discover(deps, provider).catch((error: unknown) => {
         throw new AdminRefusal('not-allowed', `The provider cannot be used: ${problemOf(error)}`);
@@ -86,7 +87,7 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
       if ((await operators.credential(id)) === null)
         throw new AdminRefusal('unknown', 'There is no such operator.');
       if (subject === null) return bind(deps, id, null, by);
-      if (provider === null) throw new AdminRefusal('not-allowed', 'Set the identity provider first.');
+      if (provider === null) throw new AdminRefusal('not-allowed', 'Configure the identity provider first.');
       if (id === breakGlass)
         throw new AdminRefusal('not-allowed', 'This account must work without the provider.');
       await bind(deps, id, { issuer: provider.issuer, subject }, by);

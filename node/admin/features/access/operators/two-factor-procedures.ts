@@ -29,9 +29,13 @@ export const pageOrigin = z
 
 function changing(ctx: AdminContext) {
   const { id, operator, method } = ownSession(ctx);
-  if (!isOwnAccount(method)) throw new AdminRefusal('not-allowed', 'This account has no second factor here.');
+  if (!isOwnAccount(method))
+    throw new AdminRefusal(
+      'not-allowed',
+      'This account does not use two-factor authentication on this gateway.',
+    );
   // Whoever handed out the first password could otherwise leave a passkey of their own behind.
-  if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'Set a password of your own first.');
+  if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'Set your own password first.');
   if (!ctx.caller?.session?.isRecent) throw needsConfirmation();
   const { parts: deps } = ctx.signIn;
   const perform = (command: CredentialsCommand) =>
@@ -51,7 +55,7 @@ function changing(ctx: AdminContext) {
   };
 }
 
-const tooLate = (): AdminRefusal => new AdminRefusal('expired', 'This took too long. Begin again.');
+const tooLate = (): AdminRefusal => new AdminRefusal('expired', 'The setup has timed out. Start again.');
 
 export const twoFactorProcedures = {
   factors: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
@@ -86,7 +90,7 @@ export const twoFactorProcedures = {
       if (step === null) {
         throw new AdminRefusal(
           'wrong-code',
-          'The code is wrong. Check the clock of the telephone, and try the next one.',
+          'The code is incorrect. Check the clock on your phone and try the next code.',
         );
       }
       const secret = await sealSecret(deps, started.secret);
@@ -104,11 +108,11 @@ export const twoFactorProcedures = {
       if ((await openTicket(deps, 'challenge', challenge)) === null) throw tooLate();
       const made = newPasskey(response, challenge, relyingPartyOf(page), at);
       if (made === null || made.id === 'app' || made.id === 'all') {
-        throw new AdminRefusal('malformed', 'This is no passkey that was made for this page.');
+        throw new AdminRefusal('malformed', 'This passkey was not created for this site.');
       }
       // Web Authentication §7.1: an id that somebody has already is refused.
       if (deps.models.signIn.whoHas(({ passkeys }) => passkeys.some(({ id }) => id === made.id)) !== null) {
-        throw new AdminRefusal('already-known', 'This passkey is set up already.');
+        throw new AdminRefusal('already-known', 'This passkey is already registered.');
       }
       const passkey = { id: made.id, publicKey: made.publicKey, name, origin: page };
       return withCodes((digests) => ({ type: 'AddPasskey', passkey, digests, keeps, at }));

@@ -68,7 +68,7 @@ export function organisationsService(deps: ServiceDeps) {
       if (left.length > 0)
         throw new AdminRefusal(
           'not-allowed',
-          `It still has ${left.join(', ')}. Give these to another one first.`,
+          `The organisation still has ${left.join(', ')}. Move them to another organisation first.`,
         );
       const command = { type: 'RemoveOrganisation' as const, at: by.atMs };
       await perform(deps, organisationDecider, organisationStream(name), command, by);

@@ -43,7 +43,7 @@ export function scopedCertificates(certificates: CertificatesService, scope: Sco
       await certificates.renewKey(request, by);
     },
     async createKeys(request, by) {
-      if (!scope.hasTyped(request.address)) throw notFound('There is no person with this address.');
+      if (!scope.hasTyped(request.address)) throw notFound('There is no user with this address.');
       return certificates.createKeys(request, by);
     },
   };

@@ -43,7 +43,7 @@ function partsWithin(parts: MailParts, scope: Scope): MailParts | null {
   };
 }
 
-const NOT_HELD = 'This mail is not held, or not any more.';
+const NOT_HELD = 'This message is not in quarantine.';
 const ROWS_MAX = 500;
 const ANY = { search: '', kind: null, rule: '', sender: '', recipient: '', beforeMs: null, limit: ROWS_MAX };
 

@@ -97,7 +97,7 @@ function isAbout({ stream }: Pick<StoredEvent, 'stream'>, scope: Scope, models: 
 function scopedPolicy(policy: PolicyService, { organisation }: Scope): PolicyService {
   const theirs = <R extends { readonly organisation?: string | undefined }>(request: R) => {
     if (request.organisation !== undefined && request.organisation !== organisation)
-      throw notFound('There is no organisation of this name.');
+      throw notFound('There is no organisation with this name.');
     return { ...request, organisation };
   };
   return {

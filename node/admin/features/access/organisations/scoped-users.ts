@@ -12,7 +12,7 @@ import { paginate } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { notFound, type Scope } from './scope.ts';
 
-const NO_PERSON = 'There is no person with this address.';
+const NO_PERSON = 'There is no user with this address.';
 
 /** Deputies as the operators of one organisation see and appoint them. */
 export function scopedDelegates(deputies: DelegatesService, scope: Scope): DelegatesService {
@@ -32,7 +32,7 @@ export function scopedDelegates(deputies: DelegatesService, scope: Scope): Deleg
   };
 }
 
-const NOT_OURS = 'This is not one of our mail domains.';
+const NOT_OURS = 'This is not one of your mail domains.';
 const NO_PAIR = 'There is no password for this pair.';
 
 /** All rows, to be filtered before they are counted. */
@@ -60,7 +60,7 @@ export function scopedUsers(people: UsersService, scope: Scope): ScopedUsers {
   };
   const mayEnroll = (address: string): void => {
     if (!scope.hasTyped(address))
-      throw new AdminRefusal('not-allowed', `${address}: this address is in none of our mail domains.`);
+      throw new AdminRefusal('not-allowed', `${address}: this address is not in any of your mail domains.`);
   };
   return {
     async list(request) {

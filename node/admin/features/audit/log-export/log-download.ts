@@ -40,7 +40,9 @@ export function serveLogDownload(app: FastifyInstance, port: LogExportService): 
     const pieces = port.take(request.params.ticket);
     reply.header('cache-control', 'no-store');
     if (!pieces)
-      return reply.code(404).send({ error: 'this link was used or is too old: export the log again' });
+      return reply
+        .code(404)
+        .send({ error: 'this link has expired or was already used: export the audit log again' });
     const day = new Date().toISOString().slice(0, 10);
     return reply
       .header('content-disposition', `attachment; filename="sealgate-log-${day}.jsonl"`)

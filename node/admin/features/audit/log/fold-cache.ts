@@ -80,11 +80,11 @@ export class FoldCache<T> {
 
   #begin(key: string, fold: Folding<T>): Entry<T> {
     if ([...this.#entries.values()].filter(({ folded }) => !folded).length >= WAITING_MAX)
-      throw new AdminRefusal('unavailable', 'Too many past moments are being read. Try again in a minute.');
+      throw new AdminRefusal('unavailable', 'Too many past views are loading. Try again in a minute.');
     const tell = (progress: Progress): void => {
       const isAbandoned = entry.users === 0 && performance.now() - entry.usedAt > ABANDONED_MS;
       if (this.#isStopped || isAbandoned)
-        throw new AdminRefusal('unavailable', 'Reading the log was given up.');
+        throw new AdminRefusal('unavailable', 'Reading the event log was cancelled.');
       entry.progress = progress;
     };
     const ready = this.#turn.then(async () => {

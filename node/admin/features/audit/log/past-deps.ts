@@ -33,7 +33,10 @@ export function pastDeps<Sources extends ServiceDeps>(
 /** Stands for any client: every call but those in `open` throws. */
 function closedBut<T>(open: object): T {
   const refuse = (): never => {
-    throw new AdminRefusal('only-now', 'This is not in the log, so it is known for the present only.');
+    throw new AdminRefusal(
+      'only-now',
+      'This information is not in the event log, so it is available for the present only.',
+    );
   };
   return new Proxy(refuse, {
     get: (_, name) => (name === 'then' ? undefined : (Reflect.get(open, name) ?? closedBut({}))),
@@ -47,7 +50,7 @@ function logUntil(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read' | 'r
     readStream: async (stream) => (await ledger.readStream(stream)).filter(({ position }) => position <= end),
     async head() {
       const [last] = await ledger.read(end, 1);
-      if (!last) throw new AdminRefusal('unknown', `The log has no position ${end}.`);
+      if (!last) throw new AdminRefusal('unknown', `The event log has no position ${end}.`);
       return { position: last.position, hash: last.hash, generation: last.generation };
     },
   };

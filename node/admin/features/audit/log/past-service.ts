@@ -84,7 +84,7 @@ export function pastService(
     if (!isOver(moment)) throw new MomentError('it is not in the past');
     const visit = folding(deps, async (fold, dropTexts) => {
       await fold.goOn(moment);
-      if (fold.atMs === null) throw new MomentError('the log begins later');
+      if (fold.atMs === null) throw new MomentError('the event log begins later');
       const atMs = moment.atMs ?? fold.atMs;
       const built = build(fold.models, atMs);
       const drop = (): Promise<void> => built.stop().finally(dropTexts);
@@ -151,7 +151,7 @@ async function refusing<T>(ask: () => Promise<T>): Promise<T> {
     return await ask();
   } catch (error) {
     if (error instanceof MomentError)
-      throw new AdminRefusal('no-such-moment', `There is no such moment: ${error.message}.`);
+      throw new AdminRefusal('no-such-moment', `Invalid point in time: ${error.message}.`);
     throw error instanceof AdminRefusal ? error : toRefusal(error as Error);
   }
 }

@@ -50,7 +50,7 @@ export type CloudGuideService = ReturnType<typeof cloudGuideService>;
 export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDeps) {
   const known = (name: string): KnownCloudServer => {
     const found = models.cloudServers.get(name);
-    if (!found) throw new AdminRefusal('unknown', 'There is no mail server in the cloud of this name.');
+    if (!found) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
     return found;
   };
   const hostOf = (server: KnownCloudServer): string => server.settings.setup.gatewayHost ?? settings.hostname;
@@ -64,7 +64,10 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
       throw new AdminRefusal('not-allowed', 'This is not Exchange Online.');
     const certificateName = nameIn(server);
     if (certificateName === null)
-      throw new AdminRefusal('not-allowed', 'Set the certificate that the gateway shows the tenant first.');
+      throw new AdminRefusal(
+        'not-allowed',
+        'First set the certificate that the gateway presents to the tenant.',
+      );
     return {
       name,
       tenantId,

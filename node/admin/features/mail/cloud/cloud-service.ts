@@ -34,7 +34,7 @@ function readIdentity(pem: string): TlsIdentityFile {
     const key = createPrivateKey(pem.replace(CERTIFICATE, ''));
     const certificates = found.map((item) => new X509Certificate(item));
     const own = certificates.find((item) => item.checkPrivateKey(key));
-    if (!own) throw new Error('they do not belong together');
+    if (!own) throw new Error('the certificate and the key do not match');
     const chain = [own, ...certificates.filter((item) => item !== own)];
     return {
       certificate: chain.map(String).join(''),
@@ -45,7 +45,7 @@ function readIdentity(pem: string): TlsIdentityFile {
   } catch {
     throw new AdminRefusal(
       'malformed',
-      'The file must hold a certificate and its private key (PEM), the key without a password.',
+      'The file must contain a certificate and its unencrypted private key in PEM format.',
     );
   }
 }
@@ -81,7 +81,7 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
 
   const known = (name: string): NamedCloudServer => {
     const found = models.cloudServers.get(name);
-    if (!found) throw new AdminRefusal('unknown', 'There is no mail server in the cloud of this name.');
+    if (!found) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
     return found;
   };
   const sealed = (secret: string): Promise<string> =>
@@ -104,7 +104,7 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
       return { ...settings, user: { ...user, password: await sealed(user.password) } };
     if (before?.user?.name === user.name && before.relayHost === relayHost)
       return { ...settings, user: before.user };
-    throw new AdminRefusal('not-allowed', 'Enter the password of this user, too.');
+    throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
   }
 
   const send = async (name: string, command: CloudServerCommand, by: Actor): Promise<void> => {

@@ -44,7 +44,7 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
 
   function known(name: string) {
     const server = models.cloudServers.get(name);
-    if (!server) throw new AdminRefusal('unknown', 'There is no mail server in the cloud of this name.');
+    if (!server) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
     return server;
   }
 
@@ -139,7 +139,7 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
       const reason = 'the test of the way to a cloud is over';
       const removal = { command: 'delete', queueId: header.queueId, by: by.actor, reason } as const;
       dropQueueCommand(layout, removal, Date.now());
-      return answer ?? { taken: false, host: '', answer: 'no answer within a minute' };
+      return answer ?? { taken: false, host: '', answer: 'no response within a minute' };
     },
     /** Whether a message from this tenant has arrived. The pipeline records the first one. */
     checkArrival: async ({ name }: { name: string }, _by: Actor): Promise<boolean> =>

@@ -275,7 +275,7 @@ export function connectionRulesService(deps: ServiceDeps) {
       const problems = unknown.map((message) => ({
         line: null,
         path: 'listeners',
-        message: `${message}: sealgate.yaml has no listener of this name`,
+        message: `${message}: sealgate.yaml has no listener with this name`,
       }));
       if (problems.length > 0) return { done: false, problems, missed: [] };
       const ruleFor = compileRules(rules, peersIn);
@@ -317,7 +317,7 @@ export function connectionRulesService(deps: ServiceDeps) {
       }
       const ruleFor = compileRules(read.rules, peersIn);
       const selected = listeners.filter(({ name }) => listener === undefined || name === listener);
-      if (selected.length === 0) throw new AdminRefusal('unknown', 'There is no listener of this name.');
+      if (selected.length === 0) throw new AdminRefusal('unknown', 'There is no listener with this name.');
       const { dns = {} } = models.connectionPolicy.limits;
       return selected.map(({ name, zone, address, port, peers }) => {
         const at = { localAddress: localAddress ?? address, localPort: localPort ?? port };

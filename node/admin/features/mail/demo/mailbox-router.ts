@@ -9,7 +9,7 @@ const id = z.string().min(1).max(200);
 
 function mailboxOf(ctx: AdminContext): MailboxService {
   if (ctx.services.mailbox) return ctx.services.mailbox;
-  throw new TRPCError({ code: 'NOT_FOUND', message: 'the mailbox exists only in the try-out' });
+  throw new TRPCError({ code: 'NOT_FOUND', message: 'the mailbox exists only in demo mode' });
 }
 
 export const mailboxRouter = router({
@@ -20,7 +20,7 @@ export const mailboxRouter = router({
     .input(z.strictObject({ id }))
     .query(async ({ ctx, input }) => {
       const found = await mailboxOf(ctx).get(input.id);
-      if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such mail' });
+      if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such message' });
       return found;
     }),
   sendSample: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })

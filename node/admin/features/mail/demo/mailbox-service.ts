@@ -66,9 +66,9 @@ export function mailboxService(deps: ServiceDeps) {
   const ipc = ipcClient(deps.layout.mailboxSocket, tokenFileOf(deps.layout.mailboxSocket));
   const call = <T>(method: string, params: unknown): Promise<T> =>
     ipc.call<T>(method, params).catch((error: Error & { code?: string }) => {
-      if (error.code === 'no-such-mail') throw new AdminRefusal('unknown', 'This mail is not here any more.');
+      if (error.code === 'no-such-mail') throw new AdminRefusal('unknown', 'This message no longer exists.');
       if (error.code === 'not-answerable') throw new AdminRefusal('not-allowed', error.message);
-      throw new AdminRefusal('unavailable', 'The mailbox does not answer now.');
+      throw new AdminRefusal('unavailable', 'The mailbox is not responding.');
     });
   const find = async (id: string): Promise<StoredMessage | undefined> =>
     (await call<StoredMessage[]>('list', {})).find((mail) => mail.id === id);
@@ -87,7 +87,7 @@ export function mailboxService(deps: ServiceDeps) {
     /** The demonstration partner answers the mail `id`, encrypted (and signed) back into the gateway. */
     async answerEncrypted({ id }: { id: string }) {
       const mail = await find(id);
-      if (!mail) throw new AdminRefusal('unknown', 'This mail is not here any more.');
+      if (!mail) throw new AdminRefusal('unknown', 'This message no longer exists.');
       const { raw, from, to } = await call<{ raw: Uint8Array; from: string; to: string }>('answer', {
         id,
         known: knownOf(deps, mail),
@@ -174,7 +174,10 @@ async function submit(port: number, from: string, to: string, mail: Buffer): Pro
       connection.send({ from, to: [to] }, mail, (error) => (error ? reject(error) : resolve()));
     });
   } catch (error) {
-    throw new AdminRefusal('not-allowed', `The gateway did not take the mail: ${(error as Error).message}`);
+    throw new AdminRefusal(
+      'not-allowed',
+      `The gateway did not accept the message: ${(error as Error).message}`,
+    );
   } finally {
     connection.quit();
   }

@@ -59,7 +59,7 @@ export function devicesService(deps: ServiceDeps) {
   };
   const known = (name: string) => {
     const device = models.devices.get(name);
-    if (!device) throw new AdminRefusal('unknown', 'There is no device of this name.');
+    if (!device) throw new AdminRefusal('unknown', 'There is no device with this name.');
     return device;
   };
   return {
@@ -106,7 +106,7 @@ export function devicesService(deps: ServiceDeps) {
         .name.replace(/[^a-z0-9]+/g, '-')
         .replace(/-$/, '')}.devices.${settings.hostname}`;
       const issued = await issueDeviceCertificate({ ledger, keys }, host, metaOf(by)).catch(throwRefusal);
-      if (!issued) throw new AdminRefusal('unavailable', 'The gateway has no authority of its own yet.');
+      if (!issued) throw new AdminRefusal('unavailable', 'The gateway does not have its own CA yet.');
       const { sha256, ...identity } = issued;
       const trust = { ...by, requestId: `${by.requestId} trust` };
       const certificate = { by: 'fingerprint', sha256 } as const;

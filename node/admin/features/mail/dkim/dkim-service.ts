@@ -137,7 +137,10 @@ export function dkimService(deps: Deps) {
       const bad = unchecked ? [] : (await look(domain, keys)).filter(({ found }) => found !== 'ours');
       if (keys.status !== 'revoked' && bad.length > 0) {
         const why = bad.map((item) => `${item.name}: ${WHY_NOT[item.found]}`).join('; ');
-        throw new AdminRefusal('not-allowed', `DNS does not have the records of these keys yet. ${why}.`);
+        throw new AdminRefusal(
+          'not-allowed',
+          `The DNS records for these keys are not published yet. ${why}.`,
+        );
       }
       const command = { type: 'SignWithDkimKeys', name, at: by.atMs } as const;
       await perform(deps, dkimDecider, dkimStream(domain), command, by);
@@ -158,7 +161,10 @@ export function dkimService(deps: Deps) {
       if (domain !== null && people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
       const known = settings.receive.listeners.map(({ name }) => name);
       if (listeners !== 'all' && !listeners.every((name) => known.includes(name))) {
-        throw new AdminRefusal('unknown', `There is no such listener. There are: ${known.join(', ')}.`);
+        throw new AdminRefusal(
+          'unknown',
+          `There is no such listener. Available listeners: ${known.join(', ')}.`,
+        );
       }
       const command = { type: 'ChooseMailChecks', listeners, seals, sealer: domain, at: by.atMs } as const;
       await perform(deps, mailChecksDecider, MAIL_CHECKS_STREAM, command, by);
@@ -168,11 +174,11 @@ export function dkimService(deps: Deps) {
 
 const WHY_NOT: Readonly<Record<FoundRecord['found'], string>> = {
   ours: 'there',
-  missing: 'there is none',
-  revoked: 'it says that the key is revoked',
-  another: 'it has another key',
-  several: 'there are several',
-  unknown: 'DNS does not answer',
+  missing: 'no record found',
+  revoked: 'the record marks the key as revoked',
+  another: 'the record contains a different key',
+  several: 'multiple records found',
+  unknown: 'DNS is not responding',
 };
 
 /** The private keys and what they are for, recorded in one step. */

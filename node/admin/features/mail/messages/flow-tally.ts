@@ -100,7 +100,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
     isChanged = false;
   }
 
-  const complain = (error: Error): void => log.error({ error: error.message }, 'mail flow not counted');
+  const complain = (error: Error): void => log.error({ error: error.message }, 'cannot count mail flow');
   const follow = async (): Promise<void> => {
     await catchUp();
     if (performance.now() - savedAtMs > SAVE_MS) save();

@@ -99,7 +99,7 @@ export function clusterQueue(
         : [],
     );
     const silent = responses.filter(({ answer }) => answer === null).map(({ name }) => name);
-    const missing = silent.length > 0 ? ` No answer from: ${silent.join(', ')}.` : '';
+    const missing = silent.length > 0 ? ` No response from: ${silent.join(', ')}.` : '';
     return resolveShortId(input, [...here, ...there], none + missing);
   }
 
@@ -109,7 +109,7 @@ export function clusterQueue(
     if (answer === null)
       throw new AdminRefusal(
         'unavailable',
-        `The mail is on ${gateway}, which gave no answer. Look in a moment whether it was done.`,
+        `The message is on ${gateway}, which did not respond. Check in a moment whether the action took effect.`,
       );
     if ('refused' in answer) throw new AdminRefusal(answer.refused, `${gateway}: ${answer.message}`);
     return answer;
@@ -160,7 +160,7 @@ export function clusterQueue(
       const place = await placeOf('held', input);
       if (place.node === null) return own.outline(place.id);
       const answer = await askPlace(place, { ask: 'outline', holdId: place.id });
-      if (!('outline' in answer)) throw new Error('an answer to another question');
+      if (!('outline' in answer)) throw new Error('unexpected response type');
       return answer.outline;
     },
     act,

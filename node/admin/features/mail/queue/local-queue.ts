@@ -49,8 +49,8 @@ import { releaseOutcome } from './release-outcome.ts';
 import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
 import { type SpooledMessage, spooledMessages } from './spooled-messages.ts';
 
-export const NOT_QUEUED = 'This mail is not in the queue any more.';
-export const NOT_HELD = 'This mail is not held, or not any more.';
+export const NOT_QUEUED = 'This message is no longer in the queue.';
+export const NOT_HELD = 'This message is not in quarantine.';
 
 export interface LocalQueueList {
   readonly id: string;
@@ -105,7 +105,7 @@ const EVENTS = {
 /** The queue commands that stand for the quarantine's, for an undeliverable message. */
 const AS_QUEUED = { release: 'retry', sendBack: 'giveBack', drop: 'remove' } as const;
 
-const NO_RULE = 'No rule holds this mail, so there is none to pass.';
+const NO_RULE = 'This message was not quarantined by a rule, so there is no rule to bypass.';
 
 const NOT_DONE: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, string]>> = {
   'too-late': ['conflict', 'Too late: the message has just left the queue. See its trace for the result.'],
@@ -176,7 +176,7 @@ export function localQueue(
   /** What destroys a message is refused while it could not be recorded. */
   async function needWritableLog(): Promise<void> {
     const { writable, reason } = await deps.ledger.status().catch(throwRefusal);
-    if (!writable) throw new AdminRefusal('not-writable', `No changes can be made now: ${reason}`);
+    if (!writable) throw new AdminRefusal('not-writable', `Changes cannot be saved at the moment: ${reason}`);
   }
 
   /** For what has been done already and must be in the audit log. */
@@ -313,10 +313,10 @@ export function localQueue(
         if (part.kind === 'damaged')
           throw new AdminRefusal(
             'not-allowed',
-            'The file of this mail cannot be read, so it cannot be returned.',
+            'The file of this message cannot be read, so it cannot be bounced.',
           );
         if (part.sender === '')
-          throw new AdminRefusal('not-allowed', 'This mail has no sender to return it to.');
+          throw new AdminRefusal('not-allowed', 'This message has no sender to bounce it to.');
         await recorded('HeldMailReturned', part, by);
         ask(part, { pastRule: null, sendBack: { text } });
         break;
@@ -383,6 +383,6 @@ export function localQueue(
 function lookRefusal(error: IpcError): Error {
   if (error.code === 'unknown') return new AdminRefusal('unknown', NOT_HELD);
   if (error.code === 'unreadable')
-    return new AdminRefusal('malformed', `The structure of this mail cannot be read: ${error.message}`);
+    return new AdminRefusal('malformed', `The structure of this message cannot be read: ${error.message}`);
   return toRefusal(error);
 }

@@ -50,7 +50,7 @@ function wallTime(atMs: number, zone: string): WallTime {
     // Swedish writes times as ISO 8601 does.
     format = new Intl.DateTimeFormat('sv-SE', { timeZone: zone, dateStyle: 'short', timeStyle: 'short' });
   } catch {
-    throw new AdminRefusal('malformed', `${zone} is no time zone. Write it like Europe/Berlin.`);
+    throw new AdminRefusal('malformed', `${zone} is not a time zone. Use a name such as Europe/Berlin.`);
   }
   const [day = '', time = ''] = format.format(atMs).split(' ');
   return { day, time };

@@ -203,7 +203,7 @@ async function publishedPolicy(
 
 function authorizationUrl(host: string, demand: TlsRequirement | Error | null, route: TlsLevel): HostWay {
   if (demand === null || demand instanceof Error) {
-    const problem = demand?.message ?? "the domain's MTA-STS policy does not name it";
+    const problem = demand?.message ?? "it is not listed in the domain's MTA-STS policy";
     return { host, safety: 'closed', by: '', tlsa: [], problem };
   }
   const level = levelFor(demand, route);

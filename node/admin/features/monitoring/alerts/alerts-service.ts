@@ -99,7 +99,7 @@ async function destinationOf(
     ...(trusted !== undefined && { trust: trustIn(trusted) }),
   };
   if (target === undefined) {
-    if (known === undefined) throw malformed('Enter the address of the channel.');
+    if (known === undefined) throw malformed("Enter the channel's address.");
     if (Object.keys(given).length === 0 || known.sealed === null) return known;
     return sealedWebhook(deps, { ...(await openWebhook(deps, known.sealed)), ...given }, known);
   }
@@ -107,15 +107,17 @@ async function destinationOf(
   if (kind === 'syslog') {
     // A socket of the machine is for whoever may change its files.
     if ((syslogAddress(target)?.way ?? 'unix') !== 'unix') return { target, sealed: null };
-    throw malformed('Write the syslog server as udp://HOST, tcp://HOST or tls://HOST, also with a port.');
+    throw malformed(
+      'Enter the syslog server as udp://HOST, tcp://HOST or tls://HOST, optionally with a port.',
+    );
   }
   const parsed = parseMailbox(target);
-  if (!parsed.ok) throw malformed('This is not a mail address.');
+  if (!parsed.ok) throw malformed('This is not an email address.');
   if (deps.models.people.domainOf(parsed.address.text) !== null)
     return { target: parsed.address.text, sealed: null };
   throw new AdminRefusal(
     'not-allowed',
-    'Alarms name people and servers, and go in clear. Choose an address in one of your mail domains.',
+    'Alerts contain user and server names and are sent unencrypted. Choose an address in one of your mail domains.',
   );
 }
 
@@ -140,7 +142,7 @@ async function sealedWebhook(
     url.username !== '' ||
     url.password !== ''
   )
-    throw malformed('Write the address of the webhook with https:// or http://, and without a user name.');
+    throw malformed('The webhook URL must begin with https:// or http:// and must not contain a user name.');
   const text = JSON.stringify(webhook);
   // Sealed again it would look like a change.
   const before = known?.sealed ? await openWebhook(deps, known.sealed).catch(() => null) : null;

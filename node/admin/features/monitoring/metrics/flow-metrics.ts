@@ -18,21 +18,21 @@ interface Counter {
 const COUNTERS: readonly Counter[] = [
   {
     name: 'sealgate_received_mails_total',
-    help: 'Mails accepted by SMTP, by the side that they came from',
+    help: 'Messages accepted by SMTP, by zone of origin',
     word: 'received',
     labels: ['zone'],
     usual: ['received inside', 'received outside'],
   },
   {
     name: 'sealgate_refusals_total',
-    help: 'Connections, commands and mails refused at the door',
+    help: 'Connections, commands and messages rejected during the SMTP session',
     word: 'refused',
     labels: [],
     usual: ['refused'],
   },
   {
     name: 'sealgate_mails_total',
-    help: 'Decisions about mails, one for each recipient; protection is how it left, of incoming mail how it came',
+    help: 'Policy decisions, one per recipient; protection is as sent, or as received for incoming mail',
     word: 'decided',
     labels: ['direction', 'protection', 'outcome'],
     usual: ['outgoing', 'incoming'].flatMap((direction) => [
@@ -42,7 +42,7 @@ const COUNTERS: readonly Counter[] = [
   },
   {
     name: 'sealgate_delivery_attempts_total',
-    help: 'Attempts to hand a mail to the next server',
+    help: 'Delivery attempts to the next hop',
     word: 'sent',
     labels: ['outcome'],
     usual: ['sent delivered', 'sent deferred', 'sent bounced'],
@@ -61,7 +61,7 @@ export function flowMetrics({ totals, transit }: FlowTotals): string {
   const name = 'sealgate_mail_transit_seconds';
   return [
     ...counters,
-    `# HELP ${name} Time from the arrival of a mail until the next server has taken it`,
+    `# HELP ${name} Time from the arrival of a message until the next hop accepts it`,
     `# TYPE ${name} histogram`,
     ...TRANSIT_BOUNDS_SECONDS.map((bound) => `${name}_bucket{le="${bound}"} ${transit.within[bound] ?? 0}`),
     `${name}_bucket{le="+Inf"} ${transit.count}`,

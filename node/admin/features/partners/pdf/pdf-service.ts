@@ -177,7 +177,7 @@ function templateDomain({ models }: ServiceDeps, text: string): string {
   if (text === DEFAULT_TEMPLATE) return text;
   const domain = canonicalDomain(text);
   if (domain !== null && models.people.domainOf(`x@${domain}`)) return domain;
-  throw new AdminRefusal('unknown', `${text} is not one of our mail domains.`);
+  throw new AdminRefusal('unknown', `${text} is not one of your mail domains.`);
 }
 
 /** Also those that are only invited yet. */

@@ -107,10 +107,10 @@ export async function messageStatistics(
 }
 
 const REFUSALS: Readonly<Record<Exclude<RecallResult, 'asked'>, string>> = {
-  none: 'This mail lies in no mailbox of webmail.',
-  unread: 'It has been taken back already.',
-  read: 'It has been read already.',
-  gone: 'It is not in the mailbox any more.',
+  none: 'This message is not in a webmail mailbox.',
+  unread: 'The message has already been recalled.',
+  read: 'The message has already been read.',
+  gone: 'The message is no longer in the mailbox.',
 };
 
 interface WebmailDeps extends ServiceDeps {
@@ -210,7 +210,10 @@ export function webmailService(deps: WebmailDeps) {
     async addServer({ name, token: text }: { name: string; token: string }, by: Actor) {
       const token = parsePairingToken(text);
       if (!token)
-        throw new AdminRefusal('malformed', 'This is not the whole token that the webmail server has shown.');
+        throw new AdminRefusal(
+          'malformed',
+          'The token is incomplete. Copy the whole token that the webmail server displayed.',
+        );
       const { host, port, fingerprint, secret } = token;
       const { certificate, key } = await makeTlsIdentity(`gateways at ${name}`, by.atMs);
       const server = {

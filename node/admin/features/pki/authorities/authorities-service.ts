@@ -96,12 +96,12 @@ export function undecidedMethods(deps: AuthoritiesDeps) {
     async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, by: Actor) {
       const all = await undecidedIn(deps);
       const candidates = all.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], item }));
-      const { item } = resolveShortId(id, candidates, 'No such authority waits for a decision.');
+      const { item } = resolveShortId(id, candidates, 'No such CA is awaiting a trust decision.');
       const entry = await importCertificate(deps, readCertificate(fromBase64Url(item.der)), null, by, 0);
       if (entry.outcome === 'refused') throw new AdminRefusal('not-allowed', entry.note);
       await awaitReadModels(deps);
       const known = deps.models.certificates.get(item.sha256);
-      if (!known) throw new Error('an authority that was imported is not known');
+      if (!known) throw new Error('the imported CA is missing from the read model');
       await trustCertificate(deps, known, trust, by);
     },
   };
@@ -148,10 +148,10 @@ function rowOf({ sha256, der, addresses, mails, firstAtMs, lastAtMs }: SeenAutho
 }
 
 const ROOT_KEY_ERRORS: Readonly<Record<RootKeyRefusal, string>> = {
-  unknown: 'There is no root yet.',
-  'key-is-away': 'Its key is not here any more: it lies in your safe.',
-  'key-is-here': 'Its key is here: nothing has to be brought back.',
-  'another-key': 'This file does not hold the private key of the root.',
+  unknown: 'There is no root CA yet.',
+  'key-is-away': "The root CA's private key is offline and no longer on the gateway.",
+  'key-is-here': "The root CA's private key is already on the gateway.",
+  'another-key': "This file does not contain the root CA's private key.",
 };
 
 const waiting = ({ authorityId, request }: AuthorityRequest): WaitingRequest => ({
@@ -246,7 +246,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
 }
 
 const rootKeyAway = (): AdminRefusal =>
-  new AdminRefusal('not-allowed', "The root's private key is in your safe. Bring it back for an hour first.");
+  new AdminRefusal('not-allowed', "The root CA's private key is offline. Load it for an hour first.");
 
 async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
   const { models, ledger } = deps;

@@ -70,7 +70,7 @@ export function issuanceService(deps: ServiceDeps) {
       if (organization && !isOrganizationIdentifier(organization.identifier)) {
         throw new AdminRefusal(
           'malformed',
-          'Write the registration number with its register and country, as in NTRNL-12345678 or VATDE-123456789.',
+          'Enter the registration number with its scheme and country, as in NTRNL-12345678 or VATDE-123456789.',
         );
       }
       const command = { type: 'SetCertificateProfile' as const, domain, profile, at: by.atMs };
@@ -94,7 +94,7 @@ export function issuanceService(deps: ServiceDeps) {
       if (scope.kind === 'authority' && scope.authorityId === issues) {
         throw new AdminRefusal(
           'not-allowed',
-          'This authority would issue the new certificates, too. Make a new issuing CA first.',
+          'This CA would also issue the new certificates. Create a new issuing CA first.',
         );
       }
       const people = left(scope, by.atMs);

@@ -80,7 +80,7 @@ export function issuersService(deps: Deps) {
       // Only for the server that it was given for: another one would get to know it.
       const known = issuerAt(domain, url);
       if (known?.user?.name === user) return known.user;
-      throw new AdminRefusal('not-allowed', 'Enter the password of this user, too.');
+      throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
     }
     return { name: user, password: await sealedSecret(password) };
   }
@@ -104,7 +104,7 @@ export function issuersService(deps: Deps) {
     if (identity === null) return null;
     const certificate = (identity.match(CERTIFICATE) ?? []).join('\n');
     if (!belongTogether(certificate, identity)) {
-      const text = 'The file must hold a certificate and its private key (PEM), the key without a password.';
+      const text = 'The file must contain a certificate and its unencrypted private key in PEM format.';
       throw new AdminRefusal('malformed', text);
     }
     return { certificate, key: await sealedSecret(identity.replace(CERTIFICATE, '')) };
@@ -118,13 +118,16 @@ export function issuersService(deps: Deps) {
       if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
       const url = CONNECTORS[protocol].addressOf(change.url);
       if (url === null) {
-        throw new AdminRefusal('malformed', 'The address must begin with https://, and hold no password.');
+        throw new AdminRefusal(
+          'malformed',
+          'The URL must begin with https:// and must not contain a password.',
+        );
       }
       if (trust !== null && !hasCertificate(trust)) {
-        throw new AdminRefusal('malformed', 'There is no certificate in the file of the authority.');
+        throw new AdminRefusal('malformed', 'The CA file contains no certificate.');
       }
       if (change.contact !== null && protocol !== 'acme') {
-        throw new AdminRefusal('malformed', 'Only an ACME server is told an address to write to.');
+        throw new AdminRefusal('malformed', 'A contact address applies only to ACME servers.');
       }
       const identity = protocol === 'est' ? await identityOf(change, url) : null;
       const issuer = {
@@ -147,7 +150,7 @@ export function issuersService(deps: Deps) {
       if (!issuer) {
         throw new AdminRefusal(
           'not-allowed',
-          'No other authority is chosen for this mail domain. See: sealgate authorities connect',
+          'No external CA is configured for this mail domain. See: sealgate authorities connect',
         );
       }
       const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
@@ -198,7 +201,7 @@ function whyNot(request: ExternalRequest): string {
   if (!('why' in request)) return '';
   if (request.why !== '' || request.status !== 'waiting') return request.why;
   const problem = readOrder(request.resume)?.problem;
-  return problem === undefined ? '' : `the mail that proves the address does not count: ${problem}`;
+  return problem === undefined ? '' : `the address validation message was not accepted: ${problem}`;
 }
 
 function belongTogether(certificate: string, key: string): boolean {

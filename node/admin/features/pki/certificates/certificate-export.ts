@@ -54,9 +54,12 @@ export async function exportMany(
         if (isMeant([facts.owner.address])) keys.set(facts.fingerprint, fromBase64Url(facts.publicKey));
   }
   const count = certificates.length + keys.size;
-  if (count === 0) throw new AdminRefusal('unknown', 'Nothing here fits that could be used now.');
+  if (count === 0) throw new AdminRefusal('unknown', 'No usable certificate or key matches.');
   if (count > KEYS_MAX)
-    throw new AdminRefusal('not-allowed', `${count} fit, more than ${KEYS_MAX}: choose fewer.`);
+    throw new AdminRefusal(
+      'not-allowed',
+      `${count} entries match, but the limit is ${KEYS_MAX}. Narrow the search.`,
+    );
   const files: NamedFile[] = [];
   if (certificates.length > 0)
     files.push({ name: 'certificates.p7b', bytes: certificatesOnly(certificates) });
@@ -90,7 +93,7 @@ export async function exportFile(
       bytes: (await openPgpKeys()).armourKeys([bytes]),
     };
   }
-  throw new AdminRefusal('not-exportable', 'An OpenPGP key has no such format.');
+  throw new AdminRefusal('not-exportable', 'This format is not available for OpenPGP keys.');
 }
 
 function certificateFile(
@@ -112,7 +115,7 @@ function certificateFile(
         bytes: certificatesOnly(chain()),
       };
     default:
-      throw new AdminRefusal('not-exportable', 'A certificate has no such format.');
+      throw new AdminRefusal('not-exportable', 'This format is not available for certificates.');
   }
 }
 

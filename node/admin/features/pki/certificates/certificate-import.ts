@@ -77,7 +77,7 @@ export async function previewFile(
   const opened = await openFile(deps, request).catch(throwRefusal);
   const entries = [...opened.entries, ...opened.smime.flatMap((file) => file.refused)];
   const ownKey = (name: string): ImportEntry => {
-    return { what: 'private-key', name, outcome: 'new', note: 'With its private key.', id: null };
+    return { what: 'private-key', name, outcome: 'new', note: 'Includes its private key.', id: null };
   };
   for (const { name } of opened.smime.flatMap((file) => file.keys)) entries.push(ownKey(name));
   for (const entry of readCertificateBundle(certificatesOf(opened))) {
@@ -129,7 +129,8 @@ async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): 
       if (code === 'malformed') opened.entries.push(unreadable(name, message));
       else {
         closed ??= error;
-        const note = 'The password does not open it. Import the file again with its own password.';
+        const note =
+          'The password is incorrect for this entry. Import the file again with the correct password.';
         opened.entries.push(refusedKey(name, note));
       }
     }
@@ -155,7 +156,7 @@ async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): 
         const revocations = standaloneRevocations(part.octets);
         if (damage !== null || keys.length + revocations.length === 0) {
           opened.entries.push(
-            unreadable('OpenPGP key', damage ? `damaged: ${damage}` : 'there is no key in it'),
+            unreadable('OpenPGP key', damage ? `damaged: ${damage}` : 'it contains no key'),
           );
         }
         for (const key of keys) {
@@ -173,7 +174,7 @@ async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): 
   for (const [index, part] of readKeyFile(bytes).entries()) await openPart(part, `private key ${index + 1}`);
   if (closed && opened.smime.length + opened.ownOpenPgp.length === 0) {
     if (password !== '') throw closed;
-    throw new AdminRefusal('wrong-password', 'A password protects this file, and none was given.');
+    throw new AdminRefusal('wrong-password', 'This file is password-protected. Enter its password.');
   }
   return opened;
 }

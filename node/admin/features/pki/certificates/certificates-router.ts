@@ -24,7 +24,7 @@ const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
 const FILE_NAME_CHARS_MAX = 255;
 const PASSWORD_CHARS_MAX = 1024; // Of a PKCS#12 file, made by whatever program.
 
-const id = z.string().regex(/^(smime|openpgp)\/[0-9a-f]{32,128}$/, 'an id of a certificate or key');
+const id = z.string().regex(/^(smime|openpgp)\/[0-9a-f]{32,128}$/, 'a certificate or key ID');
 
 const file = z.strictObject({
   fileName: line(FILE_NAME_CHARS_MAX),

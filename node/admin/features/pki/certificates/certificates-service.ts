@@ -186,7 +186,7 @@ async function mustNotIssueNow({ models, ledger }: CertificatesDeps, sha256: str
   if (![people, servers].includes(authority.facts.authorityId)) return;
   throw new AdminRefusal(
     'not-allowed',
-    'This authority issues now. Make the next one first, then revoke it.',
+    'This is the current issuing CA. Create its successor before you revoke it.',
   );
 }
 

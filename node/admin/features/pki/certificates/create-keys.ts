@@ -29,7 +29,7 @@ export async function createKeys(
   const address = wholeDomain === null ? addressOf(request.address) : domainKeysAddress(wholeDomain);
   const domain = deps.models.people.domainOf(address);
   if (!domain)
-    throw new AdminRefusal('not-allowed', 'This address or domain is in none of our mail domains.');
+    throw new AdminRefusal('not-allowed', 'This address or domain is not in any of your mail domains.');
   const name = deps.models.people.person(address)?.name ?? wholeDomain ?? '';
   const meta = { ...metaOf(by), requestId: randomUUID() };
   const anew = { before: by.atMs, keepKeys: false };
@@ -64,14 +64,14 @@ export async function renewOwnKey(deps: ServiceDeps, fingerprint: string, by: Ac
   const records = deps.models.ownKeys.allOfFingerprint(fingerprint);
   if (records.length === 0) throw refusal('unknown');
   if (records.some(({ facts }) => facts.owner.kind !== 'person'))
-    throw new AdminRefusal('not-allowed', 'Nobody encrypts to this key: it only certifies others.');
+    throw new AdminRefusal('not-allowed', 'This key is used only to certify other keys, not for encryption.');
   const { renewOpenPgpKey } = await oneOpenPgpRenewal();
   const keyIds = records.filter(({ status }) => status === 'active').map(({ facts }) => facts.keyId);
   const isDone = await renewOpenPgpKey(deps, keyIds, metaOf(by)).catch((error: Error) => {
     if (errorCode(error) !== 'no-such-key') throw toRefusal(error);
     throw new AdminRefusal(
       'not-allowed',
-      'The secret of its primary key is kept elsewhere. Add a subkey there, and import the key again.',
+      'Its primary private key is kept elsewhere. Add a subkey there and import the key again.',
     );
   });
   if (!isDone) throw refusal('revoked');

@@ -71,9 +71,8 @@ async function vouchFor(
   index: number,
 ): Promise<Pick<ImportEntry, 'outcome' | 'note'>> {
   const outcome = 'already-known';
-  if (status === 'revoked') return { outcome, note: 'It is revoked, and that is final.' };
-  if (trust === 'distrusted')
-    return { outcome, note: 'It is distrusted: trust it, if it is to be used again.' };
+  if (status === 'revoked') return { outcome, note: 'It has been revoked, which cannot be undone.' };
+  if (trust === 'distrusted') return { outcome, note: 'It is distrusted. Trust it to use it again.' };
   if (trust === 'trusted' || by.atMs > facts.notAfter) return { outcome, note: '' };
   if (facts.usages.includes('ca')) return { outcome, note: noteOn(deps, facts, by.atMs) };
   const meta = { ...metaOf(by), requestId: `${by.requestId}|${index}` };
@@ -81,7 +80,7 @@ async function vouchFor(
   const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
   if (done.kind === 'refused') return { outcome, note: refusal(done.refusal).message };
   const source = origin === 'directory' ? 'a directory' : 'a mail';
-  return { outcome: 'imported', note: `It was known from ${source}; it is trusted from now on.` };
+  return { outcome: 'imported', note: `It was already known from ${source} and is now trusted.` };
 }
 
 function noteOn({ models }: ServiceDeps, facts: CertificateFacts, atMs: number): string {
@@ -92,8 +91,8 @@ function noteOn({ models }: ServiceDeps, facts: CertificateFacts, atMs: number):
     const authority = { status: 'known', trust: 'by-path', origin: 'operator', facts } as const;
     return isTrustedAuthority(models, authority) ? '' : UNTRUSTED_AUTHORITY;
   }
-  if (atMs > notAfter) return 'It has expired: it is kept, and never used to encrypt.';
+  if (atMs > notAfter) return 'It has expired. It is stored but never used for encryption.';
   if (addresses.length === 0) return NO_ADDRESS;
-  if (usages.length === 0) return 'It is for something else than mail: it is kept, and never used.';
-  return usages.includes('encrypt') ? '' : 'It only checks signatures; no mail is encrypted to it.';
+  if (usages.length === 0) return 'It is not intended for email. It is stored but never used.';
+  return usages.includes('encrypt') ? '' : 'It is used only to verify signatures, not for encryption.';
 }

@@ -6,10 +6,10 @@ export const formatDate = (ms: number): string => new Date(ms).toISOString().sli
 
 /** What one of our OpenPGP keys is good for, where that is not everything. */
 export function ownKeyNote({ sign, encrypt }: KeyAbilities): string {
-  if (!sign.can && !encrypt.can)
-    return `It only opens mail that was encrypted to it. ${whyNot('sign', sign)}`;
-  if (!sign.can) return `It opens mail, and does not sign. ${whyNot('sign', sign)}`;
-  if (!encrypt.can) return `It signs; partners cannot answer encrypted. ${whyNot('encrypt', encrypt)}`;
+  if (!sign.can && !encrypt.can) return `It is used only to decrypt messages. ${whyNot('sign', sign)}`;
+  if (!sign.can) return `It can decrypt but not sign. ${whyNot('sign', sign)}`;
+  if (!encrypt.can)
+    return `It can sign, but recipients cannot send encrypted replies. ${whyNot('encrypt', encrypt)}`;
   return '';
 }
 
@@ -17,9 +17,9 @@ export function ownKeyNote({ sign, encrypt }: KeyAbilities): string {
 export function partnerKeyNote({ sign, encrypt }: KeyAbilities): string {
   if (encrypt.can) return '';
   const use = sign.can
-    ? 'It checks signatures; no mail is encrypted to it.'
+    ? 'It is used to verify signatures, but not for encryption.'
     : 'It cannot be used for new mail.';
-  return `${use} ${whyNot('encrypt', encrypt)} Ask the partner for a newer one.`;
+  return `${use} ${whyNot('encrypt', encrypt)} Ask its owner for a newer one.`;
 }
 
 function whyNot(usage: 'sign' | 'encrypt', ability: Ability): string {
@@ -27,24 +27,24 @@ function whyNot(usage: 'sign' | 'encrypt', ability: Ability): string {
   if (ability.can) return '';
   switch (ability.why) {
     case 'ended':
-      return `Its part for ${part} ended on ${formatDate(ability.atMs)}.`;
+      return `Its key for ${part} expired on ${formatDate(ability.atMs)}.`;
     case 'weak':
-      return `Its part for ${part} is ${ability.algorithm}, which is not used for new mail any more.`;
+      return `Its key for ${part} uses ${ability.algorithm}, which is no longer used for new mail.`;
     case 'elsewhere':
-      return `The secret of its part for ${part} is not in the file: it is on a smartcard, or kept offline.`;
+      return `Its private key for ${part} is not in the file: it is on a smartcard or kept offline.`;
     case 'none':
-      return `It has no valid part for ${part}.`;
+      return `It has no valid key for ${part}.`;
   }
 }
 
 /** Of a CA certificate that looks like a person's: many programs mark each self-signed certificate as a CA. */
 export const AUTHORITY_WITH_ADDRESS =
-  'It is marked as an authority (CA): no mail is encrypted to it. If it belongs to a person, ask for one without that mark.';
+  'It is marked as a CA certificate, so it is not used for encryption. If it belongs to a user, ask for a certificate without the CA flag.';
 
 /** Of an authority of somebody else: to import it is no word for everything that it issues. */
 export const UNTRUSTED_AUTHORITY =
-  'What this authority issues does not count until you trust it, or one above it.';
+  'Certificates from this CA are not trusted until you trust it or a CA above it.';
 
 /** Of a partner's certificate or key that binds nobody by itself. */
 export const NO_ADDRESS =
-  'It names no mail address, so no mail uses it yet: assign it to the addresses or domains that it is for.';
+  'It contains no email address, so it is not used yet. Assign it to the addresses or domains that it is for.';

@@ -39,7 +39,7 @@ export async function importOwnOpenPgp(
   const refused = (note: string) => ({ entry: refusedKey(name, note), people: [] });
   if (key.addresses.length === 0) {
     return refused(
-      'It names no mail address: add a user id with the address of its owner, and import it again.',
+      "It contains no email address. Add a user ID with its owner's address and import it again.",
     );
   }
   const ours = key.addresses.filter((address) => deps.models.people.domainOf(address) !== null);
@@ -47,7 +47,8 @@ export async function importOwnOpenPgp(
   if (ours.length === 0) return refused(notOurs(others));
   const abilities = await abilitiesOfOwnKey(made.publicKey, made.secretParts, by.atMs);
   const usage = usageOf(abilities);
-  if (usage === null) return refused(`${ownKeyNote(abilities)} Import it from where its secrets are.`);
+  if (usage === null)
+    return refused(`${ownKeyNote(abilities)} Import it from where its private keys are kept.`);
   const source = {
     technology: 'openpgp',
     usage,
@@ -68,7 +69,7 @@ export async function importOwnOpenPgp(
   }
   if (people.length === 0) return refused(notes.join(' '));
   notes.push(ownKeyNote(abilities));
-  if (others.length > 0) notes.push(`Not used for ${others.join(', ')}: in none of our mail domains.`);
+  if (others.length > 0) notes.push(`Not used for ${others.join(', ')}: not in any of your mail domains.`);
   const entry: ImportEntry = {
     what: 'private-key',
     name,

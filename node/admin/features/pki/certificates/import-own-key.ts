@@ -105,7 +105,7 @@ export async function recordOwnKey(
 }
 
 const INCOMPLETE =
-  'It has a new part, but not the secrets of all parts that are here: export the whole key (gpg --export-secret-keys).';
+  'It has a new subkey, but lacks the private keys of some existing ones. Export the whole key (gpg --export-secret-keys).';
 
 /** What a file adds to an OpenPGP key that is here: its owner may have given it another subkey meanwhile. */
 function addedSecrets({ secretParts = [], usage }: OwnKeySource, known: KeyFacts): 'none' | 'some' | 'all' {
@@ -130,5 +130,5 @@ async function ensurePerson(deps: ServiceDeps, address: string, by: Actor): Prom
 
 export const notOurs = (addresses: readonly string[]): string =>
   addresses.length === 1
-    ? `${addresses[0]} is in none of our mail domains: its private key has no use here.`
-    : `${addresses.join(', ')} are in none of our mail domains: their private key has no use here.`;
+    ? `${addresses[0]} is not in any of your mail domains, so its private key cannot be used here.`
+    : `${addresses.join(', ')} are not in any of your mail domains, so their private key cannot be used here.`;

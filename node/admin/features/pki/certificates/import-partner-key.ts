@@ -49,10 +49,10 @@ export async function importPartnerKey(
     const trust = { type: 'TrustPartnerKey' as const, at: by.atMs };
     const again = { ...meta, requestId: `${meta.requestId}|trust` };
     await execute(deps.ledger, partnerKeyDecider, partnerKeyStream(key.fingerprint), trust, again);
-    return { ...base, outcome: 'imported', note: 'It was known from a mail; it is trusted from now on.' };
+    return { ...base, outcome: 'imported', note: 'It was already known from a message and is now trusted.' };
   }
   if (done.events.length === 0) {
-    const note = status === 'distrusted' ? 'It is distrusted: trust it, if it is to be used again.' : '';
+    const note = status === 'distrusted' ? 'It is distrusted. Trust it to use it again.' : '';
     return { ...base, outcome: 'already-known', note };
   }
   return { ...base, outcome: 'imported', note: await noteOn(key, by.atMs) };
@@ -78,7 +78,7 @@ export async function previewPartnerKey(
   return { ...entryOf(key), outcome, note: await noteOn(key, atMs) };
 }
 
-const OUR_OWN = 'It is the public part of a key of ours.';
+const OUR_OWN = 'It is the public part of one of your own keys.';
 
 const isOurs = ({ models }: ServiceDeps, { fingerprint }: OpenPgpKeyDescription): boolean =>
   models.ownKeys.ofFingerprint(fingerprint) !== null;
@@ -105,7 +105,7 @@ async function revokedKey(
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {
   const { withRevocation } = await openPgpMerging();
-  let note = 'It is for a key that is not among the keys of external users.';
+  let note = 'It applies to a key that is not among the keys of external users.';
   for (const { fingerprint, facts } of models.partnerKeys.all()) {
     if (keyIdOf(fingerprint) !== keyId) continue;
     const present = fromBase64Url(facts.publicKey);
@@ -124,7 +124,7 @@ async function describedKey(
   const { importPublicKeys } = await openPgpKeys();
   const { keys, refused } = await importPublicKeys(publicKey, { atMs, selfSignaturesOnly: false });
   if (keys[0]) return keys[0];
-  const note = `damaged: ${refused[0]?.detail ?? 'there is no key in it'}`;
+  const note = `damaged: ${refused[0]?.detail ?? 'it contains no key'}`;
   return { what: 'unreadable', name: 'OpenPGP key', outcome: 'refused', note, id: null };
 }
 
@@ -140,7 +140,7 @@ function entryOf(key: OpenPgpKeyDescription): Omit<ImportEntry, 'outcome' | 'not
 }
 
 async function noteOn(key: OpenPgpKeyDescription, atMs: number): Promise<string> {
-  if (key.status === 'revoked') return 'Its owner revoked it: it is kept, and never used.';
+  if (key.status === 'revoked') return 'Its owner revoked it. It is stored but never used.';
   const { abilitiesOfKey } = await openPgpAbilities();
   const use = partnerKeyNote(await abilitiesOfKey(key.publicKey, atMs));
   return use === '' && key.addresses.length === 0 ? NO_ADDRESS : use;

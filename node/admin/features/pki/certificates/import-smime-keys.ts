@@ -89,11 +89,11 @@ export async function importSmimeKey(
     people: [],
   });
   if (facts.length === 0) {
-    return none(name, 'Its certificate is not known: import that first, then this key again.');
+    return none(name, 'Its certificate is unknown. Import the certificate first, then this key again.');
   }
   const addresses = [...new Map(facts.flatMap((f) => f.addresses).map((a) => [addressKey(a), a])).values()];
   if (addresses.length === 0)
-    return none(name, 'No certificate with a mail address belongs to the private key.');
+    return none(name, 'No certificate with an email address matches the private key.');
   const ours = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
   const others = addresses.filter((address) => !ours.includes(address));
   if (ours.length === 0) return none(addresses.join(', '), notOurs(others));
@@ -112,13 +112,15 @@ export async function importSmimeKey(
   }
   if (people.length === 0) return none(ours.join(', '), notes.join(' '));
   const endsMs = Math.max(...facts.map((f) => f.notAfter));
-  if (endsMs < by.atMs) notes.push(`Its certificate ended on ${formatDate(endsMs)}: it only opens old mail.`);
+  if (endsMs < by.atMs)
+    notes.push(`Its certificate expired on ${formatDate(endsMs)}. It is used only to decrypt old messages.`);
   else if (usage === 'sign') {
     notes.push(
-      'It only signs. Partners answer encrypted to another one: import that, too, if it is not here yet.',
+      'It is used only for signing. Encrypted replies need a separate encryption key: import that too if you have not already.',
     );
-  } else if (usage === 'encrypt') notes.push('It only opens mail; another certificate signs.');
-  if (others.length > 0) notes.push(`Not used for ${others.join(', ')}: in none of our mail domains.`);
+  } else if (usage === 'encrypt')
+    notes.push('It is used only for decryption; another certificate is used for signing.');
+  if (others.length > 0) notes.push(`Not used for ${others.join(', ')}: not in any of your mail domains.`);
   const outcome = isNew ? 'imported' : 'already-known';
   const entry = {
     what: 'private-key',

@@ -31,13 +31,13 @@ export async function assignKey(
   if (certificate?.facts.usages.includes('ca') && target.includes('@'))
     throw new AdminRefusal(
       'not-allowed',
-      'This is an authority: nobody can be written to with it. It can be assigned to a domain, for the signatures of its gateway.',
+      "This is a CA certificate, so it cannot be used for encryption. It can be assigned to a domain to verify that domain's gateway signatures.",
     );
   const isOurs = ownOpenPgp !== null || (certificate !== null && kindOf(certificate) === 'own');
   if (type === 'AssignKey' && isOurs && !models.people.domainOf(target))
     throw new AdminRefusal(
       'not-allowed',
-      `This is a key of ours, and ${target} is in none of our mail domains.`,
+      `This is one of your own keys, and ${target} is not in any of your mail domains.`,
     );
   await perform(deps, reachDecider, reachStream(target), { type, target, key: id, at: by.atMs }, by);
 }
@@ -58,6 +58,6 @@ export function targetOf(text: string): string {
   const domain = canonicalDomain(text.replace(/^@/, ''));
   if (domain !== null) return domain;
   const parsed = parseMailbox(text);
-  if (!parsed.ok) throw new AdminRefusal('malformed', `${text} is neither a mail address nor a domain.`);
+  if (!parsed.ok) throw new AdminRefusal('malformed', `${text} is neither an email address nor a domain.`);
   return parsed.address.text;
 }

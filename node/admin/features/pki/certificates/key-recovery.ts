@@ -28,12 +28,12 @@ export async function recoverKeys(
   const all = await recoverableKeys(deps, address);
   const chosen = all.filter(({ row }) => request.keyIds.includes(row.keyId));
   if (chosen.length === 0 || chosen.length < new Set(request.keyIds).size)
-    throw new AdminRefusal('unknown', `Not all of these keys have opened mail of ${address}.`);
+    throw new AdminRefusal('unknown', `Some of these keys were never decryption keys for ${address}.`);
   const staying = chosen.find(({ row }) => staysInHsm(deps.models, row.keyId));
   if (staying)
     throw new AdminRefusal(
       'not-exportable',
-      `The key of ${staying.row.id} is in the HSM, and never leaves it.`,
+      `The key of ${staying.row.id} is stored in the HSM and cannot be exported.`,
     );
   const keyIds = chosen.map(({ row }) => row.keyId).sort();
   const about = { owner: address, key: chosen.map(({ row }) => row.id).join(', ') };

@@ -66,7 +66,7 @@ export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, b
   const known = capabilitiesOfProfile(request.profile);
   if (known === null) {
     const names = [...PROFILE_NAMES, ...addedProfileNames()].join(', ');
-    throw new AdminRefusal('malformed', `There is no profile ${request.profile}. There are: ${names}.`);
+    throw new AdminRefusal('malformed', `Unknown profile ${request.profile}. Available profiles: ${names}.`);
   }
   const capabilities = known.map(({ oid, parameters }) => ({
     oid,

@@ -65,7 +65,10 @@ function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
   if (certificate?.facts.keyId && !certificate.facts.usages.includes('ca')) {
     const { keyId, addresses } = certificate.facts;
     if (staysInHsm(models, keyId))
-      throw new AdminRefusal('not-exportable', 'Its private key is in the HSM, and never leaves it.');
+      throw new AdminRefusal(
+        'not-exportable',
+        'Its private key is stored in the HSM and cannot be exported.',
+      );
     return {
       keyId,
       certificate: fingerprint,
@@ -100,5 +103,5 @@ function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
       },
     };
   }
-  throw new AdminRefusal('not-exportable', 'Its private key is not here, or never leaves.');
+  throw new AdminRefusal('not-exportable', 'Its private key is not on this gateway, or cannot be exported.');
 }

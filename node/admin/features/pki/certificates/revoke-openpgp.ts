@@ -74,7 +74,7 @@ export async function exportRevocation(
     if (errorCode(error) !== 'no-such-key') throw toRefusal(error);
     throw new AdminRefusal(
       'not-exportable',
-      'The secret of its primary key is kept elsewhere: only there a revocation can be made.',
+      'Its primary private key is kept elsewhere. Create the revocation certificate there.',
     );
   });
   const command = { type: 'RecordRevocationExport' as const, keyId, at: by.atMs };

@@ -128,7 +128,7 @@ export function hsmHandlesJob(deps: HandleDeps & Pick<ServiceDeps, 'settings' | 
   async function run(): Promise<void> {
     if (isDone) return;
     const { added, withdrawn } = await search.look(settings.hsm ? 'due' : 'own');
-    if (added > 0) log.info({ keys: added }, 'the security module has keys of other gateways');
+    if (added > 0) log.info({ keys: added }, 'the HSM contains keys of other gateways');
     if (withdrawn > 0)
       log.warn({ keys: withdrawn }, 'this gateway no longer has a token with keys that it had');
     isDone = !settings.hsm;

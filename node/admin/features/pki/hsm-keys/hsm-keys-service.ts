@@ -41,8 +41,8 @@ export function missingCapability(
   wanted: KeyResidence,
   { authorities, people }: AlgorithmsInUse,
 ): string | null {
-  const another = 'Choose another kind of key in the certificate profile, or leave these keys in the log.';
-  const leave = 'Leave these keys in the log.';
+  const another = 'Choose another key type in the certificate profile, or keep these keys in the event log.';
+  const leave = 'Keep these keys in the event log.';
   const needs = [
     { kind: 'authorities', uses: authorities.map((type) => SIGNS[type]), way: leave },
     { kind: 'signing', uses: people.map((type) => SIGNS[type]), way: another },
@@ -56,8 +56,7 @@ export function missingCapability(
   return null;
 }
 
-const NO_HSM =
-  'This gateway has no HSM. Enter it as `hsm` in sealgate.yaml first: docs/guides/hsm.md says how.';
+const NO_HSM = 'This gateway has no HSM. Configure `hsm` in sealgate.yaml first; see docs/guides/hsm.md.';
 
 export type HsmKeysService = ReturnType<typeof hsmKeysService>;
 

@@ -90,7 +90,7 @@ export function importsService(deps: ServiceDeps) {
     if (job) return job;
     throw new AdminRefusal(
       'unknown',
-      'This import is not known here any more. Give the same file again: it goes on where it was.',
+      'This import is no longer active. Upload the same file again to resume it.',
     );
   };
 
@@ -114,7 +114,7 @@ export function importsService(deps: ServiceDeps) {
       }
       const job = jobOf(id);
       if (job.state !== 'receiving' || job.owner !== by.actor)
-        throw new AdminRefusal('conflict', 'This import has begun already.');
+        throw new AdminRefusal('conflict', 'This import has already started.');
       if (offset !== job.receivedBytes) return { receivedBytes: job.receivedBytes }; // Came twice, or one is missing.
       if (offset + bytes.length > UPLOAD_BYTES_MAX) {
         jobs.delete(id);
@@ -138,7 +138,8 @@ export function importsService(deps: ServiceDeps) {
       by: Actor,
     ) {
       const job = jobOf(id);
-      if (job.owner !== by.actor) throw new AdminRefusal('conflict', 'This is the import of somebody else.');
+      if (job.owner !== by.actor)
+        throw new AdminRefusal('conflict', 'This import belongs to another operator.');
       if (job.state !== 'receiving') return; // Asked twice.
       const table = passwordTable(passwords);
       const bytes = Buffer.concat(job.pieces);
@@ -161,9 +162,12 @@ export function importsService(deps: ServiceDeps) {
           }
           journal?.remove();
         } catch (error) {
-          deps.log.error({ error: (error as Error).message }, 'a mass import broke off');
+          deps.log.error({ error: (error as Error).message }, 'bulk import interrupted');
           job.entries.push(
-            refused(fileName, 'It broke off: see the log messages of the gateway, and give the file again.'),
+            refused(
+              fileName,
+              "The import was interrupted. Check the gateway's log, then upload the file again.",
+            ),
           );
         }
         if (journal) running.delete(journal.file);
@@ -200,7 +204,7 @@ function makeRoom(jobs: Map<string, Job>): void {
     if (state !== 'running') jobs.delete(id);
   }
   if (jobs.size >= JOBS_MAX)
-    throw new AdminRefusal('conflict', 'Other imports are running. Try again when they are through.');
+    throw new AdminRefusal('conflict', 'Other imports are running. Try again when they have finished.');
 }
 
 async function* filesOf(name: string, bytes: Buffer): AsyncGenerator<ZipFile> {

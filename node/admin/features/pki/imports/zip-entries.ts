@@ -55,7 +55,7 @@ async function* filesOf(
         return;
       }
       if (entry.isEncrypted()) {
-        yield refused(name, 'the ZIP protects it with a password: unpack it first');
+        yield refused(name, 'it is password-protected in the ZIP file: extract it first');
         continue;
       }
       const read = await archive.openReadStreamPromise(entry).then(
@@ -80,7 +80,7 @@ async function contentOf(stream: AsyncIterable<Buffer>, budget: Budget): Promise
     for await (const piece of stream) {
       length += piece.length;
       budget.bytes += piece.length;
-      if (length > FILE_BYTES_MAX) return 'larger than 10 MB: no file of keys is';
+      if (length > FILE_BYTES_MAX) return 'larger than 10 MB, which is too large for a key file';
       if (budget.bytes > ALL_BYTES_MAX) return 'more than 256 MB unpacked: import it in several parts';
       pieces.push(piece);
     }

@@ -65,7 +65,7 @@ export function timeStampsService(deps: Deps) {
     if (name === null) return null;
     if (password === undefined) {
       if (known?.name === name) return known;
-      throw new AdminRefusal('not-allowed', 'Enter the password of this user, too.');
+      throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
     }
     const sealed = keys.sealToken({ purpose: 'server-password', data: Buffer.from(password, 'utf8') });
     return {
@@ -113,7 +113,7 @@ function addressOf(text: string): string {
   if (parsed && /^https?:$/.test(parsed.protocol) && !parsed.username && !parsed.password) return parsed.href;
   throw new AdminRefusal(
     'malformed',
-    'The address must begin with https:// or http://, and hold no password.',
+    'The URL must begin with https:// or http:// and must not contain a password.',
   );
 }
 

@@ -126,8 +126,9 @@ export function decisionsService(deps: DecisionsDeps) {
     /** That somebody looked is written into the trace of the mail. */
     async replay({ spoolId }: { spoolId: string }, by: Actor): Promise<Replay> {
       const { mail } = await deps.traces.get(spoolId);
-      if (!mail) throw new AdminRefusal('unknown', 'No mail with this id is known.');
-      if (!mail.decision) throw new AdminRefusal('not-allowed', 'Nothing is decided about this mail yet.');
+      if (!mail) throw new AdminRefusal('unknown', 'There is no message with this ID.');
+      if (!mail.decision)
+        throw new AdminRefusal('not-allowed', 'No decision has been made about this message yet.');
       const { found, silent } = await recordsOf(mail, deps.ask);
       const look = { event: 'replayed', atMs: by.atMs, spoolId, by: by.actor } satisfies AccessRecord;
       deps.journal.write(look);

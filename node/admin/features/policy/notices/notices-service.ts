@@ -109,7 +109,7 @@ export function noticesService(deps: ServiceDeps & { readonly nowMs: () => numbe
     async setTemplate({ domain: text, template }: { domain: string; template: NoticeTemplate }, by: Actor) {
       const domain = text === ALL_DOMAINS ? text : canonicalDomain(text);
       if (domain === null || (domain !== ALL_DOMAINS && !people.domainOf(`x@${domain}`)))
-        throw new AdminRefusal('unknown', `${text} is not one of our mail domains.`);
+        throw new AdminRefusal('unknown', `${text} is not one of your mail domains.`);
       const [first] = noticeProblems(template);
       if (first) {
         const why = first.problem === 'missing' ? 'is missing' : 'is not known there';

@@ -31,7 +31,7 @@ export function recordReader({ decisions, keysDecisionsSocket }: Layout): Record
       last = turn;
       const end = await turn;
       if (end.kind === 'done') return end.report as never;
-      throw new AdminRefusal('unavailable', `The records of decisions cannot be read: ${end.reason}`);
+      throw new AdminRefusal('unavailable', `The decision records cannot be read: ${end.reason}`);
     },
     stop: () => pool.stop(),
   };

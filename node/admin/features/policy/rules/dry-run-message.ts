@@ -51,14 +51,14 @@ export function readMessageFile(given: Uint8Array): ReadFile | string {
     : given;
   if (file.length === 0) return 'The file is empty.';
   if (OUTLOOK.equals(file.subarray(0, OUTLOOK.length)))
-    return 'This is a file of Outlook (.msg). Save the mail as .eml.';
+    return 'This is an Outlook file (.msg). Save the message as .eml.';
   const bytes = Buffer.concat([...lineEndsToCrlf([file])]);
   const end = new HeaderEnd().find(bytes);
   const head = end === -1 ? bytes : bytes.subarray(0, end);
   if (readHeader(head).startsWith === 'text')
-    return 'This is no message file (.eml): it does not begin with the header of a mail.';
+    return 'This is not a message file (.eml): it does not begin with a message header.';
   const header = parseHeader(head, 0);
-  if (header === null) return 'The header of this mail is too long: the gateway does not take it.';
+  if (header === null) return 'The gateway would reject this message because its header is too long.';
   const recipients = [...new Set(addressesIn(header, ['to', 'cc', 'bcc']))];
   return { octets: octetsOf(bytes), sender: senderIn(header), recipients };
 }
@@ -170,7 +170,7 @@ function arrivedFile({ bytes, sender, recipients }: DryRunFile): Arrived | strin
   const file = readMessageFile(bytes);
   if (typeof file === 'string') return file;
   const wanted = recipients.length > 0 ? recipients : file.recipients;
-  if (wanted.length === 0) return 'The mail names no recipient: say for whom it is tried.';
+  if (wanted.length === 0) return 'The message has no recipients. Specify at least one to test with.';
   return { octets: file.octets, sender: sender === '' ? file.sender : sender, recipients: wanted };
 }
 

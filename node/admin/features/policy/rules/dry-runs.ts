@@ -39,7 +39,10 @@ export function dryRuns(
       const end = await pool.run({ mail, tried, hostname, atMs: nowMs() }, 'alone');
       if (end.kind === 'later') throw new AdminRefusal('unavailable', end.reason);
       if (end.kind === 'crashed')
-        throw new AdminRefusal('malformed', `The mail line would try it again and hold it: ${end.reason}`);
+        throw new AdminRefusal(
+          'malformed',
+          `Processing would fail, and the message would be retried and then quarantined: ${end.reason}`,
+        );
       if (end.report.kind === 'refused') throw new AdminRefusal('malformed', end.report.reason);
       return end.report;
     },

@@ -42,7 +42,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     if (version !== policy.of(owner).version) {
       throw new AdminRefusal(
         'conflict',
-        'Somebody else has changed the rules meanwhile. Look at them again.',
+        'Someone else has changed the rules in the meantime. Review them again.',
       );
     }
     return ruleSetStream(owner);
@@ -135,7 +135,7 @@ async function explain(
     throw new AdminRefusal('unknown', book === 'draft' ? 'There is no draft.' : 'There are no rules.');
   const { sizeBytesMax } = { ...deps.settings.receive, ...deps.models.connectionPolicy.limits };
   if ('sizeBytes' in mail && mail.sizeBytes > sizeBytesMax) {
-    const most = `The gateway takes mails up to ${sizeBytesMax} octets.`;
+    const most = `The gateway accepts messages of up to ${sizeBytesMax} bytes.`;
     throw new AdminRefusal('not-allowed', most);
   }
   const sender = mail.sender === '' ? '' : addressOf(mail.sender);
@@ -153,7 +153,7 @@ async function explain(
   const { author } = end;
   // What another organisation would do with the mail is nobody else's business.
   if (isScoped && end.recipients.some((item) => item.organisation !== owner))
-    throw new AdminRefusal('unknown', 'The rules of your organisation do not decide about this mail.');
+    throw new AdminRefusal('unknown', "Your organisation's rules do not apply to this message.");
   return end.recipients.map(({ signs, decision }) => {
     if (!signs || author === null || people.mayHaveSeat(author)) return decision;
     // As the mail line finds it out when it looks for keys to sign with.
@@ -188,5 +188,5 @@ export async function ruleSetAt(ledger: Pick<LedgerPort, 'read'>, position: stri
   const isRules = event?.stream === RULE_SET_STREAM || event?.stream.startsWith(`${RULE_SET_STREAM}/`);
   const change = event && isRules ? decodeEvent<RuleSetEvent>(ruleSetDecider, event) : null;
   if (change?.type === 'RuleBookPublished') return change.book;
-  throw new AdminRefusal('unavailable', `No rules were published at position ${position} of the log.`);
+  throw new AdminRefusal('unavailable', `No rules were published at position ${position} of the event log.`);
 }

@@ -14,7 +14,7 @@ const target = z.discriminatedUnion('kind', [
     kind: z.literal('s3'),
     url: line(500).min(1),
     region: z.string().regex(/^[\w-]{1,60}$/, 'a region such as eu-central-1'),
-    accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,200}$/, 'the ID of an access key'),
+    accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,200}$/, 'an access key ID'),
     secretKey: z.string().min(1).max(500).optional(),
     trust: trustedAuthorities.optional(),
   }),

@@ -42,12 +42,15 @@ class Runner {
   look(): void {
     this.#looking = this.#looking
       .then(() => this.#doWhatIsDue())
-      .catch((error: Error) => this.#deps.log.warn({ problem: error.message }, 'the backup has to wait'));
+      .catch((error: Error) => this.#deps.log.warn({ problem: error.message }, 'backup postponed'));
   }
 
   async start(by: Actor): Promise<{ name: string }> {
     if (this.#running)
-      throw new AdminRefusal('conflict', 'A backup of this gateway is being made. Wait for its end.');
+      throw new AdminRefusal(
+        'conflict',
+        'A backup of this gateway is already running. Wait for it to finish.',
+      );
     const started = this.#begin(by);
     this.#running = started
       .then(
@@ -55,7 +58,7 @@ class Runner {
         () => {}, // Told to the caller.
       )
       .catch((error: Error) =>
-        this.#deps.log.warn({ problem: error.message }, 'end of a backup not recorded'),
+        this.#deps.log.warn({ problem: error.message }, 'cannot record the end of a backup'),
       )
       .finally(() => {
         this.progress = null;
@@ -76,7 +79,10 @@ class Runner {
     const { backups } = deps.models;
     const plan = backups.planned?.plan;
     if (!plan)
-      throw new AdminRefusal('not-allowed', 'Set up backups first: a public key, and where they go.');
+      throw new AdminRefusal(
+        'not-allowed',
+        'Set up backups first: they need a public key and a destination.',
+      );
     const gateway = deps.settings.node;
     let madeAtMs = by.atMs;
     while (backups.runs.some((run) => run.name === backupName(node, madeAtMs))) madeAtMs += SECOND_MS;

@@ -85,7 +85,7 @@ async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise
     if (!(await isAgePublicKey(key))) {
       throw new AdminRefusal(
         'malformed',
-        'One of the keys is no public key of age. It begins with age1 and has 62 characters. Never enter the private key.',
+        'One of the keys is not an age public key, which begins with age1 and has 62 characters. Never enter the private key.',
       );
     }
   }
@@ -127,17 +127,17 @@ async function targetOf(
     known.accessKeyId !== accessKeyId ||
     new URL(known.url).origin !== new URL(url).origin
   )
-    throw new BackupError('Enter the secret key of this access key, too.');
+    throw new BackupError('Enter the secret key for this access key as well.');
   const isSame = known.url === url && known.region === region && known.trust === store.trust;
   return isSame ? known : { ...store, secret: known.secret };
 }
 
 function folderOf(path: string, data: string): string {
-  if (!isAbsolute(path)) throw new BackupError('Write the whole path of the folder, beginning with a slash.');
+  if (!isAbsolute(path)) throw new BackupError("Enter the folder's absolute path, beginning with a slash.");
   const real = existsSync(path) ? realpathSync(path) : resolve(path);
   if (`${real}/`.startsWith(`${realpathSync(data)}/`))
     throw new BackupError(
-      'This folder lies in the data folder, and would be lost with it. Choose another disk.',
+      'This folder is inside the data folder and would be lost with it. Choose another disk.',
     );
   return resolve(path);
 }

@@ -145,7 +145,7 @@ export function clusterService(
 
   async function planOf(): Promise<string[]> {
     if ((await cluster.view()).mode !== 'single') {
-      throw new ClusterError('already-member', 'This gateway is a member of a cluster already.');
+      throw new ClusterError('already-member', 'This gateway is already a member of a cluster.');
     }
     if (settings.cluster.external) return externalPlan(settings.cluster.external);
     const { version, warning } = await etcdProgram(settings.cluster.etcd.binary);
@@ -153,8 +153,8 @@ export function clusterService(
     return [
       `etcd ${writeEtcdVersion(version)} is started on ${etcdClient} and ${etcdPeer}, detached from the gateway`,
       `other gateways reach this one on ${peerAddress}`,
-      'three authorities of the cluster are made; their keys lie in the vault',
-      'the log stays as it is and goes on as the log of the cluster',
+      'three cluster CAs are created; their keys are stored in the vault',
+      "the event log is kept and becomes the cluster's event log",
       ...(warning === '' ? [] : [`warning: ${warning}`]),
     ];
   }
@@ -163,8 +163,8 @@ export function clusterService(
     return [
       `${whereOf(external)} orders the changes; nothing but this prefix is read or written there`,
       `other gateways reach this one on ${ownAddresses(settings).peerAddress}`,
-      'three authorities of the cluster are made; their keys lie in the vault',
-      'the log stays as it is and goes on as the log of the cluster; no gateway votes',
+      'three cluster CAs are created; their keys are stored in the vault',
+      "the event log is kept and becomes the cluster's event log; no gateway votes",
     ];
   }
 }

@@ -41,7 +41,8 @@ export function departures(
   async function memberOf(request: string): Promise<ClusterMember & { readonly isSelf: boolean }> {
     const { members, self } = await cluster.view();
     const member = members.find(({ node, name }) => node === request || name === request);
-    if (!member) throw new AdminRefusal('unknown', 'There is no such member: sealgate cluster');
+    if (!member)
+      throw new AdminRefusal('unknown', 'There is no such member. List the members with: sealgate cluster');
     return { ...member, isSelf: member.node === self };
   }
 
@@ -50,7 +51,7 @@ export function departures(
     if (state !== null) return state;
     throw new AdminRefusal(
       'unavailable',
-      `${name} does not answer: nothing of its mails can be given away now.`,
+      `${name} is not responding, so its messages cannot be handed over now.`,
     );
   }
 
@@ -86,7 +87,7 @@ export function departures(
       for (;;) {
         const state = await others.drain(node);
         if (state?.draining === on) return state;
-        if (performance.now() > endMs) return state ?? { ...SILENT, waitsFor: `${name} does not answer now` };
+        if (performance.now() > endMs) return state ?? { ...SILENT, waitsFor: `${name} is not responding` };
         await wait(POLL_MS);
       }
     },

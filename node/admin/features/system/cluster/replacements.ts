@@ -72,14 +72,16 @@ export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>)
 
 function replaceable({ members, writable, reason }: SeenStatus, request: string): ClusterMemberRow {
   const lost = members.find(({ node, name }) => node === request || name === request);
-  if (!lost) throw new AdminRefusal('unknown', 'There is no such member: sealgate cluster');
-  if (lost.isSelf) throw new AdminRefusal('not-allowed', `Ask another gateway: this one is ${lost.name}.`);
+  if (!lost)
+    throw new AdminRefusal('unknown', 'There is no such member. List the members with: sealgate cluster');
+  if (lost.isSelf)
+    throw new AdminRefusal('not-allowed', `Run this on another gateway: this one is ${lost.name}.`);
   if (writable) {
     // Who comes would follow, and nobody would be left to make it a voter.
     const isNeeded = rolesAfterRemoval(members, lost, true) === 'only-voter';
     if (isNeeded) throw new AdminRefusal('not-allowed', refusedBecause('only-voter').message);
     return lost;
   }
-  const recover = 'When the majority is lost: sealgate cluster recover';
-  throw new AdminRefusal('not-writable', `No changes can be made: ${reason}. ${recover}`);
+  const recover = 'If the quorum is lost, run: sealgate cluster recover';
+  throw new AdminRefusal('not-writable', `Changes cannot be saved: ${reason}. ${recover}`);
 }

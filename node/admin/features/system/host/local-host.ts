@@ -65,7 +65,7 @@ async function setRunLevel(deps: RecordDeps, level: RunLevel, by: Actor): Promis
   if (level === 'stopped' && readCounts(layout.shadowCounts)?.leaving)
     throw new AdminRefusal(
       'not-allowed',
-      'This gateway hands its mails over to the others, which it cannot do while stopped. Call that off first, on the page Cluster.',
+      'This gateway is draining, which it cannot do while stopped. Cancel the drain on the Cluster page first.',
     );
   writeRunLevel(layout, { level, sinceMs: Date.now(), actor: by.actor, reason: by.reason });
   await recordAction(deps, { type: 'RunLevelSet', level }, by);
@@ -76,6 +76,5 @@ async function restart(deps: RecordDeps, name: ProcessName, by: Actor): Promise<
   if (answer.kind !== 'done') throw new AdminRefusal('not-allowed', answer.problem);
   await recordAction(deps, { type: 'ProcessRestarted', process: name }, by);
   const [failed] = answer.failed;
-  if (failed)
-    throw new AdminRefusal('not-allowed', `The process ${name} has not started again. ${failed.problem}`);
+  if (failed) throw new AdminRefusal('not-allowed', `The process ${name} did not restart. ${failed.problem}`);
 }

@@ -93,7 +93,7 @@ export function systemService(deps: SystemDeps, status: StatusService) {
       const found = (await otherGateways()).find(({ name }) => name === gateway);
       if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
       const response = await actThere(found.node, request, by);
-      const silent = `${gateway} has not answered. It may have obeyed all the same: look at its state, or use its own page.`;
+      const silent = `${gateway} did not respond. The command may still have run: check that gateway's status, or use its own admin UI.`;
       const problem = response === null ? silent : response.refused;
       if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
     },

@@ -1,15 +1,15 @@
 /** This machine's network: through the privileged part where the gateway's unit names its socket, else only read. */
 
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { IpcError } from '#node/platform/ipc/client.ts';
-import { createAlert, type AlertSource } from '#node/admin/server/api/alert-source.ts';
-import { networkClient, type NetworkDaemon, type Trials } from '#node/host/network/network-port.ts';
 import { randomUUID } from 'node:crypto';
-import { readNetwork, type NetworkState } from '#node/host/network/read-network.ts';
-import { recordAction, type RecordDeps } from '#node/admin/features/system/host/action-record.ts';
+import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
+import type { NetworkChange } from '#node/host/network/network-change.ts';
+import { type NetworkDaemon, networkClient, type Trials } from '#node/host/network/network-port.ts';
+import { type NetworkState, readNetwork } from '#node/host/network/read-network.ts';
 import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import { type NetworkChange } from '#node/host/network/network-change.ts';
-import { type Settings } from '#node/platform/config/settings.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { IpcError } from '#node/platform/ipc/client.ts';
 
 export interface NetworkView extends Trials {
   readonly state: NetworkState;
@@ -53,7 +53,7 @@ function refuseLostListener(
       if (setting === null) continue;
       throw new AdminRefusal(
         'not-allowed',
-        `The setting ${setting} names ${address}, which this change takes away. Add the new address beside it first, change the setting, and then take the old address away.`,
+        `The setting ${setting} refers to ${address}, which this change removes. First add the new address, then change the setting, and then remove the old address.`,
       );
     }
   }
@@ -66,12 +66,12 @@ export function networkService(deps: RecordDeps, keeper: NetworkDaemon | null) {
     if (!keeper)
       throw new AdminRefusal(
         'not-allowed',
-        'The network can be changed only where Sealgate is installed from its Debian package.',
+        'Network settings can be changed only if Sealgate was installed from its Debian package.',
       );
     return query(keeper).catch((error: Error) => {
       if (!(error instanceof IpcError)) throw error;
       const away =
-        'The part that changes the network does not run. On the machine: systemctl enable --now sealgate-network';
+        'The network service is not running. On the host, run: systemctl enable --now sealgate-network';
       throw new AdminRefusal('not-allowed', error.code === 'disconnected' ? away : error.message);
     });
   }

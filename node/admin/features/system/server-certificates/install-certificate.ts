@@ -53,10 +53,16 @@ async function changeSettings(
   }
   const answer = await supervisorClient(layout).reload(wayBack);
   if (answer.kind === 'done' && answer.undone)
-    throw new AdminRefusal('not-allowed', `The former settings hold again. ${answer.failed[0]?.problem}`);
+    throw new AdminRefusal(
+      'not-allowed',
+      `The previous settings have been restored. ${answer.failed[0]?.problem}`,
+    );
   await record();
   if (answer.kind !== 'done')
-    throw new AdminRefusal('not-allowed', `It is saved, and is used after a restart. ${answer.problem}`);
+    throw new AdminRefusal(
+      'not-allowed',
+      `The certificate is saved and takes effect after a restart. ${answer.problem}`,
+    );
   return { restarts: answer.webFollows };
 }
 

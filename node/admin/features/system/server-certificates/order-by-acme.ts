@@ -66,7 +66,7 @@ async function post({ session }: Visit, url: string, payload: object | null): Pr
 
 function understood<T>(schema: z.ZodType<T>, value: unknown): T {
   const read = schema.safeParse(value);
-  if (!read.success) throw new Error('the answer of the authority is not as ACME has it (RFC 8555)');
+  if (!read.success) throw new Error("the CA's response is not valid ACME (RFC 8555)");
   return read.data;
 }
 
@@ -81,7 +81,7 @@ async function settled<T extends { status: string }>(
     if (found.status !== 'pending' && found.status !== 'processing') return found;
     await wait(RETRY_MS, null, { signal: visit.stopped });
   }
-  throw new Error('the authority has not decided within two minutes');
+  throw new Error('the CA did not complete the request within two minutes');
 }
 
 /** Gives the function that closes it. */
@@ -107,13 +107,13 @@ async function prove(visit: Visit, url: string, answers: Map<string, string>): P
   const { status, challenges } = understood(authorizationSchema, jsonOf(await post(visit, url, null)));
   if (status === 'valid') return;
   const challenge = challenges.find(({ type }) => type === 'http-01');
-  if (!challenge?.token) throw new Error('the authority offers no challenge by HTTP (http-01)');
+  if (!challenge?.token) throw new Error('the CA does not offer an HTTP challenge (http-01)');
   answers.set(`${CHALLENGE_PATH}${challenge.token}`, `${challenge.token}.${visit.session.thumbprint}`);
   await post(visit, challenge.url, {});
   const end = await settled(visit, url, authorizationSchema);
   if (end.status === 'valid') return;
   const why = end.challenges.find(({ error }) => error)?.error?.detail ?? end.status;
-  throw new Error(`the authority has not reached this gateway by its name on port 80: ${shortLine(why)}`);
+  throw new Error(`the CA could not reach this gateway by name on port 80: ${shortLine(why)}`);
 }
 
 function requestOf(
@@ -163,7 +163,7 @@ export async function orderByAcme(
     // Its clock may be a little ahead of ours.
     const identity = identityIn([bytes], '', key.privateKey, ports.nowMs() + CLOCKS_DIFFER_MS);
     const missing = request.names.find((name) => identity.certificate.checkHost(name) === undefined);
-    if (missing) throw new Error(`the certificate that came is not for ${missing}`);
+    if (missing) throw new Error(`the issued certificate does not cover ${missing}`);
     return identity;
   } finally {
     close();

@@ -53,7 +53,7 @@ async function run(
   } catch (error) {
     if (!stands() || (stopped.aborted && noted === order)) return;
     const { message: problem } = error as Error;
-    log.error({ server, problem }, 'no certificate by ACME');
+    log.error({ server, problem }, 'ACME certificate order failed');
     const askAtMs = error instanceof AcmeError && 'askAtMs' in error.answer ? (error.answer.askAtMs ?? 0) : 0;
     const waitMs = Math.min(Math.max(RETRY_MS * 2 ** order.failures, askAtMs - nowMs()), RETRY_MS_MAX);
     // One that was issued and could not be put into use is not ordered again and again.

@@ -42,7 +42,7 @@ export const serverCertificatesRouter = router({
     .input(
       z.strictObject({
         server,
-        directory: z.url({ protocol: /^https$/, error: 'an address that begins with https://' }).max(500),
+        directory: z.url({ protocol: /^https$/, error: 'a URL that begins with https://' }).max(500),
         names: z.array(hostName).min(1).max(NAMES_MAX),
         contact: z.email().max(254).nullable().default(null),
         challengePort: z.number().int().min(1).max(65_535).default(80),
@@ -52,7 +52,7 @@ export const serverCertificatesRouter = router({
           .strictObject({ id: line(200).min(1), key: line(500).min(1) })
           .nullable()
           .default(null),
-        agreesToTerms: z.literal(true, 'the authority demands that you agree to its terms'),
+        agreesToTerms: z.literal(true, 'the CA requires you to accept its terms of service'),
         reason,
       }),
     )

@@ -101,7 +101,7 @@ function refuseOtherName(deps: ServerDeps, server: ServerName, certificate: X509
   if (known.length === 0 || known.some(matches)) return;
   throw new AdminRefusal(
     'not-allowed',
-    `The certificate is for ${names.join(', ') || 'no host name'}, not for ${known.join(', ')}. If the server is to have another name, say so (--other-name).`,
+    `The certificate is for ${names.join(', ') || 'no host name'}, not for ${known.join(', ')}. To use it with a different server name, confirm with --other-name.`,
   );
 }
 
@@ -115,7 +115,7 @@ async function orderOf(
     keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
   const given = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
   if (given?.length === 0)
-    throw new AdminRefusal('malformed', 'There is no certificate in the file of the trusted authority.');
+    throw new AdminRefusal('malformed', 'The trusted CA file contains no certificate.');
   // At the same authority the account stays, with what was said of it.
   const before = readAcmeOrder(layout, server);
   const same = before?.directory === options.directory ? before : null;
@@ -164,7 +164,7 @@ export function serverCertificatesService(deps: ServerDeps) {
       if (!hasOwnFolder(server))
         throw new AdminRefusal(
           'not-allowed',
-          'The browsers of partners do not know your own authority. Upload a certificate, or use ACME.',
+          "External users' browsers do not trust your own CA. Upload a certificate or use ACME.",
         );
       const installed = await installOwnAuthority(deps, server, by);
       saveAcmeOrder(layout, server, null);

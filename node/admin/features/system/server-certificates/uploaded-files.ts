@@ -27,7 +27,7 @@ interface Contents {
 
 const wrong = (message: string): AdminRefusal => new AdminRefusal('malformed', message);
 const wrongPassword = (): AdminRefusal =>
-  new AdminRefusal('wrong-password', 'The key is protected by a password, and this one does not open it.');
+  new AdminRefusal('wrong-password', 'The key is password-protected, and the password is incorrect.');
 
 function keyOf(bytes: Uint8Array, passphrase: string): KeyObject {
   const key = Buffer.from(bytes);
@@ -98,13 +98,13 @@ function refuseUnfit(
   nowMs: number,
 ): void {
   const day = (date: Date): string => date.toISOString().slice(0, 16).replace('T', ' ');
-  if (validToDate.getTime() <= nowMs) throw wrong(`The certificate has ended on ${day(validToDate)} UTC.`);
+  if (validToDate.getTime() <= nowMs) throw wrong(`The certificate expired on ${day(validToDate)} UTC.`);
   if (validFromDate.getTime() > nowMs)
     throw wrong(`The certificate is not valid before ${day(validFromDate)} UTC.`);
   // Node gives the extended key usage under this name.
   if (keyUsage && !keyUsage.includes(OID.serverAuth))
     throw wrong(
-      'The certificate is not one for a TLS server. Ask the authority for one with "server authentication".',
+      'The certificate is not valid for a TLS server. Ask the CA for one with "server authentication".',
     );
   if ((publicKey.asymmetricKeyDetails?.modulusLength ?? RSA_BITS_MIN) < RSA_BITS_MIN)
     throw wrong(`The key is too short: RSA needs ${RSA_BITS_MIN} bits or more.`);
@@ -129,7 +129,7 @@ export function identityIn(
     throw wrong(
       keys.length === 0
         ? 'The private key of this certificate is missing. Add its file.'
-        : 'The private key does not belong to this certificate. Take the key with which it was requested.',
+        : 'The private key does not match this certificate. Use the key with which it was requested.',
     );
   const { certificate, key } = pair;
   refuseUnfit(certificate, nowMs);

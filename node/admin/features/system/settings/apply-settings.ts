@@ -41,7 +41,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
     const at = Date.now();
     const meta = { requestId: randomUUID(), actor: 'system', reason: 'the change did not work', atMs: at };
     await execute(ledger, settingsDecider, stream, { type: 'PutBackSettings', problem, at }, meta).catch(
-      (error: Error) => log.error({ error: error.message }, 'not recorded that the settings were put back'),
+      (error: Error) => log.error({ error: error.message }, 'cannot record the settings rollback'),
     );
     return { kind: 'put-back', problem };
   }
@@ -59,7 +59,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
   }
   const follow = (): void =>
     void followRestart()
-      .catch((error: Error) => log.error({ error: error.message }, 'the end of a restart is not known'))
+      .catch((error: Error) => log.error({ error: error.message }, 'the result of the restart is unknown'))
       .finally(() => {
         isBusy = false;
       });
@@ -89,9 +89,12 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
     isBusy: () => isBusy,
     async apply(draft, by, first = async () => {}) {
       if (isBusy)
-        throw new AdminRefusal('not-allowed', 'Another change is being taken up. Wait for its end.');
+        throw new AdminRefusal('not-allowed', 'Another change is being applied. Wait for it to finish.');
       if (differenceOf(draft).length > 0 && !canWriteSettings(settings))
-        throw new AdminRefusal('not-allowed', `The gateway may not write ${draft.file}. Change it by hand.`);
+        throw new AdminRefusal(
+          'not-allowed',
+          `The gateway is not allowed to write ${draft.file}. Edit the file manually.`,
+        );
       isBusy = true;
       try {
         await first();

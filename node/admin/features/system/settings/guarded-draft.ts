@@ -55,26 +55,26 @@ function listenerProblem(before: Settings, after: Settings): string | null {
     (s) => s && !isLoopback(s.address),
   );
   if (after.tryOut && reachable.length + opened.length > 0)
-    return 'receive: a try-out delivers nothing, so mail from other machines would be lost. End the try-out first, under Set-up';
+    return 'receive: demo mode delivers nothing, so mail from other hosts would be lost. End demo mode first, under Setup';
   const open = reachable.find(
     ({ zone, peers }) => zone === 'inside' && (peers.length === 0 || peers.some((p) => /\/0+$/.test(p))),
   );
   return open
-    ? `receive.listeners: anybody could send mail in your name through "${open.name}". Name your mail servers in its peers`
+    ? `receive.listeners: anyone could send mail in your name through "${open.name}". List your mail servers in its peers`
     : null;
 }
 
 function problemOf(draft: SettingsDraft): string | null {
   const [before, after] = [written(draft.before), written(draft.after)];
   const [file] = newOnes(filesIn(before), filesIn(after));
-  if (file) return `${file.name}: files and programs are named on the machine only, in ${draft.file}`;
+  if (file) return `${file.name}: files and programs can be set only on the host, in ${draft.file}`;
   if (newOnes(passwordWays(before), passwordWays(after)).length > 0)
-    return `send.routes: the file, server, user and TLS of a route with a password are set on the machine only, in ${draft.file}`;
+    return `send.routes: the file, server, user and TLS mode of a route with a password can be set only on the host, in ${draft.file}`;
   const [was, is] = [before.fetch.proxy, after.fetch.proxy];
   if (is?.passwordFile !== undefined && (is.url !== was?.url || is.user !== was.user))
-    return `fetch.proxy: the address and user of a proxy with a password can only be changed on the machine, in ${draft.file}`;
+    return `fetch.proxy: the address and user of a proxy with a password can be changed only on the host, in ${draft.file}`;
   if (after.hostname !== before.hostname && !isHostName(after.hostname))
-    return 'hostname: write a name as gateway.example.org';
+    return 'hostname: enter a name such as gateway.example.org';
   return listenerProblem(before, after);
 }
 

@@ -23,9 +23,9 @@ import type {
 
 function changeOf({ name, value }: WantedEntry): EntryChange {
   if (!ENTRY_NAMES.includes(name))
-    throw new AdminRefusal('unknown', `There is no entry ${name}. "sealgate config" lists them.`);
+    throw new AdminRefusal('unknown', `Unknown setting ${name}. Run "sealgate config" to list the settings.`);
   if (!KEEPERS.has(name))
-    throw new AdminRefusal('not-allowed', `${name} is changed on the machine only, in sealgate.yaml.`);
+    throw new AdminRefusal('not-allowed', `${name} can be changed only on the host, in sealgate.yaml.`);
   const yaml = readYaml(value ?? '', { keepsUnits: true });
   if ('value' in yaml) return { path: name.split('.'), value: yaml.value ?? undefined };
   const problems = yaml.problems.map(({ line, message }) => `${name}, line ${line}: ${message}`);
@@ -76,10 +76,16 @@ export function settingsService({ settings, ledger }: ServiceDeps, applier: Sett
       const changes = entries.map(changeOf);
       const other = entries.find(({ name }) => KEEPERS.get(name) !== keeper);
       if (other)
-        throw new AdminRefusal('not-allowed', `${other.name} is the ${KEEPERS.get(other.name)} operator's.`);
+        throw new AdminRefusal(
+          'not-allowed',
+          `${other.name} is managed by the ${KEEPERS.get(other.name)} operator.`,
+        );
       const draft = guardedDraft(settings, changes);
       if (version !== undefined && version !== versionOf(draft.before))
-        throw new AdminRefusal('conflict', 'Somebody else has changed the file meanwhile. Look at it again.');
+        throw new AdminRefusal(
+          'conflict',
+          'Someone else has changed the file in the meantime. Review it again.',
+        );
       return applier.apply(draft, by);
     },
   };

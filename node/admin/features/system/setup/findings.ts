@@ -1,89 +1,89 @@
 /** What the tests of the first run can find: the cause, and what to do. The page has the same texts in its languages. */
 
 const FINDINGS = {
-  'name-here': ['good', '{{name}} is {{detail}} in DNS, an address of this machine.'],
+  'name-here': ['good', '{{name}} resolves to {{detail}}, an address of this machine.'],
   'name-elsewhere': [
     'warn',
-    '{{name}} is {{detail}} in DNS, which is no address of this machine. That is right if a firewall passes port 25 on to it. Otherwise correct the A or AAAA record.',
+    '{{name}} resolves to {{detail}}, which is not an address of this machine. That is fine if a firewall forwards port 25 here. Otherwise, correct the A or AAAA record.',
   ],
-  'name-unknown': ['bad', 'DNS does not know {{name}}. Check the spelling, or add an A or AAAA record.'],
+  'name-unknown': ['bad', '{{name}} was not found in DNS. Check the spelling, or add an A or AAAA record.'],
   'dns-silent': [
     'bad',
-    'DNS gives no answer about {{name}} ({{detail}}). Check the name servers of this machine and the setting fetch.resolver.',
+    'The DNS lookup for {{name}} failed ({{detail}}). Check this machine’s name servers and the fetch.resolver setting.',
   ],
-  'mx-here': ['good', 'Mail for {{name}} comes to this gateway.'],
+  'mx-here': ['good', 'Mail for {{name}} is routed to this gateway.'],
   'mx-elsewhere': [
     'calm',
-    'Mail for {{name}} goes to {{detail}}. The gateway decrypts it only when it passes here. Change the MX record last, when all else works.',
+    'Mail for {{name}} is routed to {{detail}}. It is decrypted only if it passes through the gateway. Change the MX record last, once everything else works.',
   ],
   'mx-none': ['warn', '{{name}} has no MX record. Check the spelling, or add one.'],
-  'port-free': ['good', 'The gateway can listen on {{name}}. A firewall in front of it was not tested.'],
+  'port-free': ['good', 'The gateway can listen on {{name}}. Firewalls were not tested.'],
   'port-taken': [
     'bad',
-    'Another program listens on {{name}}, often a mail server on this machine. Stop it, or choose another port.',
+    'Another program, often a local mail server, is listening on {{name}}. Stop it or choose another port.',
   ],
   'port-denied': [
     'bad',
-    'The gateway may not open {{name}}. Choose a port above 1023, or give it the right CAP_NET_BIND_SERVICE, as the Debian package does.',
+    'The gateway is not permitted to listen on {{name}}. Choose a port above 1023, or grant it CAP_NET_BIND_SERVICE, as the Debian package does.',
   ],
   'address-foreign': [
     'bad',
-    '{{name}} is no address of this machine ({{detail}}). Enter one that it has, or 0.0.0.0 for all.',
+    '{{name}} is not an address of this machine ({{detail}}). Enter a local address, or 0.0.0.0 for all.',
   ],
-  'server-answers': ['good', 'A mail server answers at {{name}}.'],
+  'server-answers': ['good', 'A mail server responds at {{name}}.'],
   'server-closed': [
     'bad',
-    'Nothing listens on {{name}}. Check the port, and that the server runs and listens on this address.',
+    'Nothing is listening on {{name}}. Check the port, and that the server is running and listening on this address.',
   ],
   'server-silent': [
     'bad',
-    '{{name}} cannot be reached ({{detail}}). Check the address and firewalls. Many providers block port 25: then send through a relay.',
+    '{{name}} is unreachable ({{detail}}). Check the address and firewalls. If your provider blocks port 25, as many do, use a smart host.',
   ],
   'server-refuses': [
     'bad',
-    "{{name}} does not talk to the gateway: {{detail}}. Check that it is a mail server, and allow the gateway's address there.",
+    '{{name}} rejected the connection: {{detail}}. Check that it is a mail server and that it allows the gateway’s address.',
   ],
-  'tls-verified': ['good', '{{name}} offers TLS with a certificate that can be verified.'],
+  'tls-verified': ['good', '{{name}} offers TLS with a valid certificate.'],
   'tls-unverified': [
     'warn',
-    '{{name}} offers TLS, but its certificate cannot be verified ({{detail}}). Enter the name that stands in it, or name its authority in send.tlsCaFile.',
+    '{{name}} offers TLS, but its certificate cannot be verified ({{detail}}). Use the name in the certificate, or add its CA to send.tlsCaFile.',
   ],
   'tls-none': [
     'warn',
-    '{{name}} has no usable TLS ({{detail}}), so mail can be read on the way there. Switch on STARTTLS on that server.',
+    '{{name}} has no usable TLS ({{detail}}), so mail can be read in transit. Enable STARTTLS on that server.',
   ],
   'tls-too-weak': [
     'bad',
-    '{{name}} does not have the TLS that you demand, so mail would wait. Mend its TLS, or demand less.',
+    '{{name}} does not meet the required TLS level, so mail would be deferred. Fix its TLS configuration or lower the requirement.',
   ],
-  takes: ['good', 'It takes mail for {{name}}.'],
+  takes: ['good', 'The server accepts mail for {{name}}.'],
   'takes-not': [
     'bad',
-    "It does not take mail for {{name}}: {{detail}}. Check the domain, and allow the gateway's address on that server.",
+    'The server does not accept mail for {{name}}: {{detail}}. Check the domain, and allow the gateway’s address on that server.',
   ],
-  'no-partner': ['calm', 'Enter the address of a partner to test whether mail gets out. No mail is sent.'],
+  'no-partner': ['calm', 'Enter an external address to test outgoing delivery. No mail is sent.'],
   loop: [
     'bad',
-    '{{name}} leads back to this gateway, so mail would go round in circles. Enter another server or port. Your own mail server cannot be the relay: it sends outgoing mail here.',
+    '{{name}} points back to this gateway, which would cause a mail loop. Enter another server or port. Your own mail server cannot be the smart host, because it sends outgoing mail here.',
   ],
-  'example-name': ['warn', 'The gateway keeps the name {{name}}. Other mail servers may refuse it.'],
+  'example-name': ['warn', 'The gateway keeps the name {{name}}. Other mail servers may reject it.'],
   'example-authority': [
     'warn',
-    'Certificates will come from “{{name}}” of “Example Organisation”. After the try-out this name cannot be changed.',
+    'Certificates will be issued by “{{name}}” of “Example Organisation”. This name cannot be changed after demo mode ends.',
   ],
   'no-domain': [
     'warn',
-    'There is no mail domain. Without one the gateway signs nothing and takes no mail from outside.',
+    'No mail domain is configured, so the gateway signs nothing and accepts no incoming mail.',
   ],
   'no-mail-server': [
     'warn',
-    'No mail server is named for {{name}}. Its decrypted mail would go to the next hop or to its MX. Name the server before mail comes in.',
+    'No mail server is configured for {{name}}. Its decrypted mail would go to the smart host or its MX. Configure the server before mail arrives.',
   ],
-  'not-listening': ['warn', 'The gateway listens on this machine only. No other machine can bring it mail.'],
-  'handed-over': ['good', '{{name}} has taken the test mail.'],
+  'not-listening': ['warn', 'The gateway listens on localhost only. Other machines cannot send mail to it.'],
+  'handed-over': ['good', '{{name}} accepted the test message.'],
   'send-yourself': [
     'warn',
-    'The gateway could not hand the test mail to your mail server ({{detail}}). Most servers relay only for their own users. Write it from {{name}} in your mail program instead.',
+    'The gateway could not submit the test message to your mail server ({{detail}}). Most servers relay only for their own users. Send it from {{name}} in your mail client instead.',
   ],
 } as const;
 

@@ -1,4 +1,5 @@
 /** What the answers of the first run would change, in the log and in `sealgate.yaml`. Nothing is changed here. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
@@ -118,7 +119,7 @@ export async function presentAuthority(deps: ServiceDeps) {
 /** Throws AdminRefusal where the senders are none, or no patterns. */
 export function bookOf({ book, always }: NonNullable<Answers['rules']>): RuleSet {
   if (book === 'board-and-hr' && always.length === 0)
-    throw new AdminRefusal('malformed', 'Name the senders whose mail is always encrypted.');
+    throw new AdminRefusal('malformed', 'Specify the senders whose mail is always encrypted.');
   const read = parseRuleSet(ruleSetTemplate(book, always));
   const [problem] = 'problems' in read ? read.problems : read.doubts;
   if (problem || !('book' in read)) throw new AdminRefusal('malformed', problem?.message ?? '');

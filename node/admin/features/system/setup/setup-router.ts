@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
-const address = line(320).regex(/^[\x21-\x7e]+$/, 'an address, without spaces and accents');
+const address = line(320).regex(/^[\x21-\x7e]+$/, 'an email address without spaces or accents');
 const leaveTryOut = z.boolean().default(false);
 
 export const setupRouter = router({

@@ -42,12 +42,12 @@ interface SetupDeps extends ServiceDeps, CheckDeps {
 function checked(answers: Answers): Answers {
   const { hostname, domains, mailServer, authority, rules } = answers;
   if (hostname && !(isHostName(hostname) && hostname.includes('.')))
-    throw new AdminRefusal('malformed', 'Write the full name, as gateway.example.org.');
+    throw new AdminRefusal('malformed', 'Enter the fully qualified name, such as gateway.example.org.');
   const wrong = mailServer && 'peers' in mailServer ? mailServer.peers.find((p) => !isRange(p)) : undefined;
   if (wrong !== undefined)
-    throw new AdminRefusal('malformed', `${wrong} is no IP address and no range as 192.0.2.0/24.`);
+    throw new AdminRefusal('malformed', `${wrong} is not an IP address or a range such as 192.0.2.0/24.`);
   if (authority?.kind === 'own' && !URL.canParse(authority.crlUrl))
-    throw new AdminRefusal('malformed', `${authority.crlUrl} is no address.`);
+    throw new AdminRefusal('malformed', `${authority.crlUrl} is not a valid URL.`);
   if (rules) bookOf(rules);
   return { ...answers, ...(domains && { domains: [...new Set(domains.map(domainOf))] }) };
 }
@@ -59,7 +59,7 @@ async function publish({ policy }: SetupDeps, book: RuleSet, by: Actor): Promise
   const { draft, version } = await policy.state();
   if (draft === null) await policy.saveDraft({ book, version }, again(by));
   else if (!isDeepStrictEqual(draft.book, book))
-    throw new AdminRefusal('not-allowed', 'There is a draft of the rules. Publish or discard it first.');
+    throw new AdminRefusal('not-allowed', 'There is a draft rule set. Publish or discard it first.');
   await policy.publish({ version: draft === null ? version + 1 : version }, again(by));
 }
 
@@ -151,7 +151,7 @@ async function sendTestMail(
   if (models.people.domainOf(sender) === null || models.people.domainOf(recipient) !== null)
     throw new AdminRefusal(
       'not-allowed',
-      'The sender has to be in one of your mail domains, the recipient outside.',
+      'The sender must be in one of your mail domains, and the recipient must be external.',
     );
   const sinceMs = Date.now();
   const lines = [
@@ -166,7 +166,7 @@ async function sendTestMail(
     'This mail tests a new mail gateway. Nothing is to be done.',
   ];
   const server = firstServer(settings, sender);
-  if (!server) return { sinceMs, finding: found('send-yourself', sender, 'no route names it') };
+  if (!server) return { sinceMs, finding: found('send-yourself', sender, 'no route matches it') };
   const refusal = await handOver(server, settings, { sender, recipient, lines });
   const finding =
     refusal === null ? found('handed-over', serverName(server)) : found('send-yourself', sender, refusal);

@@ -178,7 +178,7 @@ function upgradeService(
       const found = await mapErrors(survey());
       const { obstacles } = planOf(found, version, withoutDrain);
       if (obstacles.length > 0)
-        throw new AdminRefusal('not-allowed', `The upgrade cannot begin: ${obstacles.join('; ')}.`);
+        throw new AdminRefusal('not-allowed', `The upgrade cannot start: ${obstacles.join('; ')}.`);
       const gateways = upgradeOrder(found, version).map(({ node, name }) => ({ node, name }));
       const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 }; // legacy name
       await record(deps, { type: 'BeginUpgrade', ...request, at: by.atMs }, by);

@@ -49,7 +49,7 @@ export function directoriesService(deps: Deps) {
       return known.user.password;
     throw new AdminRefusal(
       'malformed',
-      'Enter the password of the user, too (--password-file): it is only sent to the servers, and in the way, that it was given for.',
+      "Enter the user's password as well (--password-file). A saved password is used only with the servers and connection settings that it was entered for.",
     );
   }
 
@@ -85,7 +85,7 @@ export function directoriesService(deps: Deps) {
       if (settings.publishes !== 'no' && !(settings.user && isByTls))
         throw new AdminRefusal(
           'malformed',
-          'Certificates are published only with a user, and by ldaps:// or StartTLS.',
+          'Publishing certificates requires a bind user and either ldaps:// or StartTLS.',
         );
       await publishCondition(
         deps,
@@ -126,4 +126,4 @@ export function directoriesService(deps: Deps) {
 }
 
 const silence = (detail: string): AdminRefusal =>
-  new AdminRefusal('unavailable', `The directory gave no answer. ${detail}`);
+  new AdminRefusal('unavailable', `The directory did not respond. ${detail}`);

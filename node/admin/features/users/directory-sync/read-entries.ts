@@ -120,7 +120,7 @@ async function readFrom(
     ACCOUNT_ATTRIBUTES,
   );
   if (people.kind !== 'ok') return people;
-  if (people.entries.length === 0) return { kind: 'failed', detail: 'it has nobody who fits' };
+  if (people.entries.length === 0) return { kind: 'failed', detail: 'no entries match' };
   const groups = await searchGroups(ports, request, groupsFilter, people.entries);
   if (groups.kind !== 'ok') return groups;
   const certificates =

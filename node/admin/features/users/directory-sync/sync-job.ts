@@ -51,7 +51,7 @@ export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
     if (end.kind === 'silent') {
       const failures = before.failures + 1;
       const why = causeOf(end.failure).slice(0, 500);
-      log.warn({ directory: name, why }, 'directory does not answer');
+      log.warn({ directory: name, why }, 'directory is not responding');
       if (failures >= FAILURES_BEFORE_REPORT) await tell({ kind: 'silent', since: before.answeredMs, why });
       const pauseMs = Math.min(everyMs, MINUTE_MS * 2 ** (failures - 1));
       return { ...before, failures, dueMs: nowMs() + pauseMs };

@@ -153,18 +153,18 @@ export async function publishCondition(
 export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
   const why =
     isStarted || endsRule(halts)
-      ? `It would take away too much: ${haltWords(halts)}`
-      : 'It was never read before';
+      ? `The synchronisation would remove too much: ${haltWords(halts)}`
+      : 'This directory has not been synchronised before';
   const advice = endsRule(halts)
-    ? 'Change the rule first: mail that it protects now may otherwise leave unencrypted.'
-    : 'Look at the preview, and confirm it.';
+    ? 'Change the rule first, or mail that it now protects may be sent unencrypted.'
+    : 'Review the preview and confirm it.';
   return new AdminRefusal('not-allowed', `${why}. ${advice}`);
 }
 
 const haltWords = (halts: readonly HaltReason[]): string =>
   halts
     .map(({ what, name, before, after }) =>
-      what === 'rule' ? `nobody would meet the rule ${name}` : `${what} ${name}: ${before} → ${after}`,
+      what === 'rule' ? `no user would match the rule ${name}` : `${what} ${name}: ${before} → ${after}`,
     )
     .join('; ');
 

@@ -20,7 +20,7 @@ const file = z.strictObject({
 });
 
 const directoryServer = z.strictObject({
-  server: line(500).regex(/^ldaps?:\/\/[^\s/?#@]+\/?$/, 'ldaps:// and the name of the server'),
+  server: line(500).regex(/^ldaps?:\/\/[^\s/?#@]+\/?$/, 'ldaps:// followed by the server name'),
   startTls: z.boolean().default(false),
   authority: z.string().max(100_000).nullable().default(null),
   user: z

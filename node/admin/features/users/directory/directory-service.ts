@@ -22,7 +22,7 @@ import { previewCertificates, writeCertificates } from './write-certificates.ts'
 const endsRules = (rules: readonly string[]): AdminRefusal =>
   new AdminRefusal(
     'not-allowed',
-    `Nobody would meet these rules any more. Look at the preview, and confirm it. ${rules.join('; ')}`,
+    `These rules would no longer match any user. Review the preview and confirm it. ${rules.join('; ')}`,
   );
 
 export type DirectoryService = ReturnType<typeof directoryService>;

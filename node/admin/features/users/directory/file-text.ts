@@ -45,7 +45,7 @@ function unpacked(given: Uint8Array): Uint8Array {
     const isLarge = (error as { code?: string }).code === 'ERR_BUFFER_TOO_LARGE';
     throw new AdminRefusal(
       'malformed',
-      isLarge ? 'The file is larger than 100 MB.' : 'The packed file is damaged.',
+      isLarge ? 'The file is larger than 100 MB.' : 'The compressed file is damaged.',
     );
   }
 }

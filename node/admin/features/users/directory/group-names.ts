@@ -24,7 +24,7 @@ export function groupNames(): GroupNames {
         else if (known !== entryKey(whole) && known !== '') {
           problems.push({
             line,
-            message: `there are several groups with the name ${name}; they count as one`,
+            message: `several groups are named ${name}; they are treated as one`,
           });
           wholeNames.set(key, ''); // Told once.
         }

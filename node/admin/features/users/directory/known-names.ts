@@ -29,11 +29,11 @@ export interface Resolved {
   readonly problem?: string;
 }
 
-export const UNKNOWN_MEMBER = 'nobody is known as';
+export const UNKNOWN_MEMBER = 'no user is known as';
 
 export const unknownMember = (name: string): Resolved => ({
   members: [],
-  problem: `${UNKNOWN_MEMBER} ${name}; import the list of people first`,
+  problem: `${UNKNOWN_MEMBER} ${name}; import the user list first`,
 });
 
 const some = (people: readonly string[]): string =>
@@ -42,7 +42,10 @@ const some = (people: readonly string[]): string =>
 /** Of names that only the directory gives: to the server, whoever has one is a member. Null: nobody has it. */
 function allOf(name: string, people: readonly string[]): Resolved | null {
   if (people.length < 2) return people.length === 0 ? null : { members: people };
-  return { members: people, problem: `several people are ${name} (${some(people)}); all of them count` };
+  return {
+    members: people,
+    problem: `several users match ${name} (${some(people)}); all of them are included`,
+  };
 }
 
 /** Of names that anybody may have. */
@@ -50,7 +53,7 @@ function oneOf(name: string, people: readonly string[]): Resolved | null {
   if (people.length < 2) return allOf(name, people);
   return {
     members: [],
-    problem: `several people are called ${name} (${some(people)}); none of them counts: name the member by its mail address`,
+    problem: `several users are named ${name} (${some(people)}); none is included: identify the member by email address`,
   };
 }
 
@@ -77,10 +80,10 @@ export function findGroupByName(name: string, own: OwnGroups, known: KnownNames)
   const common = commonName(name);
   if (!isDistinguishedName(name)) return null;
   if (own.placed.has(entryKey(common)))
-    return { members: [], problem: `${UNKNOWN_MEMBER} ${name}; the group ${common} is another entry` };
+    return { members: [], problem: `${UNKNOWN_MEMBER} ${name}; the group ${common} is a different entry` };
   if (!own.byName.has(entryKey(common)) && !known.isGroup(common)) return null;
   const group = own.byName.get(entryKey(common)) ?? common;
-  return { members: [group], problem: `${name} counts as the group ${group}, by its name alone` };
+  return { members: [group], problem: `${name} was matched to the group ${group} by name only` };
 }
 
 /** A bare name: a group goes before an account, and that before a name that somebody may have chosen. */
@@ -91,7 +94,7 @@ export function findByName(name: string, own: OwnGroups, known: KnownNames): Res
   return {
     members: [group],
     ...(person && {
-      problem: `${name} is a group and a person; the group counts: name a person by the mail address`,
+      problem: `${name} is both a group and a user; the group is used: identify a user by email address`,
     }),
   };
 }

@@ -53,12 +53,12 @@ function refuseUnlessEntries(line: number, key: string, value: string, isBetween
   if (isBetween && key === 'result' && !/^0\b/.test(value))
     throw new AdminRefusal(
       'malformed',
-      `line ${line}: the server has not given everything to this export (${value}). Export it again, with a user who may read all.`,
+      `line ${line}: the export is incomplete (${value}). Export again as a user who can read all entries.`,
     );
   if (key === 'changetype' && !/add\s*$/i.test(value))
     throw new AdminRefusal(
       'malformed',
-      `line ${line}: this file has changes (changetype: ${value}), not the entries. Export the entries.`,
+      `line ${line}: this file contains changes (changetype: ${value}), not entries. Export the entries.`,
     );
 }
 

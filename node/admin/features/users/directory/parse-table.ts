@@ -42,7 +42,7 @@ export function parseTable(given: readonly TableRow[], wanted: readonly string[]
   if (at < 0)
     throw new AdminRefusal(
       'malformed',
-      'No column has a title such as Mail or E-mail address, or for a list of groups: Group and Member.',
+      'No column has a header such as Mail or E-mail address or, for a list of groups, Group and Member.',
     );
   const columns = columnsOf(rows[at]!.cells);
   const problems: LineProblem[] = [];
@@ -51,7 +51,7 @@ export function parseTable(given: readonly TableRow[], wanted: readonly string[]
     if (cells.slice(columns.length).some((cell) => cell.trim() !== '')) {
       problems.push({
         line,
-        message: 'has more cells than there are titles; a text with a separator needs quotes',
+        message: 'has more cells than the header; text that contains a separator must be quoted',
       });
       return [];
     }

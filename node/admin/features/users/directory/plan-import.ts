@@ -47,7 +47,7 @@ function listOfFile(models: FileModels, named: string, kind: ListKind): string {
   if (filler === null) return named;
   throw new AdminRefusal(
     'not-allowed',
-    `The directory ${filler} fills the list ${named}, and would undo this import. Give the list another name.`,
+    `The directory ${filler} maintains the list ${named} and would overwrite this import. Choose another list name.`,
   );
 }
 
@@ -75,7 +75,7 @@ export function planList(
   if (known?.state.kind && known.state.kind !== read.kind)
     throw new AdminRefusal(
       'not-allowed',
-      `The list ${known.name} has ${known.state.kind}, the file has ${read.kind}. Give the list another name.`,
+      `The list ${known.name} contains ${known.state.kind}, but the file contains ${read.kind}. Choose another list name.`,
     );
   const before = known?.entries ?? new Map<string, ListEntry>();
   const change = listChange(before, read.entries, request);

@@ -65,7 +65,10 @@ export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): R
       for (const upper of above.in(text, row.line)) put(group, upper);
     for (const { title, text } of row.cells(hasMembers ? 'members' : 'address')) {
       if (/;range=\d+-\d+$/i.test(title))
-        problems.push({ line: row.line, message: `has only a part of the members of ${group} (${title})` });
+        problems.push({
+          line: row.line,
+          message: `contains only some of the members of ${group} (${title})`,
+        });
       const resolved =
         normaliseHeader(title) === 'memberuid' ? accountsIn(text, known) : membersIn(text, own, known);
       for (const { members, problem } of resolved) {

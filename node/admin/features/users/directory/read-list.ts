@@ -98,7 +98,7 @@ export function readRows(rows: readonly TableRow[], wanted: readonly string[], k
   if (read.entries.length === 0)
     throw new AdminRefusal(
       'malformed',
-      firstOf([...table.problems, ...read.problems]) ?? 'Nobody is in this file.',
+      firstOf([...table.problems, ...read.problems]) ?? 'This file contains no entries.',
     );
   const titles = (job: string): string[] =>
     table.columns.filter((column) => column.job === job && column.title !== '').map(({ title }) => title);

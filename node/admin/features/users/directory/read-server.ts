@@ -63,7 +63,7 @@ export async function readServer(
   const end = await searchServer(fetch, request);
   if (end.kind !== 'ok') throw noAnswer(end);
   if (end.entries.length === 0)
-    throw new AdminRefusal('unknown', `The directory has no ${what} that fit below ${base || 'its root'}.`);
+    throw new AdminRefusal('unknown', `The directory has no matching ${what} below ${base || 'its root'}.`);
   return { file: fileOf(end.entries, what, columns, known), notAsked: end.notAsked ?? [] };
 }
 
@@ -156,11 +156,11 @@ export const isOfCertificate = ({ code = '' }: FetchFailure): boolean =>
 
 export const causeOf = (failure: FetchFailure): string =>
   isOfCertificate(failure)
-    ? `its certificate is not trusted: give your own authority (--authority), and the name that stands in it (${failure.detail})`
+    ? `its certificate is not trusted: specify your CA (--authority) and use the name that is in the certificate (${failure.detail})`
     : failure.detail;
 
 export const noAnswer = (failure: FetchFailure): AdminRefusal =>
   new AdminRefusal(
     failure.kind === 'refused' || failure.kind === 'too-large' ? 'not-allowed' : 'unavailable',
-    `The directory gave no answer: ${causeOf(failure)}`,
+    `The directory did not respond: ${causeOf(failure)}`,
   );

@@ -29,7 +29,7 @@ export function readUsers({ rows }: ParsedTable): ReadEntries {
   let withoutAddress = 0;
   for (const row of rows) {
     const { addresses, wrong } = addressesOf(row);
-    for (const text of wrong) problems.push({ line: row.line, message: `${text} is not a mail address` });
+    for (const text of wrong) problems.push({ line: row.line, message: `${text} is not an email address` });
     const [name, ...others] = addresses;
     if (name === undefined) {
       if (wrong.length === 0) withoutAddress += 1;

@@ -77,7 +77,7 @@ export async function executeErasure(
   }
   throw new AdminRefusal(
     'conflict',
-    'Mail keeps bringing new keys or passwords for this address. The erasure goes on by itself when that ends.',
+    'New mail keeps creating keys or passwords for this address. The erasure resumes automatically when that stops.',
   );
 }
 

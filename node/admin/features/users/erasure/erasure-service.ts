@@ -68,8 +68,7 @@ export function erasureService(deps: ErasureDeps) {
       );
       if (addressKey(request.confirm) !== address)
         throw new AdminRefusal('not-allowed', `Nothing was erased. To confirm, type the address: ${address}`);
-      if (!isPossible)
-        throw new AdminRefusal('unknown', 'Nothing that can be erased is held about this address.');
+      if (!isPossible) throw new AdminRefusal('unknown', 'There is no erasable data for this address.');
       if (!request.despiteWaiting) refuseWaiting(waiting);
       const known = remains.filter(({ kind }) => kind === 'waiting-mail');
       await withApproval(deps, { act: 'erase-person', about: { address } }, by, () =>
@@ -88,7 +87,7 @@ export function erasureService(deps: ErasureDeps) {
       const address = addressKey(addressOf(input));
       const ended = erasures.all().filter((item) => item.address === address && item.underWay === null);
       const found = ended.findLast((item) => position === null || String(item.position) === position);
-      if (!found) throw new AdminRefusal('unknown', 'No erasure of this address has ended.');
+      if (!found) throw new AdminRefusal('unknown', 'No erasure of this address has been completed.');
       return erasureProof(deps.ledger, found.position).catch(throwRefusal);
     },
   };
@@ -104,7 +103,7 @@ async function previewOf(deps: ErasureDeps, input: string): Promise<ErasurePrevi
   if (domainOfKeys(address) !== null)
     throw new AdminRefusal(
       'not-allowed',
-      'This address holds the keys of a whole mail domain. It is no person.',
+      'This address holds the keys of a whole mail domain and does not belong to a user.',
     );
   await awaitReadModels(deps);
   const [{ goes, remains }, waiting] = await Promise.all([
@@ -154,11 +153,11 @@ function refuseWaiting({ mails, silent }: ErasurePreview['waiting']): void {
   if (mails === 0 && silent.length === 0) return;
   const what =
     mails > 0
-      ? `Mail from or to this address waits (${mails})`
-      : `Mail may wait on ${silent.join(', ')}, which gives no answer`;
+      ? `Mail from or to this address is still pending (${mails})`
+      : `Mail may be pending on ${silent.join(', ')}, which is not responding`;
   throw new AdminRefusal(
     'not-allowed',
-    `${what}. After the erasure it may be unreadable. Let it go first, or confirm that too (--despite-waiting).`,
+    `${what}. It may be unreadable after the erasure. Deliver it first, or confirm with --despite-waiting.`,
   );
 }
 

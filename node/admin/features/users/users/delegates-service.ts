@@ -1,8 +1,9 @@
 /** Deputies of absent people, from the read models; changes by their decider. */
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { addressOf } from './parse-address.ts';
+
 import { deputyDecider, deputyStream, formsCycle } from '#domain/users/deputy.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { addressOf } from './parse-address.ts';
 
 export interface DeputyRow {
   /** Of the absent one. */
@@ -27,7 +28,7 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
   const ours = (text: string): string => {
     const address = addressOf(text);
     if (models.people.domainOf(address)) return address;
-    throw new AdminRefusal('not-allowed', `${address} is in none of our mail domains.`);
+    throw new AdminRefusal('not-allowed', `${address} is not in any of your mail domains.`);
   };
   return {
     /** Present and future ones, by the address of the absent one. */
@@ -47,10 +48,13 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
     async appoint({ fromMs, untilMs, keepsMail, withPrivate, ...names }: AppointRequest, by: Actor) {
       const [address, deputy] = [ours(names.address), ours(names.deputy)];
       if (models.people.organisationOf(address) !== models.people.organisationOf(deputy))
-        throw new AdminRefusal('not-allowed', 'A deputy has to be of the same organisation.');
+        throw new AdminRefusal('not-allowed', 'A delegate must belong to the same organisation.');
       const ship = { address, deputy, from: fromMs, until: untilMs, keepsMail, withPrivate };
       if (formsCycle(ship, (absent) => models.deputies.of(absent)))
-        throw new AdminRefusal('not-allowed', `${deputy} is away then, and the mail would come back.`);
+        throw new AdminRefusal(
+          'not-allowed',
+          `${deputy} is also absent during that period, so the mail would be forwarded in a loop.`,
+        );
       const command = { type: 'AppointDeputy' as const, ...ship, at: by.atMs };
       await perform(deps, deputyDecider, deputyStream(address), command, by);
     },

@@ -12,7 +12,7 @@ function onlyOne(text: string): string {
 /** As it is typed or pasted: `Jo Doe <jo@example.org>`, with spaces around it. */
 export function addressOf(text: string): string {
   const parsed = parseMailbox(onlyOne(text));
-  if (!parsed.ok) throw new AdminRefusal('malformed', `${text} is not a mail address.`);
+  if (!parsed.ok) throw new AdminRefusal('malformed', `${text} is not an email address.`);
   return parsed.address.text;
 }
 

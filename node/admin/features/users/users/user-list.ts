@@ -21,7 +21,7 @@ export function parseUserList(bytes: Uint8Array): ListedUser[] {
   const text = textOf(bytes);
   const people = /^(?:version: *1|dn::? )/m.test(text) ? ofLdif(text) : ofTable(readTable(bytes));
   if (people.length > 0) return people;
-  throw new AdminRefusal('malformed', 'There is no mail address in this list.');
+  throw new AdminRefusal('malformed', 'This list contains no email address.');
 }
 
 function ofTable(rows: readonly (readonly string[])[]): ListedUser[] {

@@ -65,7 +65,7 @@ async function enrollList(deps: ServiceDeps, bytes: Uint8Array, by: Actor): Prom
   if (people.length > PEOPLE_MAX)
     throw new AdminRefusal(
       'malformed',
-      `${people.length} people: more than ${PEOPLE_MAX}, use several files.`,
+      `The file lists ${people.length} users, but the limit is ${PEOPLE_MAX}. Split it into several files.`,
     );
   const entries: EnrolledEntry[] = [];
   try {
@@ -84,7 +84,7 @@ async function enroll(deps: ServiceDeps, person: ListedUser, by: Actor): Promise
   try {
     const address = addressOf(person.address);
     const domain = deps.models.people.domainOf(address);
-    if (!domain) throw new AdminRefusal('not-allowed', 'This address is in none of our mail domains.');
+    if (!domain) throw new AdminRefusal('not-allowed', 'This address is not in any of your mail domains.');
     const name = person.name.replace(/[\p{Cc}\u2028\u2029]+/gu, ' ').slice(0, NAME_CHARS_MAX);
     const { language } = domain.settings;
     const command = { type: 'EnrolPerson' as const, address, name, language, at: by.atMs };
@@ -120,7 +120,7 @@ export function usersService(deps: ServiceDeps) {
     async enroll({ address, name }: { address: string; name: string }, by: Actor) {
       const canonical = addressOf(address);
       const domain = models.people.domainOf(canonical);
-      if (!domain) throw new AdminRefusal('not-allowed', 'This address is in none of our mail domains.');
+      if (!domain) throw new AdminRefusal('not-allowed', 'This address is not in any of your mail domains.');
       const { language } = domain.settings;
       const command = { type: 'EnrolPerson' as const, address: canonical, name, language, at: by.atMs };
       const stream = personStream(canonical);
@@ -176,7 +176,7 @@ export function usersService(deps: ServiceDeps) {
     async setDomainLanguage({ domain, language }: { domain: string; language: MailLanguage }, by: Actor) {
       const canonical = domainOf(domain);
       const known = [...models.people.domains()].find((row) => row.domain === canonical);
-      if (!known) throw new AdminRefusal('unknown', 'This is not one of our mail domains.');
+      if (!known) throw new AdminRefusal('unknown', 'This is not one of your mail domains.');
       const settings = { ...known.settings, language };
       const command = { type: 'ChangeMailDomain' as const, settings, at: by.atMs };
       await perform(deps, mailDomainDecider, mailDomainStream(canonical), command, by);

@@ -65,7 +65,7 @@ describe('the plan for backups', () => {
     const mistyped = first.publicKey.slice(0, -1) + (first.publicKey.endsWith('q') ? 'p' : 'q');
     for (const key of [first.privateKey, mistyped]) {
       const isSilent = ({ message }: Error): boolean =>
-        /no public key/.test(message) && !message.includes(key);
+        /not an age public key/.test(message) && !message.includes(key);
       await assert.rejects(set({ keys: [key] }), isSilent);
     }
   });
@@ -73,8 +73,8 @@ describe('the plan for backups', () => {
   it('takes no folder that is missing, or that would be lost with the data folder', async () => {
     const at = (path: string) => set({ target: { kind: 'folder', path } });
     await assert.rejects(at(join(folder, 'missing')), /Create the folder/);
-    await assert.rejects(at(stage.parts.layout.keys), /lies in the data folder/);
-    await assert.rejects(at('backups'), /whole path/);
+    await assert.rejects(at(stage.parts.layout.keys), /is inside the data folder/);
+    await assert.rejects(at('backups'), /absolute path/);
   });
 
   it('is recorded once, with who and why', async () => {

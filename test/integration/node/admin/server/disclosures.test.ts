@@ -52,7 +52,7 @@ describe('a disclosure', () => {
       roles: [],
     };
     return adminRouter.createCaller({
-      ports,
+      services: ports,
       caller,
       log: pino({ level: 'silent' }),
     } as unknown as AdminContext);

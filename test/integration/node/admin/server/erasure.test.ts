@@ -137,7 +137,7 @@ describe('an erasure', () => {
       { sender: 'a@example.org', recipients: [wim] },
       { sender: `s${wim}`, recipients: [] },
     ];
-    await assert.rejects(erase(wim), /waits \(1\)/);
+    await assert.rejects(erase(wim), /still pending \(1\)/);
     await erase(wim, 'cli', true);
     held = [];
     assert.match(await erasure.proof({ address: wim, position: null }), /are not deleted \(1 found\)/);

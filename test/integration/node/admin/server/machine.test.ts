@@ -44,11 +44,11 @@ describe('uploaded files for a server', () => {
   });
 
   it('are refused with what is wrong', () => {
-    assert.throws(() => pemOf('server.pem root.key'), /does not belong/);
+    assert.throws(() => pemOf('server.pem root.key'), /does not match/);
     assert.throws(() => pemOf('server.pem'), /key of this certificate is missing/);
     assert.throws(() => pemOf('server.key'), /no certificate/);
-    assert.throws(() => pemOf('mail.pem server.key'), /not one for a TLS server/);
-    assert.throws(() => pemOf('ending.pem server.key', '', Date.now() + 6 * DAY_MS), /has ended/);
+    assert.throws(() => pemOf('mail.pem server.key'), /not valid for a TLS server/);
+    assert.throws(() => pemOf('ending.pem server.key', '', Date.now() + 6 * DAY_MS), /expired on/);
     assert.throws(() => pemOf('server.pem server.key', '', Date.now() - DAY_MS), /not valid before/);
     for (const names of ['server.p12', 'server.pem locked.key'])
       assert.throws(() => pemOf(names, 'wrong'), { code: 'wrong-password' });
@@ -119,7 +119,7 @@ describe('a machine', () => {
       a.act('b', { act: 'restart', process: 'send' }, real.by('sam')),
       /sealgate run send/,
     );
-    await assert.rejects(a.act('gone', drain, real.by('sam')), /has not answered/);
+    await assert.rejects(a.act('gone', drain, real.by('sam')), /did not respond/);
     assert.equal(b.answer({ ask: 'held' }), null);
   });
 
@@ -150,7 +150,7 @@ describe('a machine', () => {
     const change = { interfaces: [{ ...link, addresses: ['192.0.2.11/24'] }] };
     await assert.rejects(
       port.try({ change, seconds: 60 }, real.by('nina')),
-      /receive\.listeners\.0\.address names 192\.0\.2\.10/,
+      /receive\.listeners\.0\.address refers to 192\.0\.2\.10/,
     );
   });
 });

@@ -117,7 +117,8 @@ describe('a mass import', () => {
   it('breaks off in words where its journal cannot be written, and the next one runs', async () => {
     const bytes = await zip({ 'nils.cer': partner('nils@partner.example') });
     const port = importsService({ ...stage.parts, layout: { ...stage.parts.layout, web: '/dev/null' } });
-    for (const _ of [1, 2]) assert.match((await run(bytes, '', port)).entries[0]?.note ?? '', /broke off/);
+    for (const _ of [1, 2])
+      assert.match((await run(bytes, '', port)).entries[0]?.note ?? '', /was interrupted/);
   });
 
   it('opens each private key with its own password of the table', async () => {
@@ -138,8 +139,8 @@ describe('a mass import', () => {
     assert.ok(!outcomes('dora.p12').has('refused'));
     assert.deepEqual([...outcomes('emil.p12')], ['refused']);
     const noteOn = (list: typeof entries) => list.find(({ file }) => file === 'emil.p12')?.note ?? '';
-    assert.match(noteOn(entries), /does not open/);
-    assert.match(noteOn((await run(await zip(files))).entries), /none was given/);
+    assert.match(noteOn(entries), /password for this file is incorrect/);
+    assert.match(noteOn((await run(await zip(files))).entries), /Enter its password/);
   });
 
   it('refuses a bomb, and a damaged ZIP, and says so', async () => {

@@ -80,11 +80,11 @@ describe('a custom role', () => {
       return asked.map((name) => all.has(name));
     };
     await stage.addOperator('hanna', 'auditor');
-    await assert.rejects(give(['desk']), /no role desk/);
+    await assert.rejects(give(['desk']), /Unknown role desk/);
     await assert.rejects(give([]), /At least one role/);
     await assert.rejects(
       roles.set({ name: 'auditor', permissions: ['see-mails'] }, by()),
-      /One of the seven/,
+      /A built-in role has this name/,
     );
     await roles.set({ name: 'desk', permissions: ['see-mails', 'change-partners'] }, by());
     await give(['desk']);
@@ -100,7 +100,7 @@ describe('a custom role', () => {
       [null, 'town'].map((one) => permitted(['change-partners'], one).has('webmail.close')),
       [true, false],
     );
-    await assert.rejects(roles.remove({ name: 'desk' }, by()), /Operators have this role/);
+    await assert.rejects(roles.remove({ name: 'desk' }, by()), /assigned to operators/);
     await operators.setRoles({ id: 'hanna', roles: ['auditor'], ownRoles: [] }, by());
     await roles.remove({ name: 'desk' }, by());
     assert.deepEqual(await roles.list(), []);

@@ -35,7 +35,7 @@ describe('a list of people', () => {
     });
   }
   it('is refused when nobody is in it', () => {
-    assert.throws(() => parseUserList(Buffer.from('a,b\n1,2\n')), /no mail address/);
+    assert.throws(() => parseUserList(Buffer.from('a,b\n1,2\n')), /no email address/);
   });
 });
 

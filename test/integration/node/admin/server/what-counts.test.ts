@@ -62,7 +62,7 @@ describe('an authority of our own', () => {
   it('is not revoked while it issues', async () => {
     const issuing = (await authorities.list()).find(({ issues }) => issues.includes('people'))!;
     const revoke = () => certificates.revoke({ id: issuing.certificate, reason: 'superseded' }, by());
-    await assert.rejects(revoke(), /Make the next one first/);
+    await assert.rejects(revoke(), /Create its successor/);
     await authorities.createIssuing({ purpose: 'people' }, by());
     await revoke();
   });
@@ -74,6 +74,6 @@ describe('an authority of our own', () => {
     const bytes = saved.kind === 'done' ? saved.value : assert.fail(saved.refusal);
     await rootKey.remove({ p12: bytes, password: PASSWORD }, { ...by(), reason: 'it is there' });
     const create = () => authorities.createIssuing({ purpose: 'people' }, by());
-    await assert.rejects(create(), /in your safe. Bring it back/);
+    await assert.rejects(create(), /is offline. Load it/);
   });
 });

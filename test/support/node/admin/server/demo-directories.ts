@@ -105,7 +105,7 @@ export function demoDirectories(done: (name: string, by: Actor) => void): Direct
     preview: async ({ name }) => previewOf(name),
     async sync({ name, confirmed }, by) {
       const preview = previewOf(name);
-      if (!confirmed) throw new AdminRefusal('not-allowed', 'Look at the preview, and confirm it.');
+      if (!confirmed) throw new AdminRefusal('not-allowed', 'Review the preview and confirm it.');
       record({ type: 'StartDirectory', name, at: by.atMs });
       done('synchronise', by);
       return preview;

@@ -25,7 +25,7 @@ export function demoImports(done: (name: string, by: Actor) => void): ImportsSer
   let receivedBytes = 0;
   const refused = { file: 'old/otto.p12', name: 'old/otto.p12', outcome: 'refused' } as const;
   let isLook = false;
-  const { about: _, ...closed } = entry({ ...refused, note: 'The password does not open this file.' });
+  const { about: _, ...closed } = entry({ ...refused, note: 'The password for this file is incorrect.' });
   return {
     async upload({ offset, bytes }) {
       receivedBytes = offset + bytes.length;

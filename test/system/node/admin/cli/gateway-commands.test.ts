@@ -81,7 +81,7 @@ describe('domains, people and operators', () => {
     await good(run('domains', 'add', 'example.org', '--reason', 'first day'));
     await good(run('domains', 'add', 'other.example'));
     assert.match(await good(run('domains')), /^example\.org +0 /m);
-    await refused(['domains', 'add', 'example.org'], /ours already/);
+    await refused(['domains', 'add', 'example.org'], /already one of your mail domains/);
     await refused(['domains', 'add', 'not a domain'], /domain/);
     await good(run('domains', 'language', 'other.example', 'nl'));
     assert.match(await good(run('domains')), /^other\.example +0 +nl /m);
@@ -95,7 +95,7 @@ describe('domains, people and operators', () => {
     await good(run('people', 'enroll', alice, '--name', 'Alice'));
     await good(run('people', 'enroll', 'zoe@example.org', '--name', 'Zoë'));
     assert.match(await good(run('people', '--search', 'alice')), /alice@example\.org +Alice/);
-    await refused(['people', 'enroll', bob, '--name', 'Bob'], /none of our mail domains/);
+    await refused(['people', 'enroll', bob, '--name', 'Bob'], /not in any of your mail domains/);
     await good(run('people', 'withdraw', 'zoe@example.org', '--reason', 'left'));
     assert.doesNotMatch(await good(run('people')), /zoe/);
   });
@@ -111,7 +111,7 @@ describe('domains, people and operators', () => {
     await good(run('operators', 'disable', 'otto', '--reason', 'holiday'));
     assert.match(await good(run('operators')), /^otto .* disabled$/m);
     await good(run('operators', 'enable', 'otto', '--reason', 'back'));
-    await refused(['operators', 'reset-password', 'nobody', '--reason', 'by mistake'], /not known/);
+    await refused(['operators', 'reset-password', 'nobody', '--reason', 'by mistake'], /No such entry/);
     await refused(['operators', 'add', 'eve', '--name', 'Eve', '--roles', 'queen'], /role/);
   });
 });
@@ -209,7 +209,7 @@ describe('keys and certificates', () => {
     const id = page.rows.find((row) => row.technology === 'openpgp')?.id ?? '';
     const words = ['certs', 'export', id, '--format', 'openpgp-secret', '--out', path('alice.asc')];
     const secret = [...words, '--password-file', path('password'), '--reason', 'new laptop'];
-    await refused(secret, /Say who you are/);
+    await refused(secret, /[Ii]dentify yourself/);
     await refused(
       [...secret, '--operator', 'anna', '--operator-password-file', path('password')],
       /password/,
@@ -219,7 +219,7 @@ describe('keys and certificates', () => {
     assert.match(row, /^[0-9a-f]{8} +waiting +export-private-key .*operator\/anna +new laptop/);
     const request = row.slice(0, 8);
     assert.equal((await run('status')).code, 1, 'it is an alarm');
-    await refused(['approvals', 'approve', request, '--reason', 'seen'], /Say who you are/);
+    await refused(['approvals', 'approve', request, '--reason', 'seen'], /[Ii]dentify yourself/);
     await refused(['approvals', 'approve', request, '--reason', 'seen', ...as('anna')], /own request/);
     await good(run('approvals', 'approve', request, '--reason', 'I saw the laptop', ...as('carl')));
     await good(run(...secret, ...as('anna')));
@@ -310,7 +310,7 @@ describe('policy', () => {
     const other = ['--mail', path('offer.eml'), '--recipient', alice, '--zone', 'outside'];
     assert.match(await good(run('policy', 'explain', ...other)), /^alice@example\.org \(incoming\)/);
     writeFileSync(path('notes.txt'), 'no mail');
-    await refused(['policy', 'explain', '--mail', path('notes.txt')], /no message file/);
+    await refused(['policy', 'explain', '--mail', path('notes.txt')], /not a message file/);
   });
   it('tells that mail of somebody whose seat was taken comes back, as the mail line does', async () => {
     const explained = (sender: string): Promise<string> =>
@@ -411,7 +411,7 @@ describe('mails', () => {
       WAIT_MS,
       () => JSON.stringify(rows),
     );
-    await refused(['queue', 'retry', queueId], /not in the queue/);
+    await refused(['queue', 'retry', queueId], /no longer in the queue/);
   });
 
   it('one that is held is listed with its reason; it is dropped, or released and decided anew', async () => {
@@ -437,8 +437,8 @@ describe('mails', () => {
       new RegExp(`${never.holdId} .*never@partner.example +\\S`),
     );
     await good(run('queue', 'drop', never.holdId, '--reason', 'a bounce'));
-    await refused(['queue', 'drop', never.holdId, '--reason', 'again'], /not held/);
-    await refused(['queue', 'release', '../../ledger/identity'], /not held/);
+    await refused(['queue', 'drop', never.holdId, '--reason', 'again'], /not in quarantine/);
+    await refused(['queue', 'release', '../../ledger/identity'], /not in quarantine/);
 
     const { holdId, spoolId } = rows.find((row) => row.recipients.includes(late))!;
     const decisions = (): number =>

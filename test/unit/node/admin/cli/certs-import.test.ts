@@ -33,7 +33,7 @@ async function run(words: readonly string[]) {
     if (fileName === 'broken.pem')
       throw new CommandFailed('Nothing in this file could be read.', 'malformed');
     if (fileName.endsWith('.p12') && password !== PASSWORD)
-      throw new CommandFailed('The password does not open this file.', 'wrong-password');
+      throw new CommandFailed('The password for this file is incorrect.', 'wrong-password');
     return { entries: [{ what: 'certificate', name: fileName, outcome: 'imported', note: '', id: null }] };
   }
   const { isOk, text } = await runWith(respond, 'certs', 'import', ...words);

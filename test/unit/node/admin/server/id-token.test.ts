@@ -54,7 +54,10 @@ describe('an ID token', () => {
       { exp: 1000 },
     ])
       await assert.rejects(subjectOf({ claims }), JSON.stringify(claims));
-    await assert.rejects(subjectOf({ issuer: `${ISSUER}/`, claims: { iss: `${ISSUER}/` } }), /calls itself/);
+    await assert.rejects(
+      subjectOf({ issuer: `${ISSUER}/`, claims: { iss: `${ISSUER}/` } }),
+      /identifies itself as/,
+    );
   });
 
   it('counts only with a signature by a key that the issuer publishes', async () => {

@@ -23,6 +23,6 @@ it('takes a self-signed certificate whose key may not sign others for what it is
 it('says that no mail is encrypted to an authority which names a mail address', () => {
   const { what, note } = look({ ca: true, mail }); // As `openssl req -x509` makes it.
   assert.equal(what, 'authority');
-  assert.match(note, /no mail is encrypted to it/);
+  assert.match(note, /not used for encryption/);
   assert.match(previewCertificate(parts, root().certificate, NOW).note, /until you trust it/);
 });

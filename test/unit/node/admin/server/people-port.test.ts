@@ -15,7 +15,7 @@ describe('a field for one address', () => {
   });
   it('takes no second one, and no name alone', () => {
     for (const text of ['jo@example.org, ann@example.org', 'Jo Doe', '', 'jo@'])
-      assert.throws(() => addressOf(text), /is not a mail address/, text);
+      assert.throws(() => addressOf(text), /is not an email address/, text);
   });
 });
 

@@ -110,7 +110,7 @@ describe('a token', () => {
     assert.equal(await endOf(token, 'people/list'), 'done');
     for (const enabled of [false, true]) {
       await operators.setEnabled({ id: 'mia', enabled }, stage.by('anna'));
-      assert.match((await call(token, 'people/list')).body.detail, /maker was disabled/);
+      assert.match((await call(token, 'people/list')).body.detail, /creator was disabled/);
     }
   });
 
@@ -163,7 +163,7 @@ describe('a token', () => {
     } as const;
     await assert.rejects(approvals.decide(approval, stage.by('anna')), /your own request/);
     const ofOtto = { ...stage.by('otto'), actor: 'token/x of operator/otto' };
-    await assert.rejects(approvals.decide(approval, ofOtto), /Say who you are/);
+    await assert.rejects(approvals.decide(approval, ofOtto), /identify yourself/);
     await approvals.decide(approval, stage.by('otto'));
     assert.equal((await exporting()).end, 'done');
     assert.equal(

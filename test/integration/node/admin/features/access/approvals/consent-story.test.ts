@@ -3,17 +3,23 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
-import { REQUEST_LIFETIME_MS } from '#domain/admin/approvals/approval.ts';
-import { after, before, describe, it } from 'node:test';
-import { approvalsService, type ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { certificatesService, type CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { realParts, type RealParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 import { tmpdir } from 'node:os';
-import { type ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { REQUEST_LIFETIME_MS } from '#domain/admin/approvals/approval.ts';
+import {
+  type ApprovalsService,
+  approvalsService,
+} from '#node/admin/features/access/approvals/approvals-service.ts';
+import {
+  type CertificatesService,
+  certificatesService,
+} from '#node/admin/features/pki/certificates/certificates-service.ts';
+import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
+import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
 const PASSWORD = 'export password';
 const OFFICER = ['export-private-key', 'take-root-key', 'reissue-certificates'] as const;
@@ -82,7 +88,7 @@ describe('without a demand for consent', () => {
       { demandedFor: [], persons: 1 },
     );
     const demand = approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
-    await assert.rejects(demand, /no second operator/);
+    await assert.rejects(demand, /No second operator/);
   });
 });
 
@@ -129,7 +135,7 @@ describe('with consent demanded', () => {
     await assert.rejects(exportBy('anna'), NEEDED);
     const waiting = (await listFor('otto')).filter((row) => row.state === 'waiting');
     stage.advance(REQUEST_LIFETIME_MS);
-    await assert.rejects(decide('otto', waiting[0]?.id ?? '', 'approve'), /No open request/);
+    await assert.rejects(decide('otto', waiting[0]?.id ?? '', 'approve'), /No pending request/);
     assert.equal((await listFor('otto')).filter((row) => row.state === 'waiting').length, 0);
   });
 

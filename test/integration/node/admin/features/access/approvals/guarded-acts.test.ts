@@ -60,7 +60,7 @@ describe('rules', () => {
   it('go back to those of before, and keep a draft', async () => {
     await draft('first');
     await publish();
-    await assert.rejects(policy.undo(await now(), stage.by('paul')), /No other rules/);
+    await assert.rejects(policy.undo(await now(), stage.by('paul')), /no earlier published rule set/);
     await draft('second');
     await publish();
     await draft('third');
@@ -70,9 +70,9 @@ describe('rules', () => {
   });
 
   it('come into force at their time, once, as they were and in the name of who chose it', async () => {
-    await assert.rejects(schedule(stage.parts.nowMs() - 1), /This time is over/);
+    await assert.rejects(schedule(stage.parts.nowMs() - 1), /This time is in the past/);
     await schedule(stage.parts.nowMs() + HOUR_MS);
-    await assert.rejects(draft('slipped in'), /waits for its time/);
+    await assert.rejects(draft('slipped in'), /scheduled for publication/);
     await publishDue(stage.parts);
     assert.deepEqual(await names(), ['first', 'third']);
     stage.advance(HOUR_MS);

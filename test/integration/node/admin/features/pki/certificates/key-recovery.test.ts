@@ -104,7 +104,10 @@ describe('keys that opened the mail of somebody', () => {
     const shown = run('openssl', 'pkcs7', '-inform', 'DER', '-in', 'certificates.p7b', '-print_certs');
     assert.match(shown, /alice@example\.org[\s\S]*office@example\.org/);
     assert.match(run('gpg', '--show-keys', 'openpgp-keys.asc'), /alice@example\.org/);
-    await assert.rejects(certificates.exportMany({ search: 'nobody', kind: 'partner' }), /Nothing here fits/);
+    await assert.rejects(
+      certificates.exportMany({ search: 'nobody', kind: 'partner' }),
+      /No usable certificate or key matches/,
+    );
   });
 
   it('show in their record when they were made and when they left', async () => {
@@ -120,7 +123,7 @@ describe('keys that opened the mail of somebody', () => {
     const keys = await found();
     const smime = keys.filter(({ id }) => id.startsWith('smime/')).map(({ keyId }) => keyId);
     assert.equal((await recover(smime)).fileName, `${ALICE}.p12`);
-    await assert.rejects(recover([...smime, 'another']), /Not all of these keys/);
+    await assert.rejects(recover([...smime, 'another']), /Some of these keys were never/);
   });
 
   it('need a second person where that is demanded, for exactly these', async () => {

@@ -92,7 +92,7 @@ describe('an import says', () => {
       old.mustRun([...before, '--quick-add-key', id, 'cv25519', 'encr', '2d']);
       const ended = await importOne(old.mustRun(['--export', address]));
       const day = new Date(Date.now() - 7 * DAY_MS).toISOString().slice(0, 10);
-      assert.match(ended.note, new RegExp(`part for encryption ended on ${day}`));
+      assert.match(ended.note, new RegExp(`key for encryption expired on ${day}`));
       old.mustRun(['--quick-add-key', id, 'cv25519', 'encr']);
       const renewed = await importOne(old.mustRun(['--export', address]));
       assert.deepEqual([renewed.outcome, renewed.note], ['imported', '']);
@@ -107,7 +107,7 @@ describe('an import says', () => {
     gpg.mustRun(['--quick-add-key', fingerprintOf(address), 'ed25519', 'auth']);
     const { outcome, note } = await importOne(gpg.mustRun(['--export', address]));
     assert.equal(outcome, 'imported');
-    assert.match(note, /no mail is encrypted to it. It has no valid part for encryption/);
+    assert.match(note, /but not for encryption. It has no valid key for encryption/);
   });
 
   it('that the secret of the primary key is not in the file', async () => {
@@ -115,9 +115,6 @@ describe('an import says', () => {
     gpg.makeKey(address, [...SIGNS, ...ENCRYPTS]);
     const { outcome, note } = await importOne(gpg.mustRun(['--export-secret-subkeys', address]));
     assert.equal(outcome, 'imported');
-    assert.match(
-      note,
-      /opens mail, and does not sign. The secret of its part for signatures is not in the file/,
-    );
+    assert.match(note, /can decrypt but not sign. Its private key for signatures is not in the file/);
   });
 });

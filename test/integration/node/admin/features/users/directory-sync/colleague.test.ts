@@ -201,7 +201,7 @@ describe('certificates that the directory has for mail programs', () => {
     assert.equal((await sync()).certificates, null);
     await read(true);
     assert.deepEqual((await looked())?.taken.first, [paula]);
-    await assert.rejects(sync(), /Look at the preview/);
+    await assert.rejects(sync(), /Review the preview/);
     assert.equal(await arriving(paula), null);
     await sync(true);
     for (const address of [paula, 'p.roth@example.org'])
@@ -369,7 +369,10 @@ describe('certificates that the directory has for mail programs', () => {
       enter('wim', ['wim@example.org'], derOf(dora, { mail: ['wim@example.org', dora] }));
       await sync(true);
       const parts = { models: stage.models } as ServiceDeps;
-      await assert.rejects(exportMany(parts, { search: dora, kind: 'partner' }, Date.now()), /Nothing here/);
+      await assert.rejects(
+        exportMany(parts, { search: dora, kind: 'partner' }, Date.now()),
+        /No usable certificate/,
+      );
     });
 
     it('do not hide the certificate of a partner who is a contact there, when it comes with his mail', async () => {

@@ -114,7 +114,7 @@ describe('a directory of the company', () => {
     assert.match(servers[0]?.detail ?? '', /password would be sent there unencrypted/);
     const user = { ...LDAP_ADMIN, password: '' };
     const again = directories.test({ settings: { ...settings(), follow, user } });
-    await assert.rejects(again, /Enter the password/);
+    await assert.rejects(again, /Enter the user's password/);
   });
 
   it('changes nobody before an operator has seen what it changes', async () => {
@@ -139,7 +139,7 @@ describe('a directory of the company', () => {
     );
     await directories.set({ settings: settings() }, stage.by('uwe'));
     await look();
-    await assert.rejects(sync(), /never read before/);
+    await assert.rejects(sync(), /not been synchronised before/);
     assert.equal(personAt('p0@example.org'), null);
     await sync(true);
     assert.equal(personAt('p0@example.org')?.name, 'p0');
@@ -209,7 +209,7 @@ describe('a directory of the company', () => {
     const reasons = row?.condition.kind === 'halted' ? row.condition.reasons.map(({ what }) => what) : [];
     assert.deepEqual(reasons, ['people', 'group', 'seats']);
     assert.ok(personAt('p2@example.org'));
-    await assert.rejects(sync(), /take away too much/);
+    await assert.rejects(sync(), /remove too much/);
     await sync(true);
     assert.equal(personAt('p2@example.org'), null);
     assert.equal((await directories.list())[0]?.condition.kind, 'well');
@@ -284,7 +284,7 @@ describe('files beside a directory', () => {
   it('get a list of their own, so that neither undoes the other', async () => {
     const { list } = await importing('Mail;Groups\np23@example.org;Board\n');
     assert.equal(list, 'people of files');
-    await assert.rejects(importing(groupsFile, 'groups'), /The directory Office fills the list groups/);
+    await assert.rejects(importing(groupsFile, 'groups'), /The directory Office maintains the list groups/);
     const before = await headNow();
     await sync();
     assert.equal(await headNow(), before);

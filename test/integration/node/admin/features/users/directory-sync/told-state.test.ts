@@ -85,7 +85,7 @@ it('a rule that nobody would meet is to be changed first, not confirmed away', a
 it('silence warns at once, and ends a minute after the directory is back', async () => {
   await look();
   isUp = false;
-  await assert.rejects(sync(), /no answer/);
+  await assert.rejects(sync(), /did not respond/);
   assert.deepEqual(concerns(), ['directory-silent']);
   isUp = true;
   stage.advance(60_000);

@@ -159,7 +159,7 @@ describe('a domain of Active Directory', () => {
     const { problems } = await taken(groups);
     assert.deepEqual(
       problems.first.map(({ message }) => message),
-      [`nobody is known as ${FOREIGN}; import the list of people first`],
+      [`no user is known as ${FOREIGN}; import the user list first`],
     );
     const { groups: found } = await directory.about({ address: 'zoe@ad.example' });
     assert.deepEqual(found, ['Clinic', 'Domain Users', 'House', 'Ärzte, Süd | Nord; (A*)']);
@@ -297,7 +297,7 @@ describe('certificates of our people in Active Directory', () => {
     const concerns = () => directoryProblems(models.directories.all(), Date.now()).map(({ code }) => code);
     const values = [{ attribute: 'userCertificate', add: [], remove: [gatewayCertificate()] }];
     await change({ ...serverOf(asked()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
-    await assert.rejects(set({ servers: [samba.url] }), /only with a user, and by ldaps/);
+    await assert.rejects(set({ servers: [samba.url] }), /requires a bind user and either ldaps/);
     await set({ user: { dn: 'reader@ad.example', password: 'Passw0rd-reader' } });
     assert.deepEqual((await directories.preview({ name: 'AD' })).published?.added.first, [ALICE]);
     assert.deepEqual([counts((await sync()).published!), concerns()], [[1, 0, 1], ['directory-unwritten']]);

@@ -98,9 +98,9 @@ describe('the directory of people', () => {
 
   it('asks again before many people lose something, and keeps others where that is asked for', async () => {
     const few = 'mail;department;memberOf\njo@example.org;HR;HR team\n';
-    await assert.rejects(take(few), /one in ten/);
+    await assert.rejects(take(few), /more than 10%/);
     assert.equal((await take(few, { isPartial: true })).gone.count, 0);
-    await assert.rejects(take('Group,Member\nA,b@example.org\n', { list: 'People' }), /another name/);
+    await assert.rejects(take('Group,Member\nA,b@example.org\n', { list: 'People' }), /another list name/);
     assert.equal((await take(few, { confirmed: true })).size, 1);
     assert.deepEqual(await groupsOf('p1@example.org'), []);
   });
@@ -191,7 +191,7 @@ describe('people of a directory server', () => {
           done.problems.first.map(({ message }) => message),
           what === 'people'
             ? []
-            : [`nobody is known as cn=Clinic,ou=People,${LDAP_BASE}; the group Clinic is another entry`],
+            : [`no user is known as cn=Clinic,ou=People,${LDAP_BASE}; the group Clinic is a different entry`],
         );
         assert.equal(done.size, what === 'people' ? PEOPLE + 4 : 6);
       }
@@ -221,7 +221,7 @@ describe('people of a directory server', () => {
       await assert.rejects(
         directory.read({ ...asked, user: { ...LDAP_ADMIN, password: 'x' }, what: 'people' }),
         {
-          message: 'The directory gave no answer: wrong user or password',
+          message: 'The directory did not respond: wrong user or password',
         },
       );
       await assert.rejects(directory.read({ ...asked, filter: '(mail=nobody@x)', what: 'people' }), {

@@ -41,10 +41,10 @@ describe('a message file', () => {
 
   for (const [name, file, text] of [
     ['empty', '', /empty/],
-    ['of Outlook', Buffer.from('d0cf11e0a1b11ae10000', 'hex'), /Outlook.*\.eml/],
-    ['a PDF', '%PDF-1.7\n%\n1 0 obj\n', /no message file/],
-    ['a picture', Buffer.from('89504e470d0a1a0a', 'hex'), /no message file/],
-    ['notes', 'Buy: milk\n\nand bread', /no message file/],
+    ['an Outlook file', Buffer.from('d0cf11e0a1b11ae10000', 'hex'), /Outlook.*\.eml/],
+    ['a PDF', '%PDF-1.7\n%\n1 0 obj\n', /not a message file/],
+    ['a picture', Buffer.from('89504e470d0a1a0a', 'hex'), /not a message file/],
+    ['notes', 'Buy: milk\n\nand bread', /not a message file/],
     ['with an endless header', `From: a@x.example\n${'X-A: b\n'.repeat(60_000)}\n`, /too long/],
   ] as const) {
     it(`is refused with the reason when it is ${name}`, () => {

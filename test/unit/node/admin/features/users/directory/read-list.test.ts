@@ -97,7 +97,7 @@ describe('a list of people', () => {
 
   it('tells groups of one name in two places of the directory', () => {
     const text = 'mail;memberOf\na@example.org;CN=Board,OU=A,DC=x\nb@example.org;CN=Board,OU=B,DC=x\n';
-    assert.match(read(text).problems[0]?.message ?? '', /several groups with the name Board/);
+    assert.match(read(text).problems[0]?.message ?? '', /several groups are named Board/);
   });
 
   it('is refused where it cannot be meant', () => {
@@ -108,7 +108,7 @@ describe('a list of people', () => {
         ),
       /-join/,
     );
-    assert.throws(() => read('a,b\n1,2\n'), /title/);
+    assert.throws(() => read('a,b\n1,2\n'), /header/);
     assert.throws(() => read('Mail\n\n'), /Nobody/);
     assert.throws(() => read('Mail,Name\njo@example.org,"Jo\n'), /cannot be read/);
     const joined = Buffer.concat([
@@ -148,7 +148,7 @@ describe('an export of a directory', () => {
     assert.equal(read(ending('0 Success')).withoutAddress, 0);
     assert.throws(() => read(ending('4 Size limit exceeded')), /line 9: .*Size limit exceeded/);
     const change = 'dn: uid=jo,o=x\nchangetype: modify\ndelete: mail\nmail: jo@example.org\n';
-    assert.throws(() => read(change), /line 2: this file has changes/);
+    assert.throws(() => read(change), /line 2: this file contains changes/);
   });
 });
 

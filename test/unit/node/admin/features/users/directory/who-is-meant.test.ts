@@ -69,7 +69,7 @@ describe('a name that somebody has chosen', () => {
     );
     const { of, told } = after(people, 'Group,Member\nA,jo\nA,HR\n');
     assert.deepEqual(of('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
-    assert.match(told, /^HR is a group and a person/);
+    assert.match(told, /^HR is both a group and a user/);
   });
 
   it('finds a person in a file, and is told where several have it', () => {
@@ -80,7 +80,7 @@ describe('a name that somebody has chosen', () => {
     );
     const { of, told } = after(people, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
     assert.deepEqual(of('jo', 'eve', 'ann'), ['', '', 'A']);
-    assert.match(told, /several people are called Jo Doe \(jo@example.org, eve@example.org\)/);
+    assert.match(told, /several users are named Jo Doe \(jo@example.org, eve@example.org\)/);
   });
 
   it('of a group does not take the place of a person', () => {
@@ -95,7 +95,7 @@ describe('a member', () => {
       group('A', { memberuid: ['jo'] }),
     ]);
     assert.deepEqual(of('jo', 'jo2'), ['A', 'A']);
-    assert.match(told, /several people are uid=jo/);
+    assert.match(told, /several users match uid=jo/);
   });
 
   it('is found in a list that has all names as they were written', () => {
@@ -131,13 +131,13 @@ describe('a member', () => {
     const admins = group('Admins', { member: ['cn=Board,ou=Services,o=x'] });
     const { of, told } = after(board, [group('Board', { member: ['uid=jo,o=x'] }), admins]);
     assert.deepEqual(of('jo'), ['Board']);
-    assert.match(told, /ou=Services,o=x; the group Board is another entry/);
+    assert.match(told, /ou=Services,o=x; the group Board is a different entry/);
   });
 
   it('may be a group that is not read, which is told', () => {
     const { of, told } = after(board, [group('All', { member: ['cn=Board,ou=Groups,o=x'] })]);
     assert.deepEqual(of('jo'), ['All,Board']);
-    assert.match(told, /counts as the group Board, by its name alone/);
+    assert.match(told, /was matched to the group Board by name only/);
   });
 });
 
