@@ -155,7 +155,7 @@ function holds(entity: MimeEntity, type: string): boolean {
 
 const contentIdOf = (entity: MimeEntity): string => bareId(firstValue(entity.header, 'content-id') ?? '');
 
-export const bareId = (id: string): string => id.trim().replace(/^<|>$/g, '');
+const bareId = (id: string): string => id.trim().replace(/^<|>$/g, '');
 
 function headingOf(header: Header): MailHeading {
   return {

@@ -31,7 +31,7 @@ export function searchPage(frame: Frame, { typed, found, authorities }: SearchSt
     t('title'),
     html`${typed === '' ? null : problemAlert(frame.language, typed, found)}
 <p>${t('lead')}</p>
-<form method="get" action="./pages/" class="stack">
+<form method="get" action="./" class="stack">
 <input type="hidden" name="language" value="${frame.language}">
 <label for="address">${t('address')}</label>
 <input id="address" name="address" type="email" value="${typed}" autocomplete="email" autocapitalize="none" spellcheck="false" maxlength="254" required>

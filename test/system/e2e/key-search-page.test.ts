@@ -23,7 +23,7 @@ import {
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const SEARCHES = {
   start: ['', 'Search'],
-  found: [`?address=${ALICE}`, 'Keys of alice@example.org'],
+  found: [`?address=${ALICE}`, 'Keys for alice@example.org'],
   none: ['?address=nobody@example.org', 'No key was found for nobody@example.org'],
   wrong: ['?address=%3Cb%3Ealice%3C/b%3E', 'Please enter a complete email address'],
 } as const;

@@ -94,7 +94,7 @@ export const sessionName = ({ formToken, openedAtMs }: PortalSession): string =>
   digestOf(`session|${formToken}|${openedAtMs}`).slice(0, 22);
 
 /** When it ends at the latest. */
-export const endOfSession = ({ openedAtMs }: PortalSession): number => openedAtMs + SESSION_ABSOLUTE_MS;
+const endOfSession = ({ openedAtMs }: PortalSession): number => openedAtMs + SESSION_ABSOLUTE_MS;
 
 /** `link`: as it stands in the address. The token of its forms is the same in every session of the same link. */
 export function newSession(link: PdfLink, token: string, password: number, nowMs: number): PortalSession {
@@ -109,7 +109,7 @@ export function sealSession(keys: Tokens, session: PortalSession): Promise<strin
 }
 
 /** Null when it is none, or has ended. */
-export async function openSession(keys: Tokens, token: string, nowMs: number): Promise<PortalSession | null> {
+async function openSession(keys: Tokens, token: string, nowMs: number): Promise<PortalSession | null> {
   const session = await openJsonToken(keys, 'pdf-session', token, sessionSchema);
   return session && nowMs - session.usedAtMs < SESSION_IDLE_MS && nowMs < endOfSession(session)
     ? session
