@@ -1,5 +1,5 @@
 /**
- * The actions of rules, and the passes they stand in. With `rule-book.ts` this is the storage format of a published rule book
+ * The actions of rules, and the passes they stand in. With `rule-set.ts` this is the storage format of a published rule book
  * and the reference of the rule language (docs/guides/rules.md). `plan.ts` says what each comes to.
  */
 import { z } from 'zod';

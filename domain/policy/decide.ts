@@ -17,13 +17,13 @@ export interface DecisionView {
   readonly mail: MailFacts;
   /** Those of the envelope, in its order. */
   readonly recipients: readonly RecipientFacts[];
-  /** Whom rules may name beside a recipient (others-named.ts); absent: nobody. */
+  /** Whom rules may name beside a recipient (referenced-addresses.ts); absent: nobody. */
   readonly others?: readonly RecipientFacts[];
   /** Rules that said `hold` and that an operator let the mail pass. */
   readonly past: readonly string[];
   /** The partner's own copy of an answer given in the portal: no rule is asked. */
   readonly isPortalCopy: boolean;
-  /** Of `mail.commands`: what was written, for a book with other commands (commands-given.ts). */
+  /** Of `mail.commands`: what was written, for a book with other commands (subject-commands.ts). */
   readonly wordsGiven: readonly string[];
 }
 

@@ -27,6 +27,6 @@ export function headerEditOf(action: Action): HeaderEdit[] {
     case 'acknowledge':
     case 'alert':
     case 'makeKeys':
-      return []; // See rule-asks.ts.
+      return []; // See side-effects.ts.
   }
 }

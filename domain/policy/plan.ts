@@ -86,11 +86,11 @@ export interface RecipientPlan {
   readonly keysApart?: readonly SignMethod[];
   /** Absent: nothing but the copies. */
   readonly asks?: SideEffects;
-  /** A directory has not said what a rule asks about a person (plan-in-doubt.ts): at first the mail waits for it. */
+  /** A directory has not said what a rule asks about a person (plan-uncertain.ts): at first the mail waits for it. */
   readonly inDoubt?: { readonly waitMs: number; readonly why: string };
   /** The plan depends on a lookup that failed (plan-failed-lookup.ts), and applies only after a wait: the reason. */
   readonly awaitsLookup?: Reason;
-  /** The rules were asked as if the subject gave no commands (obeyed-commands.ts). */
+  /** The rules were asked as if the subject gave no commands (plan-commands.ts). */
   readonly ignoresCommands?: true;
   /** The steps of the decision, in order, for the trace. */
   readonly reasons: readonly Reason[];
@@ -98,7 +98,7 @@ export interface RecipientPlan {
 
 export const UNPROTECTED: Protection = { sign: null, signForm: 'clear', encrypt: null, headers: 'copied' };
 
-/** `others`: facts about those whom the rules name (others-named.ts). */
+/** `others`: facts about those whom the rules name (referenced-addresses.ts). */
 export function planRecipient(
   book: CompiledRuleSet,
   mail: MailFacts,

@@ -1,6 +1,6 @@
 /**
  * Subject commands that would take away a protection: with the command in its subject a mail would leave unencrypted, or pass a
- * rule that would stop it. They are not obeyed then (obeyed-commands.ts). Senders know what to protect better than rules do, but not what need not be protected. Pure.
+ * rule that would stop it. They are not obeyed then (plan-commands.ts). Senders know what to protect better than rules do, but not what need not be protected. Pure.
  */
 import type { Pass } from './actions.ts';
 import { type Condition, commandsIn } from './condition.ts';

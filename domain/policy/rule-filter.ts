@@ -3,7 +3,7 @@
  * others, too, and is not asked again: many recipients cost the rules about recipients, not the whole book. Pure.
  *
  * No condition has to say what it looks at; that is seen while it is asked. Nothing is asked earlier or in another order than a
- * plain walk would: what a decision asks is recorded (decision-record.ts), and makes keys be looked for (keys-asked-for.ts).
+ * plain walk would: what a decision asks is recorded (decision-record.ts), and makes keys be looked for (required-keys.ts).
  */
 import type { MailFacts, RecipientFacts } from './facts.ts';
 

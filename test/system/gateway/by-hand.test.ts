@@ -118,7 +118,7 @@ describe('a mail that waits in the queue', () => {
     await done('queue', 'delete', spoolId.split('.').at(-1) ?? '', '--reason', 'sent by accident');
     await becomes(spoolId, 'deleted');
     const trace = await done('trace', queueId);
-    assert.match(trace, /stopped by the command line: wrong price[\s\S]*resumed by .*: price was right/);
+    assert.match(trace, /put on hold by the command line: wrong price[\s\S]*resumed by .*: price was right/);
     assert.match(trace, /deleted by the command line: sent by accident/);
     const kinds = ['QueuedMailStopped', 'QueuedMailRetried', 'QueuedMailDeleted'];
     const reasons = ['wrong price', 'price was right', 'sent by accident'];
@@ -188,7 +188,7 @@ describe('a mail that a rule holds', () => {
     await gateway.arrival(to);
     assert.match(
       await done('trace', spoolId),
-      /released despite the rule that held it by .*: boss says yes[\s\S]*lawyer says yes/,
+      /released, skipping the rule that quarantined it by .*: boss says yes[\s\S]*lawyer says yes/,
     );
     const [event] = await events('HeldMailReleased');
     assert.equal(event?.reason, 'lawyer says yes');

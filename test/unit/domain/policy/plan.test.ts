@@ -358,7 +358,7 @@ describe('a rule book that is wrong', () => {
       /not a regular expression: it can never match/,
     );
     assert.match(of({ attachment: { name: '/salary/i' } }), /must begin and end with a slash/);
-    assert.match(of({ attachment: { name: '.pdf' } }), /write '\*\.pdf'/);
+    assert.match(of({ attachment: { name: '.pdf' } }), /use '\*\.pdf'/);
     assert.match(of({ attachment: { type: '/pdf/i' } }), /cannot match a media type/);
     for (const name of ['*.pdf', '/salary.*/', 'Offer 2026.pdf'])
       for (const type of ['application/pdf', 'image/*', '*', '/pdf$/'])
@@ -387,7 +387,7 @@ describe('a rule book that is wrong', () => {
       const costCenter = { attribute: { of: 'sender', name: 'costCenter', matches } };
       assert.match(of(costCenter), new RegExp(`when\\.attribute\\.${place}: text is expected.* quotes`));
     }
-    assert.match(problemsOf(rule({ always: true }, [{ do: 'encrypted' }])), /no action 'encrypted'/);
+    assert.match(problemsOf(rule({ always: true }, [{ do: 'encrypted' }])), /unknown action 'encrypted'/);
     assert.match(problemsOf(null), /a mapping of keys to values is expected/);
   });
 });

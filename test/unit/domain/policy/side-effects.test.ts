@@ -200,7 +200,7 @@ describe('a pass', () => {
 
   it('forwards nothing that it holds, returns or deletes', () => {
     const forward = { do: 'forward', to: ['x@example.org'], instead: true };
-    assert.match(problemsOf([{ do: 'hold' }, forward]), /sends nothing beside 'hold'/);
+    assert.match(problemsOf([{ do: 'hold' }, forward]), /has no effect together with 'hold'/);
     assert.match(
       problemsOf([{ do: 'nothing' }, forward], { deliverTo: 'y@example.org' }),
       /exclude each other/,
