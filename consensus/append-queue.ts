@@ -1,14 +1,14 @@
-/** Appends that wait for their turn, taken in groups: all that fits goes in one durable write (group commit). */
+/** Queue of pending appends. As many as fit are taken together for one durable write (group commit). */
 import type { Appended, Draft, Expect } from './event-log.ts';
 import { BATCH_BYTES_MAX, BATCH_EVENTS_MAX, LogError, PAYLOAD_BYTES_MAX } from './event-log.ts';
 
 /**
- * What a batch must be before the log looks at it: within the limits, and exactly encodable.
+ * Limits for a batch, checked before it reaches the log. It must also be encodable without loss.
  *
- * Too much is `too-large`, a value for the caller; what no caller should ever build is a TypeError.
+ * Exceeding a limit is a `too-large` error for the caller to handle; a malformed batch is a TypeError.
  */
-const NAME_BYTES_MAX = 512; // Stream, id, kind, actor are keys and labels; an address in one has at most 254 octets.
-const REASON_BYTES_MAX = 64 * 1024; // A text that a person typed.
+const NAME_BYTES_MAX = 512; // For stream, id, kind and actor. An email address in one of them has at most 254 bytes.
+const REASON_BYTES_MAX = 64 * 1024; // Free text entered by a user.
 const NUMBER_MAX = 2 ** 32 - 1; // Schema versions are stored in 32 bits.
 
 function checkBatch(batch: readonly Draft[]): void {
@@ -21,8 +21,8 @@ function checkBatch(batch: readonly Draft[]): void {
     bytes += draft.payload.length;
     ids.add(draft.id);
   }
-  if (bytes > BATCH_BYTES_MAX) throw tooLarge(`${bytes} octets of payload`, BATCH_BYTES_MAX);
-  if (ids.size !== batch.length) throw new TypeError('an event id stands twice in one batch');
+  if (bytes > BATCH_BYTES_MAX) throw tooLarge(`${bytes} bytes of payload`, BATCH_BYTES_MAX);
+  if (ids.size !== batch.length) throw new TypeError('duplicate event id in one batch');
 }
 
 function checkDraft(draft: Draft): void {
@@ -37,21 +37,21 @@ function checkDraft(draft: Draft): void {
   if (!Number.isSafeInteger(draft.atMs) || draft.atMs < 0)
     throw new TypeError(`time ${draft.atMs} of an event`);
   if (draft.payload.length > PAYLOAD_BYTES_MAX) {
-    throw tooLarge(`a payload of ${draft.payload.length} octets`, PAYLOAD_BYTES_MAX);
+    throw tooLarge(`a payload of ${draft.payload.length} bytes`, PAYLOAD_BYTES_MAX);
   }
 }
 
 function checkText(name: string, text: string, bytesMax: number): void {
-  if (!text.isWellFormed()) throw new TypeError(`${name} of an event has no UTF-8`);
+  if (!text.isWellFormed()) throw new TypeError(`${name} of an event is not well-formed Unicode`);
   const bytes = Buffer.byteLength(text);
-  if (bytes > bytesMax) throw tooLarge(`${name} of ${bytes} octets`, bytesMax);
+  if (bytes > bytesMax) throw tooLarge(`${name} of ${bytes} bytes`, bytesMax);
 }
 
 function tooLarge(what: string, max: number): LogError {
   return new LogError('too-large', `${what}; at most ${max}`);
 }
 
-/** One append and its caller. Exactly one of `resolve` and `reject` is called, once. */
+/** A pending append. Exactly one of `resolve` and `reject` is called, once. */
 export interface Waiting {
   readonly batch: readonly Draft[];
   readonly expect: Expect;
@@ -62,7 +62,7 @@ export interface Waiting {
 
 export interface GroupLimits {
   readonly events: number;
-  /** Octets of payload. */
+  /** Payload bytes. */
   readonly bytes: number;
 }
 
@@ -73,7 +73,7 @@ export class AppendQueue {
     return this.#waiting.length;
   }
 
-  /** Settles when the append is answered. `arrived` runs when it stands in the queue. */
+  /** Settles when the append completes. `arrived` is called once it is queued. */
   add(
     request: Pick<Waiting, 'batch' | 'expect' | 'signal'>,
     arrived: (waiting: Waiting) => void,
@@ -86,7 +86,7 @@ export class AppendQueue {
     });
   }
 
-  /** Takes those out that are to wait no longer; answering them is the caller's. */
+  /** Removes and returns the matching appends. The caller must settle them. */
   remove(isOver: (waiting: Waiting) => boolean): Waiting[] {
     const over = this.#waiting.filter(isOver);
     if (over.length > 0) this.#waiting = this.#waiting.filter((waiting) => !isOver(waiting));
@@ -94,8 +94,8 @@ export class AppendQueue {
   }
 
   /**
-   * The first of them, behind those that were taken `before` and are still to be recorded: at least one when there is
-   * one and nothing is before it. Those that were called off meanwhile are answered and left out.
+   * Extends the group `before` (taken earlier, not yet committed) with as many queued appends as fit. An empty group
+   * always takes at least one. Aborted appends are rejected and skipped.
    */
   take(limits: GroupLimits, before: readonly Waiting[] = []): Waiting[] {
     const group = [...before];

@@ -1,8 +1,8 @@
 /**
- * Signed checkpoints of the log, kept beside it: one every CHECKPOINT_EVENTS events or CHECKPOINT_MS after a change.
+ * Signed checkpoints of the log: one every CHECKPOINT_EVENTS events, or CHECKPOINT_MS after a change.
  *
- * They stand in the same LevelDB as the events, key `c` and position (level-keys.ts), covered by the state's digest.
- * A checkpoint is not an event: signing the log must not make it longer, nor wait for a quorum.
+ * They are stored in the same LevelDB as the events, under `c` plus the position (level-keys.ts), and are covered by
+ * the state digest. A checkpoint is not an event, because signing the log must neither extend it nor wait for a quorum.
  */
 import { LogError, type Position } from './event-log.ts';
 import { checkpointKey, sideRange } from './level-keys.ts';
@@ -11,16 +11,16 @@ import { sideValue } from './side-entry.ts';
 import { decodeSignedHead, encodeSignedHead, type SignedHead, signHead } from './signed-head.ts';
 import type { Signer } from './signing.ts';
 
-const CHECKPOINT_EVENTS = 1000n; // What an auditor must take on the chain's word alone, at most.
+const CHECKPOINT_EVENTS = 1000n; // The most events that an auditor must trust on the hash chain alone.
 const CHECKPOINT_MS = 60_000;
 
-/** Time as the log needs it; injected, so that tests decide when a minute is over. */
+/** Injected so that tests control time. */
 export interface LogClock {
-  /** Wall clock, milliseconds since 1970: names times, decides nothing. */
+  /** Wall clock in Unix milliseconds. Used for timestamps only, never for decisions. */
   nowMs(): number;
-  /** Milliseconds since some moment; never set, never back. */
+  /** Monotonic milliseconds. */
   elapsedMs(): number;
-  /** Runs once after `delayMs`; the answer cancels it. */
+  /** Runs `run` once after `delayMs`. Returns a function that cancels it. */
   after(delayMs: number, run: () => void): () => void;
 }
 
@@ -50,7 +50,7 @@ export class Checkpoints {
     this.#closed = closed;
   }
 
-  /** Goes on behind the last stored checkpoint until `closed`. */
+  /** Continues from the last stored checkpoint until `closed` aborts. */
   static async start(
     store: LevelStore,
     context: { clusterId: string; signer: Signer; clock: LogClock },
@@ -70,7 +70,7 @@ export class Checkpoints {
     return entries.map(([key, stored]) => {
       const checkpoint = decodeSignedHead(sideValue(key, stored));
       if (!checkpoint)
-        throw new LogError('log-damaged', 'a stored checkpoint is not one', key.readBigUInt64BE(1));
+        throw new LogError('log-damaged', 'a stored checkpoint is malformed', key.readBigUInt64BE(1));
       return checkpoint;
     });
   }
@@ -102,7 +102,7 @@ export class Checkpoints {
         return { change: { events: [], side }, result: state.position };
       });
     } catch (error) {
-      // The store says why in its status, and the next move tries again.
+      // The store reports the cause in its status, and the next change triggers a retry.
       if (!(error instanceof LogError)) throw error;
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Remembers whether the log was closed in order: a file that is there while it is open. One that is found at open means
- * a crash, and one kind of crash is LevelDB's own, on an octet flipped in a table: then the tables are checked first.
+ * Detects an unclean shutdown with a marker file that exists while the log is open. LevelDB itself can crash on a
+ * corrupt byte in a table, so the tables are checked first whenever the marker is found at open.
  */
 import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { syncFolder } from './head-file.ts';
 
 const FILE = 'open';
 
-/** Answers whether the log was left open the last time. */
+/** Returns true if the log was not closed cleanly last time. */
 export async function markOpen(folder: string): Promise<boolean> {
   try {
     const file = await open(join(folder, FILE), 'wx', 0o600);

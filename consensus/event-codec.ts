@@ -1,12 +1,12 @@
 /**
- * The canonical octets of an event: what is hashed, signed and stored. A storage format, never changed; a new one gets
- * a new first octet.
+ * The canonical encoding of an event, which is hashed, signed and stored. This storage format must never change; a new
+ * format gets a new first byte.
  *
  *   canonical  u8 1 | u64 position | u32 generation | u64 version | u64 atMs | u32 schema
  *              | str id | str stream | str kind | str actor | str node | str reason | 32 prev | u32 length | payload
  *   record     canonical | 32 hash = SHA-256(canonical) | 64 signature = Ed25519(hash)
  *
- * Big endian; `str` is u32 length and UTF-8.
+ * Big endian; `str` is a u32 length followed by UTF-8.
  */
 import { hash as digestOf } from 'node:crypto';
 import { LogError, type Position, type StoredEvent } from './event-log.ts';
@@ -18,10 +18,10 @@ const FORMAT = 1;
 const FIXED_BYTES = 1 + 8 + 4 + 8 + 8 + 4;
 const POSITION_AT = 1;
 
-/** Hash before the first event. */
+/** The `prev` hash of the first event. */
 export const NO_HASH: Uint8Array = new Uint8Array(HASH_BYTES);
 
-/** An event that has its place but not yet its hash. */
+/** An event with a position but no hash or signature yet. */
 export type PlacedEvent = Omit<StoredEvent, 'hash' | 'signature'>;
 
 export function encodeCanonical(event: PlacedEvent): Buffer {
@@ -52,15 +52,15 @@ export function recordOf(canonical: Buffer, hash: Uint8Array, signature: Uint8Ar
   return Buffer.concat([canonical, hash, signature]);
 }
 
-/** What is known of a record before it is read. Where it says the same, the event shares it instead of making its own. */
+/** Values that a record is expected to contain. Where they match, the event reuses them to avoid allocations. */
 interface Likely {
   readonly position: Position;
   readonly prev: Uint8Array | null;
-  /** Its texts are mostly those of the next event. */
+  /** The previous event, whose strings usually repeat. */
   readonly before: StoredEvent | null;
 }
 
-/** Reads a record without judging it. Throws RangeError when its lengths do not fit together. */
+/** Decodes a record without verifying it. Throws RangeError if its lengths are inconsistent. */
 export function decodeRecord(record: Buffer, likely: Likely | null = null): StoredEvent {
   const end = record.length - SEAL_BYTES;
   if (end < FIXED_BYTES || record[0] !== FORMAT) throw new RangeError('not an event record');
@@ -82,7 +82,7 @@ export function decodeRecord(record: Buffer, likely: Likely | null = null): Stor
   if (payloadAt > end || record.readUInt32BE(payloadAt - 4) !== end - payloadAt) {
     throw new RangeError('event record: payload length');
   }
-  // Plain octets: a Buffer for each costs twice as much. Asking for `buffer` is a call into the runtime.
+  // Plain Uint8Arrays, because a Buffer costs twice as much. Reading `buffer` calls into the runtime, so do it once.
   const { buffer, byteOffset } = record;
   const view = (from: number, to: number): Uint8Array => new Uint8Array(buffer, byteOffset + from, to - from);
   const exists = likely !== null && readSafe(record, POSITION_AT) === Number(likely.position);
@@ -100,12 +100,12 @@ export function decodeRecord(record: Buffer, likely: Likely | null = null): Stor
     version: readSafe(record, 13),
     node,
     prev: likely?.prev && standsAt(record, at, likely.prev) ? likely.prev : view(at, at + HASH_BYTES),
-    hash: record.subarray(end, end + HASH_BYTES), // As the writer has it: it becomes the head's.
+    hash: record.subarray(end, end + HASH_BYTES), // A Buffer, as on the write path, because it becomes the head's hash.
     signature: view(end + HASH_BYTES, record.length),
   };
 }
 
-/** Are these octets this text? False for any text beyond ASCII. */
+/** Whether the bytes equal the string. Always false for non-ASCII strings. */
 function spells(record: Buffer, from: number, to: number, text: string): boolean {
   if (to - from !== text.length) return false;
   for (let i = 0; i < text.length; i++) {
@@ -115,7 +115,6 @@ function spells(record: Buffer, from: number, to: number, text: string): boolean
   return true;
 }
 
-/** Is this hash there? */
 function standsAt(record: Buffer, at: number, hash: Uint8Array): boolean {
   for (let i = 0; i < HASH_BYTES; i++) if (record[at + i] !== hash[i]) return false;
   return true;
@@ -126,7 +125,7 @@ function readSafe(record: Buffer, at: number): number {
   return record.readUInt32BE(at) * 0x1_0000_0000 + record.readUInt32BE(at + 4);
 }
 
-/** As text: a hash in a Buffer of its own costs twice as much, and a replay does this a million times. */
+/** Compares the digest as a string: a Buffer costs twice as much, and a replay does this a million times. */
 function hasItsHash(record: Buffer, end: number): boolean {
   const hash = digestOf('sha256', new Uint8Array(record.buffer, record.byteOffset, end), 'binary');
   for (let i = 0; i < HASH_BYTES; i++) if (record[end + i] !== hash.charCodeAt(i)) return false;
@@ -134,8 +133,8 @@ function hasItsHash(record: Buffer, end: number): boolean {
 }
 
 /**
- * Reads a record that must stand at `position` and follow `prev` (null: not known here). Throws `log-damaged` when its
- * hash, its place or its link is wrong, so that nothing altered is ever served. `before` only makes it quicker.
+ * Decodes a record that must be at `position` and follow `prev` (null if unknown). Throws `log-damaged` if its hash,
+ * position or link is wrong, so an altered event is never served. `before` is only an optimisation.
  */
 export function checkedEvent(
   record: Buffer,
@@ -145,15 +144,14 @@ export function checkedEvent(
 ): StoredEvent {
   const end = record.length - SEAL_BYTES;
   if (end < FIXED_BYTES) throw damaged(position, 'is too short');
-  if (!hasItsHash(record, end)) throw damaged(position, 'does not have its hash');
+  if (!hasItsHash(record, end)) throw damaged(position, 'does not match its hash');
   let event: StoredEvent;
   try {
     event = decodeRecord(record, { position, prev, before });
   } catch (error) {
     throw damaged(position, (error as Error).message);
   }
-  if (event.position !== position)
-    throw damaged(position, `is missing, ${event.position} stands in its place`);
+  if (event.position !== position) throw damaged(position, `is missing, found ${event.position} instead`);
   if (prev !== null && event.prev !== prev) {
     throw damaged(position, 'does not follow the event before it');
   }

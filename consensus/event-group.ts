@@ -1,8 +1,8 @@
 /**
- * A group of appends, judged and sealed: which batches follow a head, which repeat what stands there, which are refused.
+ * Validates and seals a group of appends: each batch extends the head, repeats an earlier append or is rejected.
  *
- * Each batch is judged against the log as it is at the head and what the ones before it in the group would record.
- * So an answer may depend on the group, and is given only when the group is durable.
+ * A batch is validated against the log at the head plus the earlier batches of the group. Its result may therefore
+ * depend on the group, and is delivered only once the group is durable.
  */
 import type { Waiting } from './append-queue.ts';
 import { encodeCanonical, hashOf, recordOf } from './event-codec.ts';
@@ -17,7 +17,7 @@ import {
 } from './event-log.ts';
 import type { Signer } from './signing.ts';
 
-const KNOWN_STREAMS_MAX = 10_000; // Versions kept in memory, about 1 MB.
+const KNOWN_STREAMS_MAX = 10_000; // Stream versions cached in memory, about 1 MB.
 
 /** An event with its record, ready to be written. */
 export interface SealedEvent {
@@ -27,28 +27,28 @@ export interface SealedEvent {
 
 export interface Validation {
   readonly waiting: Waiting;
-  /** Where the batch stands, in the log or in this group; null when it is refused. */
+  /** The batch's position in the log or in this group; null if it is rejected. */
   readonly appended: Appended | null;
-  /** True when the answer stands whatever else may be recorded, here or elsewhere. */
+  /** True if the result holds regardless of what else is committed, here or on another node. */
   readonly lasting: boolean;
   answer(): void;
 }
 
 export interface ValidatedGroup {
   readonly sealed: readonly SealedEvent[];
-  /** One for each append, in their order. */
+  /** One per append, in order. */
   readonly judgements: readonly Validation[];
 }
 
-/** What judging asks of the log at the head. */
+/** The lookups that validation needs, as of the head. */
 export interface LogFacts {
   /** Where each event id was recorded, or null. */
   positionsOfIds(ids: readonly string[]): Promise<(Position | null)[]>;
-  /** Count of a stream's events. */
+  /** The number of events in a stream. */
   streamVersion(stream: string): Promise<number>;
 }
 
-/** Versions of the streams in use, so that an append need not look them up. */
+/** Caches the versions of active streams, so that an append need not look them up. */
 export class StreamVersions {
   readonly #known = new Map<string, number>();
 
@@ -62,7 +62,7 @@ export class StreamVersions {
     return versions;
   }
 
-  /** To be told of every event that the log has recorded. */
+  /** Must be called for every event that the log commits. */
   note(events: readonly SealedEvent[]): void {
     if (this.#known.size + events.length > KNOWN_STREAMS_MAX) this.#known.clear();
     for (const { event } of events) this.#known.set(event.stream, event.version);
@@ -73,7 +73,7 @@ export class StreamVersions {
   }
 }
 
-/** `head` with the generation that new events belong to. */
+/** `head` carries the generation for the new events. */
 export async function validateGroup(
   waiting: readonly Waiting[],
   head: Head,
@@ -122,7 +122,7 @@ class Group {
     this.#signer = signer;
   }
 
-  /** Adds a batch to the group, or not. */
+  /** Validates a batch and adds it to the group if it passes. */
   judge(waiting: Waiting): Validation {
     const { batch, expect } = waiting;
     const before = batch.map((draft) => this.#ids.get(draft.id));
@@ -138,7 +138,7 @@ class Group {
     return { waiting, appended, lasting: false, answer: () => waiting.resolve(appended) };
   }
 
-  /** The same ids again: the same answer. A batch that is recorded only in part, or otherwise, is not the same. */
+  /** Repeating the same ids returns the same result. A batch that matches only in part, or in another order, is a conflict. */
   #repeated(waiting: Waiting, before: readonly (Position | undefined)[]): Validation {
     const first = before[0];
     if (first !== undefined && before.every((position, i) => position === first + BigInt(i))) {
@@ -165,7 +165,7 @@ class Group {
     return new LogError('version-conflict', `the stream is at version ${actual}`, BigInt(actual));
   }
 
-  /** Positions and versions only grow: what is behind the head already will be for ever. */
+  /** Positions and versions only increase, so an expectation that is already behind the head can never be met. */
   #isOutrun(expect: Expect): boolean {
     if (expect === 'any') return false;
     if ('head' in expect) return expect.head < this.#head.position;
@@ -175,7 +175,7 @@ class Group {
   #seal(draft: Draft): void {
     const position = this.#position + 1n;
     const version = this.#versions.get(draft.stream)! + 1;
-    const { id, stream, kind, schema, atMs, actor, reason, payload } = draft; // Spelled out: nothing else is stored.
+    const { id, stream, kind, schema, atMs, actor, reason, payload } = draft; // Listed explicitly so that no other property is stored.
     const placed = {
       ...{ id, stream, kind, schema, atMs, actor, reason, payload },
       ...{ position, version, generation: this.#head.generation },

@@ -1,14 +1,14 @@
 /**
- * The event log as everything above it sees it: one port, an embedded and a replicated engine behind it.
+ * The event log interface used by all higher layers. It has an embedded and a replicated implementation.
  *
- * `consensus/` knows bytes and order, never meaning: a payload is opaque here.
- * Positions are 1-based and contiguous. An event is never changed and never removed.
+ * `consensus/` deals only with bytes and their order; payloads are opaque here. Positions are 1-based and contiguous.
+ * Events are never changed or removed.
  */
 export type Position = bigint;
 
-/** What a writer wants recorded. `id` makes the append idempotent: the same ids again are the same answer. */
+/** An event to be appended. `id` makes the append idempotent: repeating the same ids returns the same result. */
 export interface Draft {
-  /** UUID; the writer's request id, one for each event. */
+  /** A UUID chosen by the writer, one per event. */
   readonly id: string;
   /** The consistency unit, e.g. `certificate/3f9a…`. */
   readonly stream: string;
@@ -16,11 +16,11 @@ export interface Draft {
   readonly kind: string;
   /** Schema version of the payload. */
   readonly schema: number;
-  /** Wall clock of the command, milliseconds since 1970; never of a replay. */
+  /** Wall-clock time of the command in Unix milliseconds, never the time of a replay. */
   readonly atMs: number;
-  /** Who: `operator/<id>`, `node/<id>`, `system`. */
+  /** `operator/<id>`, `node/<id>` or `system`. */
   readonly actor: string;
-  /** Why, as the operator gave it; empty when none was asked. */
+  /** The reason given by the operator; empty if none was required. */
   readonly reason: string;
   /** Canonical JSON, UTF-8. At most PAYLOAD_BYTES_MAX. */
   readonly payload: Uint8Array;
@@ -28,17 +28,17 @@ export interface Draft {
 
 export interface StoredEvent extends Draft {
   readonly position: Position;
-  /** Generation of the log; 1 at first. */
+  /** Generation of the log, starting at 1. */
   readonly generation: number;
-  /** 1-based count of this stream's events. */
+  /** 1-based index of the event within its stream. */
   readonly version: number;
   /** The gateway that recorded it. */
   readonly node: string;
-  /** SHA-256 of the event before; 32 zero octets at position 1. */
+  /** SHA-256 of the previous event; 32 zero bytes at position 1. */
   readonly prev: Uint8Array;
   /** SHA-256 over the canonical encoding of all fields but `hash` and `signature`. */
   readonly hash: Uint8Array;
-  /** Ed25519 of `hash` by `node`. */
+  /** Ed25519 signature of `hash` by `node`. */
   readonly signature: Uint8Array;
 }
 
@@ -57,7 +57,7 @@ export interface Head {
 export interface Appended {
   readonly first: Position;
   readonly last: Position;
-  /** True when these ids were recorded before; then `first`/`last` are of that time. */
+  /** True if these ids were already recorded. `first` and `last` then refer to the original append. */
   readonly repeated: boolean;
 }
 
@@ -68,8 +68,8 @@ export interface Subscription {
 }
 
 /**
- * What stands in the way of appends: `disk` this gateway's own store, `no-quorum` no answer from a majority, `fenced`
- * another cluster or a newer generation, `quorum-altered` what the quorum holds does not follow from what it held.
+ * What blocks appends: `disk` (the local store), `no-quorum` (no response from a majority), `fenced` (another cluster
+ * or a newer generation), or `quorum-altered` (the quorum's data contradicts its earlier state).
  */
 export type LogObstacle = 'disk' | 'no-quorum' | 'fenced' | 'quorum-altered';
 
@@ -79,11 +79,11 @@ export interface LogStatus {
   readonly localHead: Position;
   readonly quorumHead: Position | null;
   readonly writable: boolean;
-  /** Why not writable, for operators; empty when it is. */
+  /** Operator-facing reason why the log is not writable; empty if it is. */
   readonly reason: string;
-  /** The same in a word; null when it is writable. */
+  /** The reason as a code; null if the log is writable. */
   readonly obstacle: LogObstacle | null;
-  /** What operators should look at although appends go on; empty when nothing. */
+  /** A warning for operators that does not block appends; empty if there is none. */
   readonly notice: string;
   /** First damaged position the scrub or a read found, or null. */
   readonly damagedAt: Position | null;
@@ -91,16 +91,16 @@ export interface LogStatus {
 
 export interface EventLog {
   /**
-   * Records a batch, all or nothing. Resolves once durable (single: fdatasync; cluster: quorum fsync) and readable here.
-   * Throws LogError: `version-conflict`, `no-quorum` (surely not applied), `unresolved` (unclear; ask again with the
-   * same ids), `fenced`, `too-large`, `quota-full`, `log-damaged`.
+   * Appends a batch atomically. Resolves once it is durable (fdatasync on a single gateway, quorum fsync in a cluster)
+   * and readable locally. Throws LogError: `version-conflict`, `no-quorum` (definitely not applied), `unresolved`
+   * (outcome unknown; retry with the same ids), `fenced`, `too-large`, `quota-full` or `log-damaged`.
    */
   append(batch: readonly Draft[], options: { expect: Expect; signal?: AbortSignal }): Promise<Appended>;
-  /** Local, verified, no network: [from, to]. Throws `log-damaged` at a gap or a broken hash. */
+  /** Reads and verifies [from, to] from the local store. Throws `log-damaged` at a gap or a hash mismatch. */
   read(from: Position, to?: Position): AsyncIterable<StoredEvent>;
   /** One stream's events in order, verified. */
   readStream(stream: string): AsyncIterable<StoredEvent>;
-  /** Local tail, in order, gap-free, resumes at any position; the handler's promise is the back-pressure. */
+  /** Tails the local log from any position, in order and without gaps. The handler's promise provides back-pressure. */
   subscribe(from: Position, on: (event: StoredEvent) => Promise<void> | void): Subscription;
   head(level: 'local' | 'quorum'): Promise<Head>;
   readonly snapshots: SnapshotStore;
@@ -108,10 +108,10 @@ export interface EventLog {
   close(): Promise<void>;
 }
 
-/** State of projections at a position, so that a start need not replay all; the log itself stays complete. */
+/** Projection state at a position, so that startup need not replay everything. The log itself stays complete. */
 export interface SnapshotStore {
   save(name: string, at: Head, data: Uint8Array): Promise<void>;
-  /** Null when there is none, it is damaged, or its head is not on this log's chain. */
+  /** Returns null if the snapshot is missing or damaged, or its head is not on this log's chain. */
   load(name: string): Promise<{ at: Head; data: Uint8Array } | null>;
 }
 
@@ -126,7 +126,7 @@ export type LogErrorCode =
 
 export class LogError extends Error {
   readonly code: LogErrorCode;
-  /** The version or position that was found, where it helps. */
+  /** The actual version or position, where relevant. */
   readonly actual: bigint | null;
   constructor(code: LogErrorCode, message: string, actual: bigint | null = null) {
     super(message);
@@ -136,6 +136,6 @@ export class LogError extends Error {
   }
 }
 
-export const PAYLOAD_BYTES_MAX = 1024 * 1024; // One etcd transaction (1.5 MiB) must carry it; a PKCS#12 chain is below 64 KiB.
+export const PAYLOAD_BYTES_MAX = 1024 * 1024; // Must fit one etcd transaction (1.5 MiB). A PKCS#12 chain is below 64 KiB.
 export const BATCH_EVENTS_MAX = 100; // etcd allows 128 operations in one transaction.
-export const BATCH_BYTES_MAX = 8 * 1024 * 1024; // Payloads of one batch; one fits a frame to the ledger many times over.
+export const BATCH_BYTES_MAX = 8 * 1024 * 1024; // Total payload of one batch. Well below the frame limit for calls to the ledger.

@@ -1,28 +1,28 @@
 /**
- * The head file: what the log is known to hold, kept apart from LevelDB, because LevelDB drops damaged records of its
- * write-ahead log without an error.
+ * The head file records the log's known state outside LevelDB, because LevelDB silently drops damaged records from its
+ * write-ahead log.
  *
- * Two slots of one sector each, written in turn and synced: a power cut spoils at most the slot that was being written,
- * and the other is one write older. What is not a state must be zero, so a flipped octet anywhere is seen.
- * Where events stand elsewhere, too, a state may be written a moment later, one write for all that came meanwhile: its
- * sync would slow down those that somebody waits for.
+ * It has two slots of one sector each, written alternately and synced. A power failure damages at most the slot being
+ * written, and the other is one write older. Unused bytes must be zero, so corruption anywhere is detected. If the
+ * events are also replicated elsewhere, writes may be delayed briefly and coalesced, so that this sync does not slow
+ * down those that callers wait for.
  */
 import { type FileHandle, open, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { decodeState, encodeState, type LogState, STATE_BYTES } from './log-state.ts';
 
-const SLOT_BYTES = 512; // Disks write a sector of 512 octets whole or not at all.
+const SLOT_BYTES = 512; // Disks write a 512-byte sector atomically.
 const FILE_BYTES = 2 * SLOT_BYTES;
-const SOON_MS = 100; // A tenth of the syncs at ten writes a second, a hundredth in a burst.
+const SOON_MS = 100; // Limits the head file to ten syncs a second: about one per hundred writes in a burst.
 
 export interface HeadFileContent {
-  /** The newest state that reads well; null when there is none. */
+  /** The newest valid state, or null if there is none. */
   readonly state: LogState | null;
-  /** What is wrong with the file, empty when nothing is. */
+  /** Describes what is wrong with the file; empty if it is intact. */
   readonly problem: string;
 }
 
-/** Null when there is no file: a log that was never opened here. */
+/** Returns null if the file does not exist, which means the log was never opened here. */
 export async function readHeadFile(path: string): Promise<HeadFileContent | null> {
   let bytes: Buffer;
   try {
@@ -32,7 +32,7 @@ export async function readHeadFile(path: string): Promise<HeadFileContent | null
     throw error;
   }
   if (bytes.length !== FILE_BYTES) {
-    return { state: null, problem: `head file has ${bytes.length} octets instead of ${FILE_BYTES}` };
+    return { state: null, problem: `head file has ${bytes.length} bytes instead of ${FILE_BYTES}` };
   }
   const slots = [slotOf(bytes, 0), slotOf(bytes, 1)] as const;
   const states = slots.filter((slot) => slot !== 'empty' && slot !== 'damaged');
@@ -41,7 +41,7 @@ export async function readHeadFile(path: string): Promise<HeadFileContent | null
     null,
   );
   const bad = slots.indexOf('damaged');
-  // Only a new file has an empty slot, its second.
+  // Only the second slot of a new file may be empty.
   const wrongEmpty = slots[0] === 'empty' || (slots[1] === 'empty' && state !== null && state.writes > 0n);
   if (bad >= 0) return { state, problem: `slot ${bad + 1} of the head file is damaged` };
   if (wrongEmpty) return { state, problem: 'a slot of the head file is empty' };
@@ -57,7 +57,7 @@ function slotOf(bytes: Buffer, index: number): LogState | 'empty' | 'damaged' {
 
 export class HeadFile {
   readonly #file: FileHandle;
-  /** The slot that is written next: not the one that holds the newest state. */
+  /** The slot to write next, which is never the one with the newest state. */
   #slot: 0 | 1;
   #writes: Promise<void> = Promise.resolve();
   #soon: { state: LogState; timer: NodeJS.Timeout } | null = null;
@@ -68,7 +68,7 @@ export class HeadFile {
     this.#slot = slot;
   }
 
-  /** Opens the file for writing; with `fresh`, makes a new one that holds that state in both meanings of the word. */
+  /** Opens the file for writing. If `fresh` is given, first replaces it with a new file holding that state. */
   static async open(path: string, fresh: LogState | null): Promise<HeadFile> {
     if (fresh) {
       const created = `${path}.new`;
@@ -107,18 +107,18 @@ export class HeadFile {
     this.#slot = this.#slot === 0 ? 1 : 0;
   }
 
-  /** Within SOON_MS, with what comes until then. `assertSound` and `settled` tell what failed. */
+  /** Writes within SOON_MS, coalescing later states. Failures are reported by `throwIfFailed` and `settled`. */
   writeSoon(state: LogState): void {
     if (this.#soon) this.#soon.state = state;
     else this.#soon = { state, timer: setTimeout(() => void this.settled().catch(() => {}), SOON_MS) };
   }
 
-  /** Throws what an earlier write failed with. */
+  /** Rethrows the error of an earlier failed write. */
   assertSound(): void {
     if (this.#failure) throw this.#failure.error;
   }
 
-  /** Resolves when all that was given is on stable storage; rejects with what failed. */
+  /** Flushes all pending writes to stable storage. Rejects if any write failed. */
   async settled(): Promise<void> {
     if (this.#soon) {
       clearTimeout(this.#soon.timer);

@@ -1,9 +1,9 @@
 /**
- * Ordered, replicated keys: all that the replicated engine needs of etcd, as a port.
+ * An ordered, replicated key-value store: the part of etcd that the replicated log needs.
  *
- * Keys are text, compared octet by octet, given without the cluster's prefix: the adapter puts it in front. Values are
- * octets. Revisions count the changes of the whole store; they are not comparable across generations.
- * Every change is on stable storage of a majority when its call resolves.
+ * Keys are strings, compared bytewise, without the cluster prefix (the adapter adds it). Values are bytes. Revisions
+ * count changes to the whole store and are not comparable across generations. When a write resolves, it is on stable
+ * storage on a majority of members.
  */
 
 export interface KeyValue {
@@ -15,12 +15,12 @@ export interface KeyValue {
   readonly lease: bigint;
 }
 
-/** Holds when the key's revision is equal; 0n = the key is absent. */
+/** True if the key's revision equals the given one. 0n means that the key is absent. */
 export type Compare =
   | { readonly key: string; readonly modRevision: bigint }
   | { readonly key: string; readonly createRevision: bigint };
 
-/** With `end`: all keys of [key, end), in order; without: the one key. */
+/** All keys in [key, end) in order, or only `key` if `end` is omitted. */
 export interface KeyRange {
   readonly key: string;
   readonly end?: string;
@@ -36,7 +36,7 @@ export type OperationResult =
   | { readonly type: 'range'; readonly values: readonly KeyValue[]; readonly more: boolean }
   | { readonly type: 'delete'; readonly deleted: number };
 
-/** At most TXN_OPERATIONS_MAX comparisons, and as many operations in each branch; no key is put twice. */
+/** At most TXN_OPERATIONS_MAX comparisons, and as many operations per branch. No key may be put twice. */
 export interface Txn {
   readonly compare: readonly Compare[];
   readonly success: readonly Operation[];
@@ -44,34 +44,34 @@ export interface Txn {
 }
 
 export interface TxnResult {
-  /** Whether all comparisons held, so that `success` was done; otherwise `failure` was. */
+  /** True if all comparisons held and `success` ran; otherwise `failure` ran. */
   readonly succeeded: boolean;
-  /** Revision after the transaction: that of each key it has put. */
+  /** The revision after the transaction, which every key it wrote now has. */
   readonly revision: bigint;
-  /** Of the branch that was done, in its order. */
+  /** Results of the branch that ran, in order. */
   readonly results: readonly OperationResult[];
 }
 
 export interface RangeRequest extends KeyRange {
   readonly limit?: number;
-  /** True: what this member knows, without asking the others; may be old, works without a quorum. */
+  /** Reads the member's local state, which may be stale but is available without a quorum. */
   readonly serializable?: boolean;
-  /** Values are empty. */
+  /** Returns empty values. */
   readonly keysOnly?: boolean;
 }
 
 export interface RangeResult {
   readonly values: readonly KeyValue[];
-  /** True when `limit` has cut the answer. */
+  /** True if `limit` truncated the result. */
   readonly more: boolean;
   readonly revision: bigint;
 }
 
 export interface WatchChange {
   readonly type: 'put' | 'delete';
-  /** Of a deleted key: the key, its deletion's revision as `modRevision`, an empty value. */
+  /** For a deletion: the key, the deletion's revision as `modRevision`, and an empty value. */
   readonly value: KeyValue;
-  /** What stood there before, where the store still knows it. */
+  /** The previous value, if the store still has it. */
   readonly previous?: KeyValue;
 }
 
@@ -83,7 +83,7 @@ export interface Watch {
 
 export interface Lease {
   readonly id: bigint;
-  /** As granted; may be more than was asked. */
+  /** The granted TTL, which may exceed the requested one. */
   readonly ttlMs: number;
 }
 
@@ -91,44 +91,44 @@ export interface CallOptions {
   readonly timeoutMs?: number;
 }
 
-/** Every call rejects with a QuorumError, nothing else. */
+/** Calls reject only with QuorumError. */
 export interface KeyValueQuorum {
-  /** Done whole or not at all. `unclear` may be done, also later. */
+  /** Atomic. After an `unclear` error it may have been applied, or may still be. */
   txn(txn: Txn, options?: CallOptions & { readonly signal?: AbortSignal }): Promise<TxnResult>;
-  /** Linearisable unless `serializable`: sees everything that was answered before the call. Costs as much as a write. */
+  /** Linearisable unless `serializable` is set: it sees every write acknowledged before the call, and costs as much as a write. */
   range(request: RangeRequest, options?: CallOptions): Promise<RangeResult>;
   /**
-   * Changes of the range from revision `from` on (default: from now), in pieces, `revision` that of the piece's last.
-   * A hint, never a proof: whoever listens must stand a change that is repeated, missing, late or out of order.
+   * Delivers changes in the range from revision `from` (default: now) in batches, each with its last revision. Treat
+   * them only as hints: a change may be repeated, missing, late or out of order.
    */
   watch(
     request: KeyRange & { readonly from?: bigint },
     on: (changes: readonly WatchChange[], revision: bigint) => void,
   ): Watch;
-  /** Keys put with the lease vanish when it was not kept alive for `ttlMs`, whole seconds. */
+  /** Keys attached to the lease are deleted if it is not renewed within `ttlMs` (rounded to whole seconds). */
   grant(ttlMs: number): Promise<Lease>;
-  /** Resolves with the time left, milliseconds; rejects `not-found` when the lease has expired. */
+  /** Resolves with the remaining time in milliseconds. Rejects with `not-found` if the lease has expired. */
   keepAlive(id: bigint): Promise<number>;
-  /** The lease and its keys are gone. */
+  /** Deletes the lease and its keys. */
   revoke(id: bigint): Promise<void>;
-  /** History before the revision is dropped; watches from there are cancelled as `compacted`. */
+  /** Drops the history before the revision. Watches that need it are cancelled as `compacted`. */
   compact(revision: bigint): Promise<void>;
-  /** Ends watches and calls under way. */
+  /** Ends all watches and calls in flight. */
   close(): void;
 }
 
 export type QuorumErrorCode =
-  /** No answer from a majority; surely not done. */
+  /** No response from a majority. Definitely not applied. */
   | 'unavailable'
-  /** No answer; may have been done, may still be. */
+  /** No response. It may have been applied, or may still be. */
   | 'unclear'
-  /** The store takes no more data; may have been done all the same, since etcd judges once more after doing it. */
+  /** The store is full. It may have been applied anyway, because etcd checks the quota again afterwards. */
   | 'no-space'
-  /** This gateway has not the right; surely not done. */
+  /** This gateway lacks permission. Definitely not applied. */
   | 'denied'
   | 'compacted'
   | 'not-found'
-  /** The store is of another generation or cluster; surely not done. */
+  /** The store belongs to another generation or cluster. Definitely not applied. */
   | 'fenced';
 
 export class QuorumError extends Error {
@@ -140,7 +140,7 @@ export class QuorumError extends Error {
   }
 }
 
-export const TXN_OPERATIONS_MAX = 128; // etcd's --max-txn-ops, its default.
+export const TXN_OPERATIONS_MAX = 128; // The default of etcd's --max-txn-ops.
 
 /** End of the range of all keys that begin with `prefix`. */
 export function prefixEnd(prefix: string): string {
@@ -148,7 +148,7 @@ export function prefixEnd(prefix: string): string {
   return prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1);
 }
 
-/** The very next key: end of a range that ends with `key`. */
+/** The immediate successor of `key`, for use as the end of a range that includes it. */
 export function keyAfter(key: string): string {
   return `${key}\0`;
 }

@@ -1,23 +1,23 @@
 /**
- * LevelDB as the store uses it: octets in, octets out, synced batches, reads that never outlive a reopening.
+ * A thin wrapper around LevelDB: binary keys and values, synced batches, and reads that never span a reopen.
  *
- * LevelDB checks the sums of its write-ahead log at open and drops what is wrong without an error; it does not check
- * table blocks when reading. Nothing that comes out of here is to be believed without its own check.
+ * LevelDB verifies its write-ahead log at open and silently drops bad records, and does not verify table blocks when
+ * reading. Callers must verify everything they read.
  */
 import { ClassicLevel } from 'classic-level';
 import { LogError } from './event-log.ts';
 
-const WRITE_BUFFER_BYTES = 4 * 1024 * 1024; // LevelDB's default: keeps a recovery after a crash below a second.
-/** What can be in write-ahead logs only, not yet in tables: the buffer being filled and the one being written out. */
+const WRITE_BUFFER_BYTES = 4 * 1024 * 1024; // LevelDB's default. Keeps crash recovery under a second.
+/** The most data that can exist only in write-ahead logs: the active buffer and the one being flushed. */
 export const UNSETTLED_BYTES = 2 * WRITE_BUFFER_BYTES;
-const READ_BYTES = 1024 * 1024; // One read of a range; enough for 1,000 usual events.
-/** Filters in memory answer for so many keys sooner than the thread pool wakes up. */
+const READ_BYTES = 1024 * 1024; // Limit of one range read, enough for 1,000 typical events.
+/** Up to this many keys, a synchronous lookup in the in-memory filters is faster than waking the thread pool. */
 const KEYS_AT_ONCE_MAX = 4;
 
 const NO_KEY = Buffer.alloc(0);
 /**
- * For a read of values alone. The binding makes an empty key for each all the same: as text that costs nothing, as a
- * Buffer two fifths of the read. It takes the bounds of a range as octets in any format.
+ * Key encoding for value-only reads. The binding still creates an empty key for each entry, which is free as a string
+ * but takes 40% of the read time as a Buffer. It accepts binary range bounds with any format.
  */
 const UNREAD_KEYS = {
   name: 'unread',
@@ -50,12 +50,12 @@ export class LevelDatabase {
     this.#db = db;
   }
 
-  /** Throws `log-damaged` when LevelDB itself finds its files wrong; other errors are the machine's. */
+  /** Throws `log-damaged` if LevelDB reports corrupt files. Other errors are passed on. */
   static async open(path: string): Promise<LevelDatabase> {
     return new LevelDatabase(path, await openLevel(path));
   }
 
-  /** Entries of a range in order, at most `limit`; fewer also when they are large. */
+  /** Up to `limit` entries of a range, in order. Returns fewer if they are large. */
   entries(range: KeyRange, limit: number, reverse = false): Promise<[Buffer, Buffer][]> {
     return this.#read(async (db) => {
       const iterator = db.iterator({ ...range, reverse, limit, highWaterMarkBytes: READ_BYTES });
@@ -67,7 +67,7 @@ export class LevelDatabase {
     });
   }
 
-  /** As `entries`, without the keys. */
+  /** Like `entries`, without the keys. */
   values(range: KeyRange, limit: number): Promise<Buffer[]> {
     return this.#read(async (db) => {
       const how = { keys: false, keyEncoding: UNREAD_KEYS, highWaterMarkBytes: READ_BYTES };
@@ -80,7 +80,7 @@ export class LevelDatabase {
     });
   }
 
-  /** Every entry of a range as it is at this call, whatever is written meanwhile. Not across a reopening. */
+  /** Iterates over a snapshot of the range taken at the call. It does not survive a reopen. */
   everything(range: KeyRange, pieceEntries: number): AsyncGenerator<[Buffer, Buffer][]> {
     const iterator = this.#db.iterator({ ...range, highWaterMarkBytes: READ_BYTES });
     const next = (): Promise<[Buffer, Buffer][]> => this.#read(() => iterator.nextv(pieceEntries));
@@ -103,14 +103,14 @@ export class LevelDatabase {
     );
   }
 
-  /** All or nothing, on stable storage when resolved. Rejects with LevelDB's own error. */
+  /** Atomic, and durable once resolved. Rejects with LevelDB's own error. */
   write(operations: WriteOperation[]): Promise<void> {
     return this.#db.batch(operations, { sync: true });
   }
 
   /**
-   * Rewrites what holds the values of a removed key, so that they are in no file any more. Once is not enough: value and
-   * removal may go into one new table side by side. The second removal lies above that table, and their merger drops all.
+   * Compacts until no file contains the values of a deleted key. One pass is not enough, because the value and its
+   * tombstone may land in the same new table. A second tombstone sits above that table, and merging them drops both.
    */
   async forget(key: Buffer, range: { gte: Buffer; lt: Buffer }): Promise<void> {
     await this.#read((db) => db.compactRange(range.gte, range.lt));
@@ -119,8 +119,8 @@ export class LevelDatabase {
   }
 
   /**
-   * After a failed write: its half-written record would spoil what is written behind it in the same file. `between` runs
-   * while nothing is open; readers wait.
+   * Needed after a failed write, whose partial record would corrupt later records in the same file. `between` runs
+   * while the database is closed. Readers wait.
    */
   async reopen(between: () => Promise<void> = async () => {}): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -177,16 +177,16 @@ async function openLevel(path: string): Promise<Level> {
   }
 }
 
-/** LevelDB's reports of wrong files, as the log's word. */
+/** Maps LevelDB's corruption and I/O errors to `log-damaged`. */
 function asDamage(error: unknown): unknown {
   const { code, message } = error as { code?: string; message: string };
-  // `getSync` of classic-level 3 gives an error of the disk no code.
+  // In classic-level 3, `getSync` reports I/O errors without a code.
   return code === 'LEVEL_CORRUPTION' || code === 'LEVEL_IO_ERROR' || message.startsWith('IO error')
     ? new LogError('log-damaged', `LevelDB: ${message}`)
     : error;
 }
 
 export function isDiskFull(error: unknown): boolean {
-  // LevelDB gives the system's text, not its number.
+  // LevelDB reports the system's error message, not the errno.
   return /No space left|Disk quota exceeded|ENOSPC|EDQUOT/.test((error as Error).message);
 }

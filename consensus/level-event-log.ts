@@ -1,7 +1,7 @@
 /**
- * The embedded engine: the event log of a single gateway.
+ * The embedded event log of a single gateway.
  *
- *   LevelEventLog = LevelLog (the local store and all that reads it) + LocalSequencer (order) + vault
+ *   LevelEventLog = LevelLog (the local store and its readers) + LocalSequencer (ordering) + vault
  */
 import { type Appended, type Draft, type Expect, type Head, LogError, type LogStatus } from './event-log.ts';
 import { LevelLog, type LevelLogOptions, type LevelLogParts } from './level-log.ts';
@@ -32,7 +32,7 @@ export class LevelEventLog extends LevelLog {
     return this.#sequencer.append(batch, options.expect, options.signal);
   }
 
-  /** For what brings events from elsewhere into this log while nothing is appended to it. */
+  /** For importing events into this log while nothing else appends to it. */
   get files(): LevelStore {
     return this.store;
   }
@@ -56,7 +56,7 @@ export class LevelEventLog extends LevelLog {
     };
   }
 
-  /** Answers what waits, ends subscriptions, closes the files. */
+  /** Completes pending appends, ends subscriptions and closes the files. */
   async close(): Promise<void> {
     await this.#sequencer.idle();
     this.closing.abort();

@@ -1,5 +1,5 @@
 /**
- * Keys of the log's LevelDB: one octet for the space, then the name, so that a range is a space.
+ * Key layout of the log's LevelDB. The first byte selects the key space, so each space is one range.
  *
  *   e <u64 position>                                 → event record
  *   s <u32 length> <stream> <u64 version>            → u64 position

@@ -1,9 +1,9 @@
 /**
- * What both engines have in common: everything that reads the local store, and what lies beside the events there.
+ * Base class of the embedded and the replicated log: all reads of the local store and its side data.
  *
  *   LevelLog = LevelStore (disk) + tail, snapshots, checkpoints, scrub
  *
- * Opening does not refuse a damaged log: what is whole can be read, nothing is written, and `status` says what is wrong.
+ * A damaged log still opens. Its intact part can be read, writes are rejected, and `status` reports the damage.
  */
 
 import { join } from 'node:path';
@@ -31,13 +31,13 @@ import { snapshotFiles } from './snapshot-files.ts';
 import { followTail } from './tail.ts';
 
 const END: Position = 2n ** 64n - 1n;
-const SCRUB_REST_FACTOR = 9; // A scrub takes a tenth of a core at most: mails that come meanwhile wait for nothing.
+const SCRUB_REST_FACTOR = 9; // Limits a scrub to a tenth of a core, so that it does not delay mail.
 const SCRUB_REST_MS_MAX = 1000;
 
 export interface LevelLogOptions extends StoreOptions {
-  /** Signs what is recorded here. */
+  /** Signs the events appended by this gateway. */
   readonly signer: Signer;
-  /** Knows whose signatures may stand in the log. */
+  /** Resolves the keys that may sign events. */
   readonly keys: KeyRing;
   readonly clock?: LogClock;
 }
@@ -117,7 +117,6 @@ export abstract class LevelLog implements LocalLog {
     return scrubStore(this.store, { folder: this.#options.folder, keys: this.#options.keys, rest });
   }
 
-  /** The head as the store has it. */
   protected localHead(): Head {
     const { position, hash, generation } = this.store.state;
     return { position, hash, generation };

@@ -1,6 +1,6 @@
 /**
- * Verified reads of the local log: ranges, streams, request ids. Everything is checked against the hash it must have
- * before it is handed on; what does not hold is `log-damaged`, and remembered by the store.
+ * Verified reads of the local log by range, stream or event id. Every event is checked against its hash before it is
+ * returned. A mismatch throws `log-damaged` and is recorded in the store.
  */
 import { checkedEvent, damaged, NO_HASH } from './event-codec.ts';
 import type { LogFacts } from './event-group.ts';
@@ -9,10 +9,13 @@ import { eventKey, idKey, readPosition, streamKey, versionOfStreamKey } from './
 import type { LevelStore } from './level-store.ts';
 import { damageOf } from './open-check.ts';
 
-const PIECE_EVENTS = 1000; // Some four milliseconds of checking, then the loop has its turn.
+const PIECE_EVENTS = 1000; // About 4 ms of verification before yielding to the event loop.
 const STREAM_EVENTS = 500;
 
-/** Events [from, to] in pieces of PIECE_EVENTS at most, each verified and linked to the one before; the end is cut at the head of now. */
+/**
+ * Yields events [from, to] in chunks of at most PIECE_EVENTS, each verified and linked to its predecessor. Stops at the
+ * current head.
+ */
 export async function* verifiedPieces(
   store: LevelStore,
   from: Position,
@@ -31,10 +34,10 @@ export async function* verifiedPieces(
       const records = await coming;
       if (records.length === 0) throw damaged(next, 'is missing');
       const after = next + BigInt(records.length);
-      // The next piece is read while this one is checked and used.
+      // Prefetch the next chunk while this one is verified and consumed.
       if (after <= last) {
         coming = fetch(after);
-        coming.catch(() => {}); // Seen when it is awaited; a reader that stops early does not care.
+        coming.catch(() => {}); // The error surfaces when awaited. A reader that stops early ignores it.
       }
       const events: StoredEvent[] = [];
       for (const record of records) {
@@ -49,7 +52,7 @@ export async function* verifiedPieces(
   }
 }
 
-/** What judging an append asks of the store. */
+/** The store lookups needed to validate an append. */
 export function factsOf(store: LevelStore): LogFacts {
   return {
     positionsOfIds: (ids) => positionsOfIds(store, ids),
@@ -57,7 +60,7 @@ export function factsOf(store: LevelStore): LogFacts {
   };
 }
 
-/** Count of a stream's events; 0 when there is no such stream. */
+/** The number of events in a stream; 0 if it does not exist. */
 async function streamVersion(store: LevelStore, stream: string): Promise<number> {
   const range = { gte: streamKey(stream, 1), lte: streamKey(stream, Number.MAX_SAFE_INTEGER) };
   const [last] = await store.db.entries(range, 1, true);
@@ -75,7 +78,7 @@ export async function* streamEvents(store: LevelStore, stream: string): AsyncGen
     if (entries.length === 0) return;
     for (const [, value] of entries) {
       const event = await indexedEvent(store, value, stream, version);
-      if (event.position > head) return; // Written, but not yet known to be on disk.
+      if (event.position > head) return; // Written, but not yet known to be durable.
       yield event;
       version += 1;
     }
@@ -90,7 +93,8 @@ async function positionsOfIds(store: LevelStore, ids: readonly string[]): Promis
       if (!value) return null;
       const position = readPosition(value);
       const event = position === null ? null : await store.eventAt(position);
-      if (event?.id !== ids[i]) throw remembered(store, damaged(position ?? 0n, 'is not the one of its id'));
+      if (event?.id !== ids[i])
+        throw remembered(store, damaged(position ?? 0n, 'does not match its id index entry'));
       return event.position;
     }),
   );
@@ -110,7 +114,7 @@ async function indexedEvent(
   return event;
 }
 
-/** Keeps what a read found; damage that LevelDB reports without a place is at the place that was read. */
+/** Records the damage that a read found. If LevelDB gives no position, the position being read is used. */
 function remembered(store: LevelStore, error: unknown, at: Position | null = null): unknown {
   const damage = damageOf(error);
   store.noteDamage({ ...damage, position: damage.position ?? at });

@@ -1,12 +1,14 @@
 /**
- * The local log of a gateway in LevelDB: one writer, verified reads, a head that moves only when everything is on disk.
- * The same store under a single gateway and, later, under a replicated one.
+ * A gateway's local log in LevelDB, used by both the embedded and the replicated log. It has one writer, verified
+ * reads, and a head that advances only when everything is durable.
  *
- * A write is one synced LevelDB batch, then the synced head file; only then does `state` move and the writer hear of it
- * (in a cluster the head file may trail by a moment, `headFileTrails`).
- * Readers never see beyond `state`. After a failed write nothing more is written: a full disk is left behind by
- * reopening once there is space, any other failure only by a restart, since after a failed fsync the kernel may have
- * dropped the pages and a second fsync would lie.
+ * A write is one synced LevelDB batch followed by a synced write of the head file. Only then does `state` advance and
+ * the write resolve (in a cluster the head file may lag briefly, see `headFileTrails`). Readers never see beyond
+ * `state`.
+ *
+ * A failed write blocks further writes. After a full disk the store reopens once there is space. Any other failure
+ * requires a restart, because after a failed fsync the kernel may have dropped the pages and a second fsync would
+ * falsely succeed.
  */
 import { statfsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
@@ -22,13 +24,16 @@ import { EMPTY_STATE, type LogState } from './log-state.ts';
 import { checkAtOpen, type Damage, damageOf } from './open-check.ts';
 import { type Change, writeOf } from './store-change.ts';
 
-/** Two write buffers and a compaction of LevelDB fit; refusing here spares it the half-written record. */
+/** Room for two write buffers and a compaction. Rejecting early spares LevelDB a partial record. */
 const FREE_BYTES_MIN = 16 * 1024 * 1024;
 
-/** In a tenth of a second, at the rate of a replay: what a crash may leave the head file behind by. */
+/** The most writes that the head file can lag after a crash: 100 ms at replay speed. */
 const TRAILS_WRITES_MAX = 2000n;
 
-/** Tables of this size are checked at every open, a third of a second; larger ones after a crash, and by the scrub. */
+/**
+ * Tables up to this total size are checked at every open (a third of a second). Larger ones are checked after a crash
+ * and by the scrub.
+ */
 const CHECKED_BYTES_MAX = 64 * 1024 * 1024;
 
 export interface StoreOptions {
@@ -37,7 +42,7 @@ export interface StoreOptions {
   readonly clusterId: string;
   readonly freeBytesMin?: number;
   readonly checkedBytesMax?: number;
-  /** A write is answered before its head file is synced: for a log whose events stand elsewhere, too. */
+  /** Acknowledges a write before the head file is synced. For logs whose events are also replicated elsewhere. */
   readonly headFileTrails?: boolean;
 }
 
@@ -63,7 +68,7 @@ export class LevelStore {
     this.#options = options;
   }
 
-  /** Throws `log-damaged` when LevelDB cannot be opened at all; any other damage is told by `damage`. */
+  /** Throws `log-damaged` if LevelDB cannot be opened at all. Other damage is reported through `damage`. */
   static async open(options: StoreOptions): Promise<LevelStore> {
     await mkdir(options.folder, { recursive: true, mode: 0o700 });
     const folder = join(options.folder, 'log');
@@ -97,12 +102,12 @@ export class LevelStore {
     return this.#damage;
   }
 
-  /** Why nothing can be written now; empty when it can. */
+  /** Why writes are currently rejected; empty if they are not. */
   get refusal(): string {
     return this.#damage?.reason ?? this.#failure?.reason ?? '';
   }
 
-  /** The first damage stands: what follows from it is no news. */
+  /** Keeps only the first damage, since later findings usually follow from it. */
   noteDamage(damage: Damage): void {
     if (!this.#damage) this.#damage = damage;
   }
@@ -113,8 +118,8 @@ export class LevelStore {
   }
 
   /**
-   * One writer at a time: `build` reads what it needs and says what to write; nothing comes between.
-   * Throws `log-damaged`, `quota-full` (both surely not applied), `unresolved` (the write failed half-way).
+   * Serialises writes: `build` reads what it needs and returns the change, with no other write in between. Throws
+   * `log-damaged` or `quota-full` (definitely not applied), or `unresolved` (the write failed midway).
    */
   write<T>(build: () => Promise<{ change: Change | null; result: T }>): Promise<T> {
     return this.exclusive(async () => {
@@ -125,7 +130,7 @@ export class LevelStore {
     });
   }
 
-  /** Rejects with what a write would be refused for now; leaves a full disk behind when there is space again. */
+  /** Rejects with the error that a write would get now. Recovers from a full disk if there is space again. */
   admit(): Promise<void> {
     return this.exclusive(() => this.#admit());
   }
@@ -137,7 +142,7 @@ export class LevelStore {
     return done;
   }
 
-  /** Verified event at a position within the log. */
+  /** Reads and verifies the event at a position within the log. */
   async eventAt(position: Position): Promise<StoredEvent> {
     try {
       const record = await this.db.get(eventKey(position));
@@ -150,14 +155,15 @@ export class LevelStore {
     }
   }
 
-  /** Checks the head file as it lies on disk and writes it anew when it is not what it must be; says what was wrong. */
+  /** Checks the head file on disk and rewrites it if it is wrong. Returns the problem found, or an empty string. */
   mendHeadFile(): Promise<string> {
     return this.exclusive(async () => {
       await this.#headFile?.settled().catch((error) => this.#fail(error));
       if (this.#damage || this.#failure) return '';
       const path = this.#headPath();
       const content = await readHeadFile(path);
-      const stale = content?.state?.writes !== this.#state.writes ? 'the head file is not of this log' : '';
+      const stale =
+        content?.state?.writes !== this.#state.writes ? 'the head file does not belong to this log' : '';
       const problem = content ? content.problem || stale : 'the head file is missing';
       if (problem) {
         await this.#headFile!.close();
@@ -167,7 +173,7 @@ export class LevelStore {
     });
   }
 
-  /** Puts other files of the same log in place, by `swap`, while nothing is open; all is checked as at the start. */
+  /** Closes the database, lets `swap` replace its files, then reopens and checks it as at startup. */
   replaceFiles(swap: () => Promise<void>): Promise<void> {
     return this.exclusive(async () => {
       await this.#headFile?.close();
@@ -214,7 +220,7 @@ export class LevelStore {
     if (!stored && this.#state.writes === 0n)
       await this.db.write([{ type: 'put', key: META_KEY, value: meta }]);
     else if (!stored?.equals(meta)) {
-      const reason = 'the log is damaged at its name, or is of another cluster';
+      const reason = 'the log has damaged metadata or belongs to another cluster';
       this.noteDamage({ position: null, reason, foreign: true });
     }
   }
@@ -222,15 +228,15 @@ export class LevelStore {
   async #admit(): Promise<void> {
     if (this.#damage) throw new LogError('log-damaged', this.#damage.reason, this.#damage.position);
     if (this.#failure?.kind === 'storage') throw new LogError('log-damaged', this.#failure.reason);
-    const { bavail, bsize } = statfsSync(this.#options.folder); // Microseconds; by the thread pool a hundred.
+    const { bavail, bsize } = statfsSync(this.#options.folder); // Takes microseconds synchronously, but about 100 µs through the thread pool.
     const min = this.#options.freeBytesMin ?? FREE_BYTES_MIN;
     if (bavail * bsize < min) {
-      throw new LogError('quota-full', `less than ${min} octets are free for the event log`);
+      throw new LogError('quota-full', `less than ${min} bytes are free for the event log`);
     }
     if (this.#failure) await this.#recover();
   }
 
-  /** Space is back: what the failed write left is settled by opening anew, as after a crash. */
+  /** Once space is available again, reopening cleans up after the failed write as it would after a crash. */
   async #recover(): Promise<void> {
     try {
       await this.db.reopen();

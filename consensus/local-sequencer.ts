@@ -1,8 +1,8 @@
 /**
- * The order of events on a single gateway: a queue in front of the store. All appends that wait go in one synced write
- * (group commit), each all or nothing, each judged against what the ones before it in the group would record.
+ * Orders events on a single gateway with a queue in front of the store. Pending appends share one synced write (group
+ * commit). Each is atomic and is validated against the earlier ones in its group.
  *
- * An answer that depends on the group, also a conflict or a repetition, is given only when the group is on disk.
+ * A result that depends on the group, including a conflict or a repeat, is delivered only once the group is durable.
  */
 import { AppendQueue, type GroupLimits, type Waiting } from './append-queue.ts';
 import { StreamVersions, type Validation, validateGroup } from './event-group.ts';
@@ -13,8 +13,8 @@ import type { Signer } from './signing.ts';
 import type { Change } from './store-change.ts';
 
 const GROUP: GroupLimits = {
-  events: 1000, // 50 ms of signing: how long the loop is held at most.
-  bytes: 8 * 1024 * 1024, // One LevelDB batch is in memory three times.
+  events: 1000, // Bounds signing, which blocks the event loop, to about 50 ms.
+  bytes: 8 * 1024 * 1024, // A LevelDB batch exists in memory three times.
 };
 
 export class LocalSequencer {
@@ -35,7 +35,7 @@ export class LocalSequencer {
     });
   }
 
-  /** Resolves when nothing waits any more. */
+  /** Resolves when no appends are pending. */
   async idle(): Promise<void> {
     await this.#running;
   }
@@ -47,7 +47,7 @@ export class LocalSequencer {
         const validations = await this.#store.write(() => this.#decide(group));
         for (const validation of validations) validation.answer();
       } catch (error) {
-        this.#versions.clear(); // They may hold what the failed write would have made true.
+        this.#versions.clear(); // The cache may hold versions from the failed write.
         for (const waiting of group) waiting.reject(error);
       }
     }

@@ -1,9 +1,9 @@
 /**
- * The whole store at one position, as pieces of octets, while it is written to; and a store made of such pieces.
+ * Copies the whole store at one position as binary chunks while writes continue, and builds a store from such chunks.
  *
- * Only entries that stand are copied, never LevelDB's files: those may still hold what was replaced in the vault.
+ * Only live entries are copied, never LevelDB's files, which may still contain replaced vault values.
  *
- *   piece = (u32 key length | u32 value length | key | value)*
+ *   chunk = (u32 key length | u32 value length | key | value)*
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,21 +14,21 @@ import { eventKey, HEAD_KEY, INDEX_RANGES, META_KEY, readPosition, sideRange } f
 import type { LevelStore } from './level-store.ts';
 import { decodeState, encodeState } from './log-state.ts';
 
-const PIECE_ENTRIES = 2000; // Or a megabyte, where LevelDB ends a read by itself.
+const PIECE_ENTRIES = 2000; // LevelDB also ends a read after a megabyte.
 const LENGTHS_BYTES = 8;
 
 type Entries = readonly (readonly [Buffer, Buffer])[];
 
 export interface LogPiece {
-  /** The same in all pieces of one copy. */
+  /** The same in all chunks of one copy. */
   readonly position: Position;
   readonly octets: Uint8Array;
 }
 
-/** Throws `log-damaged` rather than copy a log that is known to be so. */
+/** Throws `log-damaged` if the log is known to be damaged. */
 export async function* copyOfLog(store: LevelStore): AsyncGenerator<LogPiece> {
-  // What can change is read whole, between two writes. A snapshot that waited for a slow reader would keep a value that is
-  // erased meanwhile in LevelDB's files, also after its end.
+  // Read the mutable data in full between two writes. A LevelDB snapshot held open for a slow reader would keep values
+  // erased in the meantime in the files, even after its release.
   const { state, meta, sides } = await store.exclusive(async () => {
     if (store.damage) throw new LogError('log-damaged', store.damage.reason, store.damage.position);
     const meta = (await store.db.get(META_KEY)) ?? Buffer.alloc(0);
@@ -77,10 +77,10 @@ function decodePiece(chunk: Buffer): WriteOperation[] {
   const operations: WriteOperation[] = [];
   for (let at = 0; at < chunk.length; ) {
     const keyAt = at + LENGTHS_BYTES;
-    if (keyAt > chunk.length) throw new LogError('log-damaged', 'a piece of the log is cut off');
+    if (keyAt > chunk.length) throw new LogError('log-damaged', 'a chunk of the log is truncated');
     const valueAt = keyAt + chunk.readUInt32BE(at);
     at = valueAt + chunk.readUInt32BE(at + 4);
-    if (at > chunk.length) throw new LogError('log-damaged', 'a piece of the log is cut off');
+    if (at > chunk.length) throw new LogError('log-damaged', 'a chunk of the log is truncated');
     operations.push({ type: 'put', key: chunk.subarray(keyAt, valueAt), value: chunk.subarray(valueAt, at) });
   }
   return operations;
@@ -88,12 +88,12 @@ function decodePiece(chunk: Buffer): WriteOperation[] {
 
 export interface LogFromCopy {
   add(chunk: Buffer): Promise<void>;
-  /** Behind the last piece. Whether the log is whole is for the scrub to say. */
+  /** Call after the last chunk. It does not verify the log; the scrub does that. */
   finish(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** `folder` as for `LevelStore`; it holds no log yet. */
+/** `folder` is as for `LevelStore`, and must not contain a log yet. */
 export async function logFromCopy(folder: string): Promise<LogFromCopy> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const db = await LevelDatabase.open(join(folder, 'log'));

@@ -1,6 +1,6 @@
 /**
- * What must agree between the log and its head file: the head, a count of all writes, and digests of what lies beside
- * the events. One fixed record, the same octets in LevelDB and in the head file.
+ * The state that must match between the log and its head file: the head, a write counter and digests of the side data.
+ * It is one fixed-size record, identical in LevelDB and in the head file.
  *
  *   "SGLH" | u32 1 | u32 generation | u64 position | u64 writes | 32 hash | 32 vault | 32 checkpoints | 32 SHA-256
  */
@@ -8,11 +8,11 @@ import { HASH_BYTES, hashOf, NO_HASH } from './event-codec.ts';
 import type { Head } from './event-log.ts';
 
 export interface LogState extends Head {
-  /** Counts every durable write, of events or beside them: a lost one shows although the head stands still. */
+  /** Counts all durable writes, so that a lost write of side data is detected even though the head did not move. */
   readonly writes: bigint;
-  /** XOR of the checks of all vault entries (side-entry.ts). */
+  /** XOR of the checksums of all vault entries (side-entry.ts). */
   readonly vault: Uint8Array;
-  /** XOR of the checks of all stored checkpoints. */
+  /** XOR of the checksums of all stored checkpoints. */
   readonly checkpoints: Uint8Array;
 }
 
@@ -45,7 +45,7 @@ export function encodeState(state: LogState): Buffer {
   return out;
 }
 
-/** Null when it is not one, or was altered. */
+/** Returns null if the record is malformed or altered. */
 export function decodeState(bytes: Buffer): LogState | null {
   if (bytes.length !== STATE_BYTES || !bytes.subarray(0, 4).equals(MAGIC)) return null;
   if (bytes.readUInt32BE(4) !== FORMAT) return null;
@@ -62,7 +62,7 @@ export function decodeState(bytes: Buffer): LogState | null {
   };
 }
 
-/** Adds an entry's check to a digest, or takes it out again. */
+/** Adds an entry's checksum to a digest, or removes it again. */
 export function xorDigest(digest: Uint8Array, check: Uint8Array): Uint8Array {
   return digest.map((byte, i) => byte ^ check[i]!);
 }

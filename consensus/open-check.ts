@@ -1,9 +1,9 @@
 /**
- * What is checked before a log is used: that it holds what the head file says, and that what LevelDB had only in its
- * write-ahead logs is whole. The rest of the log is the scrub's.
+ * Checks made when the log is opened: it must contain what the head file says, and the data that was only in LevelDB's
+ * write-ahead logs must be intact. The scrub covers the rest.
  *
- * The head file is written after LevelDB, so a log that is one write ahead of it is a crash between the two and legal;
- * a log that is behind has lost something that was acknowledged.
+ * The head file is written after LevelDB, so a log that is one write ahead is the normal result of a crash between the
+ * two. A log that is behind has lost acknowledged data.
  */
 import { checkedEvent, NO_HASH } from './event-codec.ts';
 import { LogError, type Position } from './event-log.ts';
@@ -14,25 +14,25 @@ import { decodeState, EMPTY_STATE, type LogState, xorDigest } from './log-state.
 import { sideValue, storedCheck } from './side-entry.ts';
 
 export interface Damage {
-  /** First event that is missing or wrong; null when the damage is beside the events. */
+  /** The first missing or damaged event; null if the damage is not in an event. */
   readonly position: Position | null;
   readonly reason: string;
-  /** The files are whole, but not of this cluster: nothing of them may be touched. */
+  /** The files are intact but belong to another cluster, and must not be modified. */
   readonly foreign?: true;
 }
 
 export interface OpenCheck {
   readonly state: LogState;
   readonly damage: Damage | null;
-  /** What was found wrong and needs no one, for operators; empty when nothing was. */
+  /** Problems that need no intervention, for operators. */
   readonly notices: readonly string[];
-  /** The head file must be written anew from `state`. */
+  /** The head file must be rewritten from `state`. */
   readonly rewriteHeadFile: boolean;
 }
 
-const CHECK_EVENTS = 500; // Of one read while walking back.
+const CHECK_EVENTS = 500; // Events per read while walking backwards.
 
-/** `trails`: by how many writes the head file may be behind after a crash. */
+/** `allowedLag` is the number of writes that the head file may be behind after a crash. */
 export async function checkAtOpen(
   db: LevelDatabase,
   headFile: HeadFileContent | null,
@@ -80,14 +80,17 @@ function compareWithHeadFile(
         `${missing}: the head file says ${known.position}, the log ends at ${state.position}`,
       );
     }
-    return bad(null, `the last ${known.writes - state.writes} changes beside the events are missing`);
+    return bad(
+      null,
+      `the last ${known.writes - state.writes} changes to the vault or checkpoints are missing`,
+    );
   }
   if (known.writes === state.writes && Buffer.compare(known.hash, state.hash) !== 0) {
     return bad(state.position, `the head file holds another hash of event ${state.position}`);
   }
-  // With its newest slot gone, the file is one write older than it was.
+  // A file that has lost its newest slot is one more write behind.
   const behind = state.writes - known.writes;
-  const notices = headFile.problem ? [`${headFile.problem}; it was written anew from the log`] : [];
+  const notices = headFile.problem ? [`${headFile.problem}; it was rewritten from the log`] : [];
   const legal = headFile.problem ? trails + 1n : trails;
   if (behind > legal) notices.push(`the head file is ${behind} writes older than the log: was it restored?`);
   return { damage: null, notices, rewriteHeadFile: behind > 0n || headFile.problem !== '' };
@@ -98,7 +101,7 @@ async function lastPosition(db: LevelDatabase): Promise<Position> {
   return last ? positionOfEventKey(last[0]) : 0n;
 }
 
-/** First event, last event, and from the last back everything that a write-ahead log may have lost. */
+/** Checks the first event, then walks back from the last over everything that a write-ahead log could have lost. */
 async function checkEnds(db: LevelDatabase, state: LogState, last: Position): Promise<Damage | null> {
   if (last !== state.position) {
     const reason = `the head record says ${state.position}, the last event is ${last}`;
@@ -118,7 +121,7 @@ async function checkBack(db: LevelDatabase, state: LogState): Promise<Damage | n
   let expected = state.position;
   let hash = state.hash;
   let bytes = 0;
-  // The walk goes back, so the first wrong position is the last one it meets.
+  // The walk runs backwards, so with several damaged events it reports the newest.
   while (expected > 0n && bytes < UNSETTLED_BYTES) {
     const entries = await db.entries({ gte: eventKey(1n), lte: eventKey(expected) }, CHECK_EVENTS, true);
     if (entries.length === 0) return { position: 1n, reason: `events 1 to ${expected} are missing` };
@@ -131,7 +134,8 @@ async function checkBack(db: LevelDatabase, state: LogState): Promise<Damage | n
       try {
         const event = checkedEvent(record, expected, null);
         if (Buffer.compare(event.hash, hash) !== 0) {
-          if (expected === state.position) return { position: expected, reason: 'the last event is another' };
+          if (expected === state.position)
+            return { position: expected, reason: 'the last event does not match the head' };
           const reason = `event ${expected + 1n} does not follow the event before it`;
           return { position: expected + 1n, reason };
         }
@@ -146,7 +150,7 @@ async function checkBack(db: LevelDatabase, state: LogState): Promise<Damage | n
   return null;
 }
 
-/** A lost data key is a lost subject and a revived one is an erasure undone, so the whole vault is looked at. */
+/** Checks the whole vault: a lost data key loses a subject's data, and a resurrected one undoes an erasure. */
 async function checkVault(db: LevelDatabase, state: LogState): Promise<Damage | null> {
   let digest: Uint8Array = EMPTY_STATE.vault;
   try {
@@ -163,7 +167,7 @@ async function checkVault(db: LevelDatabase, state: LogState): Promise<Damage | 
   return { position: null, reason: 'the vault does not hold what was written to it' };
 }
 
-/** A `log-damaged` as a value; anything else goes on. */
+/** Converts a `log-damaged` error to a value and rethrows anything else. */
 export function damageOf(error: unknown): Damage {
   if (!(error instanceof LogError) || error.code !== 'log-damaged') throw error;
   return { position: error.actual, reason: error.message };

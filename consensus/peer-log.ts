@@ -1,10 +1,10 @@
-/** The logs of the other gateways: where what the quorum no longer holds is fetched from. A port. */
+/** Access to the other gateways' logs, the source of events that the quorum no longer holds. */
 import type { Position } from './event-log.ts';
 
 export interface PeerLog {
   /**
-   * Records (event-codec.ts) from a position on, in order, from any gateway that has them; ends at its head, or early.
-   * Nothing in them is believed unchecked. Rejects when no gateway can be asked.
+   * Yields records (event-codec.ts) in order from `from`, from any gateway that has them. It may end before that
+   * gateway's head. The records are unverified. Rejects if no gateway is reachable.
    */
   segments(from: Position): AsyncIterable<Uint8Array>;
 }

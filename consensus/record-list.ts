@@ -1,4 +1,4 @@
-/** Many events as one run of octets, for a file or a line: each is `u32 length | record` (event-codec.ts), big endian. */
+/** Encodes a list of events for a file or a network transfer, each as `u32 length | record` (event-codec.ts), big endian. */
 import { decodeRecord, encodeCanonical } from './event-codec.ts';
 import type { StoredEvent } from './event-log.ts';
 
@@ -15,7 +15,7 @@ export function encodeRecordList(events: readonly StoredEvent[]): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Views of `list`. The last one is too short when the list is cut off. */
+/** Yields views of `list`. If the list is truncated, the last one is short. */
 export function* recordsIn(list: Buffer): Generator<Buffer> {
   for (let at = 0; at < list.length; ) {
     const end = at + LENGTH_BYTES + list.readUInt32BE(at);
@@ -24,7 +24,7 @@ export function* recordsIn(list: Buffer): Generator<Buffer> {
   }
 }
 
-/** Unverified. Throws RangeError when the lengths do not fit together. */
+/** Does not verify the events. Throws RangeError if the lengths are inconsistent. */
 export function decodeRecordList(list: Buffer): StoredEvent[] {
   const events: StoredEvent[] = [];
   let before: StoredEvent | null = null;

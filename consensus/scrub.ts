@@ -1,9 +1,8 @@
 /**
- * The scrub: reads the whole log as it lies on disk and checks everything that a usual read takes for granted: the sums
- * of LevelDB's tables, every link and signature from the first event on, both indexes, the vault, the checkpoints, the
- * head file's slots.
+ * The scrub reads the whole log from disk and verifies everything that a normal read takes on trust: LevelDB's table
+ * checksums, every chain link and signature, both indexes, the vault, the checkpoints and the head file's slots.
  *
- * It names the first wrong position. It rests between pieces, so that it never takes more than a part of a core.
+ * It reports the first damaged position, and pauses between chunks so that it uses only a fraction of a core.
  */
 
 import { join } from 'node:path';
@@ -20,21 +19,21 @@ import { decodeSignedHead, verifySignedHead } from './signed-head.ts';
 import { type KeyRing, verifySignature } from './signing.ts';
 
 const SIDE_ENTRIES = 500;
-/** Checked on all cores at once: with more of them a mail would wait for its turn. */
+/** Signatures verified in parallel. More would make mail wait for the thread pool. */
 const SIGNATURES = 16;
 
 export interface ScrubOptions {
   readonly folder: string;
   readonly keys: KeyRing;
-  /** Called after each piece with the time it took; the scrub goes on when it resolves. */
+  /** Awaited after each chunk, with the time that the chunk took. */
   readonly rest: (tookMs: number) => Promise<void>;
 }
 
 export interface ScrubReport {
-  /** Head when the scrub began: all events up to it were looked at, when nothing is damaged. */
+  /** The head when the scrub began. Unless there is damage, all events up to it were verified. */
   readonly checkedTo: Position;
   readonly damage: Damage | null;
-  /** What was wrong with the head file, which was written anew from the log; empty when nothing was. */
+  /** The problem with the head file, if it had to be rewritten; otherwise empty. */
   readonly mended: string;
 }
 
@@ -69,7 +68,7 @@ async function scrubEvents(store: LevelStore, to: Position, options: ScrubOption
   }
 }
 
-/** Every event must be found by its stream and by its id; by `get`, as the log itself asks. */
+/** Every event must be found by stream and by id, using point lookups as the log itself does. */
 async function scrubIndexes(store: LevelStore, events: readonly StoredEvent[]): Promise<void> {
   const byStream = await store.db.getMany(events.map((event) => streamKey(event.stream, event.version)));
   const byId = await store.db.getMany(events.map((event) => idKey(event.id)));
@@ -81,8 +80,8 @@ async function scrubIndexes(store: LevelStore, events: readonly StoredEvent[]): 
 }
 
 async function scrubSide(store: LevelStore, space: SideSpace, options: ScrubOptions): Promise<void> {
-  // Between writes, the range and the digest that belongs to it are taken together. Read at once: what is erased
-  // under an open iterator stays in LevelDB's files.
+  // Read the entries and their digest together, between two writes. Read them all at once, because values erased under
+  // an open iterator stay in LevelDB's files.
   const { pieces: chunks, expected } = await store.exclusive(async () => {
     const chunks: [Buffer, Buffer][][] = [];
     for await (const chunk of store.db.everything(sideRange(space), SIDE_ENTRIES)) chunks.push(chunk);
@@ -99,7 +98,7 @@ async function scrubSide(store: LevelStore, space: SideSpace, options: ScrubOpti
     await options.rest(performance.now() - started);
   }
   if (Buffer.compare(digest, expected) !== 0) {
-    throw new LogError('log-damaged', `what is stored of the ${space} is not what was written`);
+    throw new LogError('log-damaged', `the contents of the ${space} do not match what was written`);
   }
 }
 
@@ -114,5 +113,5 @@ async function checkCheckpoint(
   if (!holds) throw damaged(position, 'has a checkpoint that is not signed');
   const event = await store.eventAt(position);
   if (Buffer.compare(event.hash, checkpoint.hash) !== 0)
-    throw damaged(position, 'is not that of its checkpoint');
+    throw damaged(position, 'does not match its checkpoint');
 }

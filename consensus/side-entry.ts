@@ -1,6 +1,6 @@
 /**
- * Entries beside the events: the vault and the stored checkpoints. Mutable or removable, so no chain holds them; each
- * carries its own check, and the XOR of all checks of a space stands in the log's state.
+ * Side entries: the vault and the stored checkpoints. They can be changed or removed, so the hash chain cannot cover
+ * them. Instead each has a checksum, and the log state holds the XOR of all checksums in each space.
  *
  *   stored value = SHA-256(u32 key length | key | value) | value
  */
@@ -9,7 +9,7 @@ import { LogError } from './event-log.ts';
 
 export type SideSpace = 'vault' | 'checkpoints';
 
-/** `value` null removes the entry. */
+/** A null `value` removes the entry. */
 export interface SideChange {
   readonly space: SideSpace;
   readonly key: Buffer;
@@ -20,7 +20,7 @@ export function sideEntry(key: Buffer, value: Uint8Array): Buffer {
   return Buffer.concat([checkOf(key, value), value]);
 }
 
-/** The check in front of a stored value, whether it holds or not. */
+/** The checksum that precedes a stored value, unverified. */
 export function storedCheck(stored: Buffer): Buffer {
   return stored.subarray(0, HASH_BYTES);
 }
@@ -29,7 +29,7 @@ export function storedCheck(stored: Buffer): Buffer {
 export function sideValue(key: Buffer, stored: Buffer): Buffer {
   const value = stored.subarray(HASH_BYTES);
   if (stored.length < HASH_BYTES || !checkOf(key, value).equals(storedCheck(stored))) {
-    throw new LogError('log-damaged', 'an entry beside the log was altered on disk');
+    throw new LogError('log-damaged', 'a vault or checkpoint entry was altered on disk');
   }
   return value;
 }

@@ -1,8 +1,9 @@
 /**
- * A head that a gateway has signed: stored as a checkpoint, or given with an export to say where the log ended.
+ * A head signed by a gateway. It is stored as a checkpoint, or included in an export to attest where the log ended.
  *
- * The signed octets are lines of text, so that another program can check them: purpose and format, cluster, generation,
- * position, hash, time, node. No field can hold a line feed. The purpose keeps one kind from passing for the other.
+ * The signed data is lines of text, so that other programs can verify it: purpose and format, cluster, generation,
+ * position, hash, time, node. No field may contain a line feed. The purpose prevents one kind from being passed off as
+ * the other.
  */
 import type { Head } from './event-log.ts';
 import { type KeyRing, type Signer, verifyMessageSignature } from './signing.ts';
@@ -14,7 +15,7 @@ export interface SignedHead extends Head {
   readonly clusterId: string;
   readonly atMs: number;
   readonly node: string;
-  /** Ed25519 over the lines. */
+  /** Ed25519 signature of the lines. */
   readonly signature: Uint8Array;
 }
 
@@ -50,12 +51,12 @@ function linesOf(head: Unsigned): string {
   return `${fields.join('\n')}\n`;
 }
 
-/** As it is stored: the lines, then the signature in base64url. */
+/** The stored form: the lines, then the signature in base64url. */
 export function encodeSignedHead(signed: SignedHead): Buffer {
   return Buffer.from(`${linesOf(signed)}${Buffer.from(signed.signature).toString('base64url')}\n`);
 }
 
-/** Null when it is not one. */
+/** Returns null if it is malformed. */
 export function decodeSignedHead(bytes: Uint8Array): SignedHead | null {
   const parts = Buffer.from(bytes).toString('utf8').split('\n');
   const [title, clusterId, generation, position, hash, atMs, node, signature, rest] = parts;

@@ -1,7 +1,7 @@
 /**
- * Who signs events and whose signatures are known. Ed25519 (RFC 8032) over the event's hash.
+ * Signing and verification of events: Ed25519 (RFC 8032) over the event's hash.
  *
- * The key itself is given by the process that holds it; `consensus/` keeps no key.
+ * The calling process supplies the key. `consensus/` stores none.
  */
 import { createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -9,15 +9,15 @@ import type { Position, StoredEvent } from './event-log.ts';
 
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex'); // RFC 8410 §4: SubjectPublicKeyInfo of Ed25519
 
-/** One gateway's signing half. */
+/** Signs with one gateway's private key. */
 export interface Signer {
   readonly node: string;
   sign(message: Uint8Array): Uint8Array;
 }
 
 /**
- * Public keys of the gateways whose events this log may hold; null for a gateway that is not known, or that may not
- * write at `position`. Without a position: of any gateway that ever was one.
+ * Returns a gateway's public key, or null if it is unknown or not authorised to write at `position`. Without a
+ * position, any current or former gateway matches.
  */
 export type KeyRing = (node: string, position?: Position) => KeyObject | null;
 
@@ -29,13 +29,13 @@ export function ed25519PublicKey(raw: Uint8Array): KeyObject {
   return createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: 'der', type: 'spki' });
 }
 
-/** The raw 32 octets of an Ed25519 key's public half. */
+/** The raw 32-byte public key of an Ed25519 key. */
 export function rawEd25519(key: KeyObject): Buffer {
   const publicKey = key.type === 'private' ? createPublicKey(key) : key;
   return publicKey.export({ format: 'der', type: 'spki' }).subarray(SPKI_PREFIX.length);
 }
 
-/** In the thread pool: a scrub verifies many and must leave the loop free. */
+/** Runs in the thread pool, because a scrub verifies many signatures and must not block the event loop. */
 const verifyInPool = promisify<null, Uint8Array, KeyObject, Uint8Array, boolean>(verify);
 
 export async function verifySignature(event: StoredEvent, keys: KeyRing): Promise<boolean> {

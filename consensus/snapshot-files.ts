@@ -1,8 +1,8 @@
 /**
- * Snapshots of projections as files, one a name, the newest only. A snapshot is a convenience: one that is damaged,
- * of another log or from beyond this log's head is as good as none.
+ * Stores the newest snapshot of each projection in a file. Snapshots are only an optimisation: one that is damaged,
+ * belongs to another log or is ahead of this log's head is ignored.
  *
- *   "SGSN" | u32 1 | u32 generation | u64 position | 32 hash | data | 32 SHA-256 of all before
+ *   "SGSN" | u32 1 | u32 generation | u64 position | 32 hash | data | 32 SHA-256 of all preceding bytes
  */
 import { createHash } from 'node:crypto';
 import { mkdir, open, readFile, rename } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import type { LevelStore } from './level-store.ts';
 const MAGIC = Buffer.from('SGSN');
 const FORMAT = 1;
 const HEADER_BYTES = 20 + HASH_BYTES;
-const NAME = /^[a-z0-9][a-z0-9-]{0,63}$/; // A file name without surprises.
+const NAME = /^[a-z0-9][a-z0-9-]{0,63}$/; // Safe as a file name.
 
 export function snapshotFiles(folder: string, store: LevelStore): SnapshotStore {
   const pathOf = (name: string): string => {

@@ -1,4 +1,4 @@
-/** What one change writes: its events with their indexes, what stands beside them, and the state of the log after it. */
+/** Computes the LevelDB batch for one change: its events with their index entries, its side entries and the new log state. */
 import type { SealedEvent } from './event-group.ts';
 import type { WriteOperation } from './level-database.ts';
 import { eventKey, HEAD_KEY, idKey, positionValue, streamKey } from './level-keys.ts';
@@ -11,12 +11,12 @@ export interface Change {
 }
 
 export interface StoreWrite {
-  /** Of one batch: there all together, or not at all. */
+  /** One atomic batch. */
   readonly operations: WriteOperation[];
   readonly next: LogState;
 }
 
-/** `stored` gives what stands under a key of a side entry. */
+/** `stored` reads the current value of a side entry. */
 export async function writeOf(
   change: Change,
   state: LogState,

@@ -1,6 +1,6 @@
 /**
- * Subscriptions: the local tail from any position on, in order and without a gap. The handler's promise is the
- * back-pressure; nothing is read ahead of it but one piece.
+ * Subscriptions that tail the local log from any position, in order and without gaps. The handler's promise provides
+ * back-pressure, and at most one chunk is read ahead.
  */
 import type { Position, StoredEvent, Subscription } from './event-log.ts';
 import { verifiedPieces } from './level-read.ts';
@@ -22,7 +22,7 @@ export function followTail(
   async function follow(): Promise<void> {
     let next = from < 1n ? 1n : from;
     while (!stop.aborted) {
-      const moved = store.moved(); // Asked before the head is looked at, so that no move is missed.
+      const moved = store.moved(); // Register before reading the head, so that no change is missed.
       const head = store.state.position;
       for await (const events of verifiedPieces(store, next, head)) {
         for (const event of events) {

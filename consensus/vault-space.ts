@@ -1,6 +1,6 @@
 /**
- * The mutable key space beside the log, for the vault: small values, durable when resolved, kept in the log's LevelDB.
- * To this folder they are octets; what they wrap is the vault's matter.
+ * The vault's mutable key space in the log's LevelDB. Values are small, opaque to `consensus/`, and durable once a
+ * write resolves.
  */
 import { LogError } from './event-log.ts';
 import { sideRange, vaultKey } from './level-keys.ts';
@@ -8,9 +8,9 @@ import type { LevelStore } from './level-store.ts';
 import type { VaultStore } from './local-log.ts';
 import { sideValue } from './side-entry.ts';
 
-const NAME_BYTES_MAX = 512; // `data-key/` and an address.
+const NAME_BYTES_MAX = 512; // `data-key/` plus an email address.
 const PIECE_ENTRIES = 500;
-const VALUE_BYTES_MAX = 64 * 1024; // Wrapped keys have some hundred octets.
+const VALUE_BYTES_MAX = 64 * 1024; // A wrapped key is a few hundred bytes.
 
 export class VaultSpace implements VaultStore {
   readonly #store: LevelStore;
@@ -31,7 +31,7 @@ export class VaultSpace implements VaultStore {
   put(name: string, value: Uint8Array, options: { onlyIfAbsent?: boolean } = {}): Promise<Uint8Array> {
     const key = keyOf(name);
     if (value.length > VALUE_BYTES_MAX) {
-      throw new LogError('too-large', `a vault value of ${value.length} octets; at most ${VALUE_BYTES_MAX}`);
+      throw new LogError('too-large', `a vault value of ${value.length} bytes; at most ${VALUE_BYTES_MAX}`);
     }
     return this.#store.write(async () => {
       const stored = options.onlyIfAbsent ? await this.#store.db.get(key) : undefined;
@@ -60,7 +60,10 @@ export class VaultSpace implements VaultStore {
     return found.filter((name) => name.startsWith(prefix));
   }
 
-  /** Durable when resolved, and the value is gone from LevelDB's files: a removed data key is an erased person. */
+  /**
+   * Once resolved, the deletion is durable and the value is gone from LevelDB's files. Deleting a data key is how
+   * personal data is erased.
+   */
   async delete(name: string): Promise<void> {
     const key = keyOf(name);
     await this.#store.write(async () => {
@@ -75,7 +78,8 @@ export class VaultSpace implements VaultStore {
 }
 
 function keyOf(name: string): Buffer {
-  if (name === '' || !name.isWellFormed()) throw new TypeError('a vault name is text');
+  if (name === '' || !name.isWellFormed())
+    throw new TypeError('a vault name must be non-empty, well-formed text');
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw new LogError('too-large', 'a vault name is too long');
   return vaultKey(name);
 }

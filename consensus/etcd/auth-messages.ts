@@ -1,4 +1,4 @@
-/** Messages of etcd's users, roles and permissions (etcdserverpb.Auth, authpb), the part that we use. */
+/** The subset of etcd's user, role and permission messages (etcdserverpb.Auth, authpb) that we use. */
 import { type Method, type ResponseHeader, readHeaderOnly } from './method.ts';
 import { encode, flag, integer, message, text } from './protobuf.ts';
 
@@ -7,13 +7,13 @@ const PERMISSION_TYPE = { read: 0, write: 1, 'read-write': 2 } as const; // auth
 export interface Permission {
   readonly access: keyof typeof PERMISSION_TYPE;
   readonly key: string;
-  /** Without it, the one key. */
+  /** If omitted, the permission covers only `key`. */
   readonly end?: string;
 }
 
 type Named = { readonly name: string };
 
-/** A user without a password: known by the common name of its client certificate only. */
+/** Adds a user without a password, identified only by the common name of its client certificate. */
 export const USER_ADD: Method<Named, ResponseHeader> = {
   path: '/etcdserverpb.Auth/UserAdd',
   encode: ({ name }) => encode([text(1, name), message(3, [flag(1, true)])]),

@@ -1,13 +1,13 @@
 /**
- * What a failed call means: gRPC status and etcd's text → QuorumError, or EtcdRefusal for what no repetition will mend.
+ * Maps a gRPC status and etcd's message to a QuorumError, or to an EtcdRefusal if retrying cannot help.
  *
- * The question that matters is whether a change may have been made. Only what etcd says before it proposes anything, or
- * what was never sent, is `unavailable`; every other failure of a sent call is `unclear`.
+ * What matters is whether a write may have been applied. A call is `unavailable` only if it was never sent or etcd
+ * rejected it before proposing anything. Every other failure of a sent call is `unclear`.
  */
 import { status } from '@grpc/grpc-js';
 import { QuorumError } from '../key-value-quorum.ts';
 
-/** etcd's refusals before a proposal is made (its interceptors and admission checks), and gRPC's before it sends. */
+/** Errors that etcd raises before making a proposal (interceptors, admission checks), or gRPC before sending. */
 const SURELY_NOT_APPLIED = [
   'etcdserver: no leader',
   'etcdserver: not capable',
@@ -23,7 +23,7 @@ const SURELY_NOT_APPLIED = [
   'Channel closed before call started',
 ];
 
-/** Without a common name in the client certificate there is no user. */
+/** A client certificate without a common name maps to no user. */
 const NOT_A_USER = ['etcdserver: user name is empty', 'etcdserver: authentication failed'];
 
 export type RefusalReason =
@@ -34,7 +34,7 @@ export type RefusalReason =
   | 'absent'
   | 'other';
 
-/** etcd understood the call and will not do it as things are; surely not applied. */
+/** etcd understood the call and rejected it. It was definitely not applied. */
 export class EtcdRefusal extends Error {
   readonly reason: RefusalReason;
   constructor(reason: RefusalReason, message: string) {
@@ -64,7 +64,7 @@ export function failureOf(code: status, details: string): QuorumError | EtcdRefu
       if (NOT_A_USER.some((start) => details.startsWith(start))) return new QuorumError('denied', details);
       return refusalOf(details);
     case status.RESOURCE_EXHAUSTED:
-      // Without the `grpc:` it is an answer that was too large for us.
+      // Without the `grpc:` prefix, it was the response that exceeded our own limit.
       if (details.startsWith('grpc: received message larger than max')) return refusalOf(details);
       return new QuorumError(details.includes('database space exceeded') ? 'no-space' : 'unclear', details);
     case status.OUT_OF_RANGE:

@@ -1,4 +1,4 @@
-/** Messages of etcd's cluster and maintenance services (etcdserverpb.Cluster, .Maintenance), the part that we use. */
+/** The subset of etcd's cluster and maintenance messages (etcdserverpb.Cluster, .Maintenance) that we use. */
 import { type Method, type ResponseHeader, readHeaderOnly } from './method.ts';
 import { encode, FieldReader, flag, integer, text } from './protobuf.ts';
 
@@ -12,21 +12,21 @@ export interface Member {
 }
 
 export interface MembersResponse {
-  /** The one that was added; null for the other procedures. */
+  /** The added member; null for other methods. */
   readonly added: Member | null;
   readonly members: readonly Member[];
 }
 
 type ById = { readonly id: bigint };
 
-/** `linearizable` is 3.5's; 3.4 answers from what the asked member knows. */
+/** `linearizable` was added in 3.5. Version 3.4 responds with the queried member's local view. */
 export const MEMBER_LIST: Method<null, MembersResponse> = {
   path: '/etcdserverpb.Cluster/MemberList',
   encode: () => encode([flag(1, true)]),
   decode: (bytes) => ({ added: null, members: readMembers(bytes, 2) }),
 };
 
-/** What the asked member knows, perhaps old; needs no leader. */
+/** The queried member's local view, which may be stale. Works without a leader. */
 export const KNOWN_MEMBERS: Method<null, MembersResponse> = { ...MEMBER_LIST, encode: () => encode([]) };
 
 export const MEMBER_ADD_LEARNER: Method<{ readonly peerUrls: readonly string[] }, MembersResponse> = {
@@ -71,14 +71,13 @@ function readMember(reader: FieldReader): Member {
 }
 
 export interface MemberStatus {
-  /** Of the asked member. */
   readonly memberId: bigint;
-  /** Of its keys. */
+  /** Revision of the key-value store. */
   readonly revision: bigint;
   readonly version: string;
   readonly dbBytes: number;
   readonly dbInUseBytes: number;
-  /** 0n: it knows none. */
+  /** 0n if the member knows no leader. */
   readonly leader: bigint;
   readonly raftTerm: bigint;
   readonly raftIndex: bigint;
@@ -120,7 +119,7 @@ function readStatus(bytes: Uint8Array): MemberStatus {
   };
 }
 
-/** AlarmType; an unknown one is told as its number. */
+/** AlarmType. An unknown type is reported by its number. */
 const ALARM_TYPE = { 'no-space': 1, corrupt: 2 } as const;
 const ALARM_DEACTIVATE = 2; // AlarmRequest.AlarmAction; GET is 0.
 
@@ -131,14 +130,14 @@ export interface Alarm {
   readonly kind: AlarmKind;
 }
 
-/** All standing alarms: action GET, type NONE, all members. */
+/** Lists all active alarms: action GET, type NONE, all members. */
 export const ALARM_LIST: Method<null, readonly Alarm[]> = {
   path: '/etcdserverpb.Maintenance/Alarm',
   encode: () => encode([]),
   decode: readAlarms,
 };
 
-/** By member id: with id 0 some of several alarms stay (seen on 3.4.23). */
+/** Takes a member id, because id 0 leaves some alarms active if there are several (seen on 3.4.23). */
 export const ALARM_DISARM: Method<
   { readonly memberId: bigint; readonly kind: keyof typeof ALARM_TYPE },
   readonly Alarm[]

@@ -1,25 +1,25 @@
 /**
- * The command line of a member, for each version what it understands. Pure.
+ * Builds an etcd member's command line for a given etcd version. Pure.
  *
- * Never here: `--force-new-cluster` (a scratch copy that is only read has it), a restored snapshot, `--unsafe-no-fsync`.
+ * It never uses `--force-new-cluster` (only read-only scratch copies do), a restored snapshot or `--unsafe-no-fsync`.
  */
 import type { EtcdVersion } from './version-rules.ts';
 
 export interface MemberAddress {
   /** Unique in the cluster: host and 8 hexadecimal digits. */
   readonly name: string;
-  /** `https://host:port`, as the others reach it. */
+  /** `https://host:port`, as advertised to the other members. */
   readonly peerUrl: string;
 }
 
-/** Paths of PEM files; etcd reads them again for each connection. */
+/** Paths of PEM files. etcd rereads them for each connection. */
 export interface MemberFiles {
-  /** Who may be a client. */
+  /** The CA for client certificates. */
   readonly clientCa: string;
-  /** Shown to clients; without a common name, which would lend its rights to whoever holds it. */
+  /** Presented to clients. It has no common name, which would grant that user's rights to anyone holding it. */
   readonly serverCertificate: string;
   readonly serverKey: string;
-  /** Who may be a member; another CA than that of the clients. */
+  /** The CA for member certificates. It must differ from the client CA. */
   readonly peerCa: string;
   readonly peerCertificate: string;
   readonly peerKey: string;
@@ -27,37 +27,37 @@ export interface MemberFiles {
 
 export interface MemberStart {
   readonly self: MemberAddress;
-  /** All members, this one among them. */
+  /** All members, including this one. */
   readonly members: readonly MemberAddress[];
-  /** `existing`: it was added as a learner before. */
+  /** `existing` if the member has been added as a learner. */
   readonly state: 'new' | 'existing';
-  /** Of the cluster and its generation, so that no two ever mix. */
+  /** Identifies the cluster and its generation, so that members of different ones never mix. */
   readonly token: string;
   readonly dataFolder: string;
   /** `https://address:port` to listen on. */
   readonly listenPeer: string;
   readonly listenClient: string;
-  /** `https://host:port`, as clients reach it. */
+  /** `https://host:port`, as advertised to clients. */
   readonly clientUrl: string;
   readonly files: MemberFiles;
   /** At least the round-trip time to the farthest member. */
   readonly heartbeatMs: number;
   readonly quotaBytes: number;
-  /** Compares the members' data now and then; on a difference it stops all writes. */
+  /** Compares the members' data periodically and stops all writes on a mismatch. */
   readonly corruptCheck: boolean;
 }
 
-/** etcd's own default and advice. */
+/** etcd's default and recommendation. */
 const ELECTION_HEARTBEATS = 10;
-const SNAPSHOT_COUNT = 10_000; // Of 3.6; the older 100,000 keep several hundred MB in memory.
-const HISTORY = '10m'; // A watch that is farther behind starts anew.
+const SNAPSHOT_COUNT = 10_000; // The default of 3.6. The earlier 100,000 keeps several hundred MB in memory.
+const HISTORY = '10m'; // A watch that falls further behind must restart.
 const CORRUPT_CHECK_EVERY = '6h';
 const NAME = /^[A-Za-z0-9][A-Za-z0-9.-]{0,80}$/;
 
 export function commandLine(version: EtcdVersion, start: MemberStart): string[] {
   const { self, members, files } = start;
   for (const { name } of [self, ...members])
-    if (!NAME.test(name)) throw new RangeError(`not a name of a member: ${JSON.stringify(name)}`);
+    if (!NAME.test(name)) throw new RangeError(`invalid member name: ${JSON.stringify(name)}`);
   return [
     ...option('name', self.name),
     ...option('data-dir', start.dataFolder),
@@ -93,19 +93,19 @@ export function commandLine(version: EtcdVersion, start: MemberStart): string[] 
 
 const option = (name: string, value: string): string[] => [`--${name}`, value];
 
-/** 3.6 gave the experimental flags their last names, 3.7 forgot the first ones; `--enable-v2` ended with 3.5. */
+/** 3.6 renamed the experimental flags and 3.7 dropped the old names. `--enable-v2` exists only up to 3.5. */
 function versioned({ minor }: EtcdVersion, corruptCheck: boolean): string[] {
   const experimental = minor < 6 ? 'experimental-' : '';
   return [
     ...(minor < 6 ? ['--enable-v2=false'] : []),
-    // The peers' CA is for them alone, and behind address translation a member comes from another address than its name's.
+    // The peer CA issues only member certificates, and behind NAT a member's source address does not match its name.
     `--${experimental}peer-skip-client-san-verification`,
     ...(corruptCheck ? option(`${experimental}corrupt-check-time`, CORRUPT_CHECK_EVERY) : []),
   ];
 }
 
-/** Nothing of the gateway's environment: `ETCD_…` variables would be flags. */
+/** Inherits nothing from the gateway's environment, because `ETCD_…` variables act as flags. */
 export function startEnvironment({ minor }: EtcdVersion, architecture: string): Record<string, string> {
-  // 3.4 starts elsewhere than on amd64 only when told that this is known.
+  // 3.4 starts on architectures other than amd64 only with this override.
   return minor < 5 && architecture !== 'x64' ? { ETCD_UNSUPPORTED_ARCH: architecture } : {};
 }

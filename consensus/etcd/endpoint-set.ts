@@ -1,25 +1,25 @@
 /**
- * The members that may be asked, nearest first, and how a call goes from one to the next.
+ * The etcd endpoints, nearest first, with failover between them.
  *
- * What was surely not applied is tried again at the next member until its time is over. A change that may have been
- * made is never sent a second time here: its caller must look first.
+ * A call that was definitely not applied is retried on the next member until it times out. A write that may have been
+ * applied is never resent here: the caller must check the outcome first.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { QuorumError } from '../key-value-quorum.ts';
 import { type ClientCredentials, Endpoint } from './endpoint.ts';
 import type { Method } from './method.ts';
 
-/** After all members were asked in vain; an election takes a second. */
+/** Pause after all members have failed. An election takes about a second. */
 const NEXT_ROUND_MS = 100;
-/** A member that is silent for so long is left for the next one; a slow disk's fsync is far below. */
+/** Timeout for one member before the next is tried. Well above the fsync time of a slow disk. */
 const ATTEMPT_MS = 1_500;
-/** What is sent with less time left can only end unclear. */
+/** An attempt with less time left than this could only end as `unclear`. */
 const LAST_ATTEMPT_MS = 50;
 
 export interface SetCallOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** `change`: may not be sent twice. `repeatable`: twice is as good as once. `read`: changes nothing. */
+  /** `change` must not be sent twice, `repeatable` is idempotent, and `read` changes nothing. */
   readonly kind: 'change' | 'repeatable' | 'read';
 }
 
@@ -27,12 +27,12 @@ export class EndpointSet {
   #endpoints: readonly Endpoint[];
   #closed = false;
 
-  /** `host:port` each. */
+  /** Each address is `host:port`. */
   constructor(addresses: readonly string[], credentials: ClientCredentials) {
     this.#endpoints = addresses.map((address) => new Endpoint(address, credentials));
   }
 
-  /** For calls from now on; what is asked now ends over the connections that it has. */
+  /** Uses these credentials for new calls. Calls in flight finish on their existing connections. */
   renew(credentials: ClientCredentials): void {
     if (this.#closed) return;
     const former = this.#endpoints;
@@ -46,7 +46,7 @@ export class EndpointSet {
     );
   }
 
-  /** Calls `ask` for one member after the other until one answers. Rejects with QuorumError or what `ask` threw. */
+  /** Calls `send` for each member in turn until one responds. Rejects with a QuorumError or whatever `send` threw. */
   async attempt<R>(
     options: SetCallOptions,
     ask: (endpoint: Endpoint, timeoutMs: number) => Promise<R>,
@@ -75,7 +75,7 @@ export class EndpointSet {
     }
   }
 
-  /** What is asked now ends as soon as the member that has it says something. */
+  /** A call in flight ends as soon as its member responds. */
   close(): void {
     this.#closed = true;
     for (const endpoint of this.#endpoints) endpoint.close();
@@ -89,17 +89,17 @@ export class EndpointSet {
   }
 }
 
-/** What operators read where gRPC and etcd speak to their programmers. */
+/** Replaces gRPC and etcd error messages with ones that an operator can act on. */
 const PLAIN: readonly (readonly [RegExp, string])[] = [
   [
     /^No connection established.*(?:certificate|SSL|TLS|alert)/is,
-    'TLS fails there: its certificate is not trusted here, or ours is not there',
+    'TLS handshake failed: one side does not trust the certificate of the other',
   ],
-  [/^No connection established.*ECONNREFUSED/s, 'nothing listens there'],
+  [/^No connection established.*ECONNREFUSED/s, 'connection refused'],
   [/^(?:No connection established|no connection)/, 'cannot be reached'],
   [/^(?:Deadline exceeded|etcdserver: request timed out)/, 'did not answer in time'],
-  [/^(?:Connection dropped|Received RST_STREAM|read ECONNRESET)/, 'the connection broke'],
-  [/^etcdserver: no leader/, 'reaches no majority of the voters'],
+  [/^(?:Connection dropped|Received RST_STREAM|read ECONNRESET)/, 'connection lost'],
+  [/^etcdserver: no leader/, 'cannot reach a majority of the voters'],
   [/^etcdserver: /, ''],
 ];
 
@@ -112,5 +112,5 @@ function withAddress(address: string, message: string): string {
 const isPassing = (error: QuorumError): boolean => error.code === 'unavailable' || error.code === 'unclear';
 
 function final(last: QuorumError | null, mayBeDone: boolean): QuorumError {
-  return new QuorumError(mayBeDone ? 'unclear' : 'unavailable', last?.message ?? 'no member was asked');
+  return new QuorumError(mayBeDone ? 'unclear' : 'unavailable', last?.message ?? 'no member was contacted');
 }

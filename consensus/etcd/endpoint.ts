@@ -1,8 +1,8 @@
 /**
- * One etcd member as a gRPC server: mutual TLS 1.3, calls with a deadline, and whether it is worth asking.
+ * gRPC client for one etcd member: mutual TLS 1.3, calls with a deadline, and health tracking.
  *
- * After a failure it counts as failing until it has answered a probe. gRPC's own pings cannot tell that: etcd allows
- * them only while a call is under way.
+ * After a failure the member counts as failing until it responds to a probe. gRPC keepalive pings cannot do this job,
+ * because etcd allows them only while a call is in flight.
  */
 
 import { isIP } from 'node:net';
@@ -20,21 +20,21 @@ import { failureOf } from './call-failure.ts';
 import { STATUS } from './cluster-messages.ts';
 import type { Method } from './method.ts';
 
-/** TCP and TLS between two continents are 4 round trips of 300 ms. */
+/** An intercontinental TCP and TLS handshake takes 4 round trips of 300 ms. */
 const CONNECT_MS = 2_000;
 const PROBE_EVERY_MS = 500;
 const PROBE_MS = 1_000;
-const RECEIVED_BYTES_MAX = 64 * 1024 * 1024; // A catch-up range of 100 events of 1 MiB would be split by its reader.
+const RECEIVED_BYTES_MAX = 64 * 1024 * 1024; // The reader splits larger catch-up ranges, such as 100 events of 1 MiB.
 
 const CHANNEL_OPTIONS = {
-  // etcd's enforcement: at most one ping in 5 s, else it ends the connection.
+  // etcd closes the connection if it gets more than one ping in 5 s.
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
   'grpc.initial_reconnect_backoff_ms': 200,
   'grpc.min_reconnect_backoff_ms': 200,
   'grpc.max_reconnect_backoff_ms': 2_000,
   'grpc.max_receive_message_length': RECEIVED_BYTES_MAX,
-  // A proxy of the environment is for the web; a service configuration from DNS would change retries.
+  // A proxy in the environment is meant for web traffic, and a service config from DNS could change retries.
   'grpc.enable_http_proxy': 0,
   'grpc.service_config_disable_resolution': 1,
   'grpc.use_local_subchannel_pool': 1,
@@ -50,7 +50,7 @@ export interface ClientCredentials {
 export interface UnaryOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** Chores that a member may do without a leader (status, defragmentation). */
+  /** For maintenance calls that work without a leader (status, defragmentation). */
   readonly leaderless?: boolean;
 }
 
@@ -77,7 +77,8 @@ export class Endpoint {
       this.#client = new Client(address, credentials.createFromSecureContext(context), CHANNEL_OPTIONS);
       return;
     }
-    // An address is no server name for TLS (RFC 6066 §3), so another is sent; the certificate must name the address.
+    // An IP address is not a valid SNI name (RFC 6066 §3), so a placeholder is sent. The certificate must still match
+    // the address.
     const identity = {
       checkServerIdentity: (_: string, peer: Parameters<typeof checkServerIdentity>[1]) =>
         checkServerIdentity(host, peer),
@@ -99,7 +100,7 @@ export class Endpoint {
     const endMs = performance.now() + options.timeoutMs;
     const payload = method.encode(request);
     await this.#ready(Math.min(CONNECT_MS, options.timeoutMs));
-    if (signal?.aborted) throw new QuorumError('unavailable', 'given up before it was sent');
+    if (signal?.aborted) throw new QuorumError('unavailable', 'aborted before it was sent');
     return new Promise<R>((resolve, reject) => {
       const call = this.#client.makeUnaryRequest<Buffer, R>(
         method.path,
@@ -119,7 +120,7 @@ export class Endpoint {
     });
   }
 
-  /** One question and one answer on a stream of their own. Rejects as `unary` does. */
+  /** Sends one request and reads one response on a new stream. Rejects like `unary`. */
   async exchange<Q, R>(method: Method<Q, R>, request: Q, timeoutMs: number): Promise<R> {
     const stream = await this.stream(method.path, timeoutMs);
     return new Promise<R>((resolve, reject) => {
@@ -128,12 +129,12 @@ export class Endpoint {
         resolve(method.decode(bytes));
       });
       stream.on('error', (error: ServiceError) => reject(failureOf(error.code, error.details)));
-      stream.on('end', () => reject(new QuorumError('unclear', 'the stream ended without an answer')));
+      stream.on('end', () => reject(new QuorumError('unclear', 'the stream ended without a response')));
       stream.write(method.encode(request));
     });
   }
 
-  /** Ends with an error after `timeoutMs`, where that is given. Rejects `unavailable` when there is no connection. */
+  /** The stream fails after `timeoutMs`, if given. Rejects with `unavailable` if there is no connection. */
   async stream(path: string, timeoutMs?: number): Promise<Stream> {
     await this.#ready(Math.min(CONNECT_MS, timeoutMs ?? CONNECT_MS));
     const deadline = timeoutMs === undefined ? {} : { deadline: Date.now() + timeoutMs };
@@ -147,7 +148,7 @@ export class Endpoint {
     );
   }
 
-  /** It failed to answer: others are asked first until it answers a probe. */
+  /** Marks the member as failing. Others are tried first until it responds to a probe. */
   noteFailure(): void {
     if (this.#failing || this.#closed) return;
     this.#failing = true;
@@ -176,12 +177,12 @@ export class Endpoint {
       const { leader } = await this.unary(STATUS, null, { timeoutMs: PROBE_MS, leaderless: true });
       return leader !== 0n;
     } catch (error) {
-      // A member that refuses the question has a voice all the same.
+      // A member that rejects the request is still alive.
       return !(error instanceof QuorumError) || error.code === 'denied';
     }
   }
 
-  /** Returns when a call would be sent, or would fail at once with the reason why there is no connection. */
+  /** Waits until the channel is connected, or has failed so that a call reports the cause immediately. */
   async #ready(withinMs: number): Promise<void> {
     const endMs = performance.now() + withinMs;
     for (;;) {
@@ -198,7 +199,7 @@ export class Endpoint {
   }
 }
 
-/** `hasleader`: a member without a leader refuses at once instead of letting the call run into its deadline. */
+/** With `hasleader`, a member without a leader rejects the call immediately instead of letting it time out. */
 function metadata(leaderless: boolean): Metadata {
   const fields = new Metadata();
   if (!leaderless) fields.set('hasleader', 'true');

@@ -1,8 +1,8 @@
 /**
- * Members, alarms and upkeep of our own etcd: the supervisor's side. Never used on an external cluster.
+ * Membership, alarms and maintenance of the managed etcd, used by the supervisor. Never used on an external cluster.
  *
- * Rejects with QuorumError as the port does, and with EtcdRefusal where etcd understood and will not: a learner that is
- * not in step yet, a removal that would cost the quorum.
+ * Rejects with QuorumError like `KeyValueQuorum`, or with EtcdRefusal if etcd declines the request, for example to
+ * promote a learner that has not caught up or to remove a member that the quorum needs.
  */
 import { QuorumError } from '../key-value-quorum.ts';
 import { EtcdRefusal } from './call-failure.ts';
@@ -26,10 +26,13 @@ import { EndpointSet } from './endpoint-set.ts';
 import { COMPACT } from './kv-messages.ts';
 import type { Method } from './method.ts';
 
-/** Two elections. `MemberAdd` is refused as "unhealthy" until all members were connected for 5 s, and asked again. */
+/**
+ * Allows for two elections. `MemberAdd` is rejected as "unhealthy" until all members have been connected for 5 s, and
+ * is retried.
+ */
 const CALL_MS = 10_000;
 const STATUS_MS = 2_000;
-/** Rewrites the whole file; 2 GiB on a slow disk. The member answers nobody meanwhile. */
+/** Defragmentation rewrites the whole file (2 GiB on a slow disk), during which the member does not respond. */
 const DEFRAGMENT_MS = 120_000;
 const COMPACT_MS = 60_000;
 
@@ -38,7 +41,7 @@ export class EtcdAdministration {
   readonly #set: EndpointSet;
   readonly #single = new Map<string, Endpoint>();
 
-  /** `endpoints`: `host:port`, those to ask about the cluster. */
+  /** `endpoints` are the `host:port` addresses used for cluster-wide calls. */
   constructor(options: { readonly endpoints: readonly string[]; readonly credentials: ClientCredentials }) {
     this.#credentials = options.credentials;
     this.#set = new EndpointSet(options.endpoints, options.credentials);
@@ -49,7 +52,7 @@ export class EtcdAdministration {
     return (await this.#set.call(MEMBER_LIST, null, request)).members;
   }
 
-  /** As the first one to answer knows them, perhaps old; also without a quorum, and soon. */
+  /** The local view of the first member to respond, which may be stale. Returns quickly, even without a quorum. */
   async knownMembers(): Promise<readonly Member[]> {
     const request = { timeoutMs: STATUS_MS, kind: 'read' } as const;
     const { members } = await this.#set.attempt(request, (endpoint, timeoutMs) =>
@@ -58,7 +61,7 @@ export class EtcdAdministration {
     return members;
   }
 
-  /** The same peer URL again gives the learner that is there. */
+  /** Idempotent: returns the existing learner if the peer URL is already registered. */
   async addLearner(peerUrl: string): Promise<Member> {
     try {
       const { added } = await this.change(MEMBER_ADD_LEARNER, { peerUrls: [peerUrl] });
@@ -73,10 +76,10 @@ export class EtcdAdministration {
   }
 
   /**
-   * A voter already is fine. Rejects `learner-not-ready` until it has the leader's data.
+   * Does nothing if the member is already a voter. Rejects with `learner-not-ready` until it has caught up.
    *
-   * Only the leader is asked. Another member would ask it in its turn, but without our certificate, and after each refusal again
-   * at once, for seven seconds: two members then use a core.
+   * The request goes only to the leader. Another member would forward it without our certificate and retry each
+   * rejection immediately for seven seconds, which keeps two members busy on a CPU core.
    */
   async promote(id: bigint): Promise<void> {
     const members = await this.members();
@@ -84,17 +87,17 @@ export class EtcdAdministration {
     if (found && !found.learner) return;
     const { leader } = await this.#set.call(STATUS, null, { timeoutMs: STATUS_MS, kind: 'read' });
     const clientUrl = members.find((member) => member.id === leader)?.clientUrls[0];
-    if (clientUrl === undefined) throw new QuorumError('unavailable', 'no member leads now');
+    if (clientUrl === undefined) throw new QuorumError('unavailable', 'there is currently no leader');
     await this.#at(new URL(clientUrl).host).unary(MEMBER_PROMOTE, { id }, { timeoutMs: CALL_MS });
   }
 
-  /** A member that is gone already is fine. */
+  /** Does nothing if the member has already been removed. */
   async remove(id: bigint): Promise<void> {
     if (!(await this.members()).some((member) => member.id === id)) return;
     await this.change(MEMBER_REMOVE, { id });
   }
 
-  /** What one member, `host:port`, says of itself; also without a quorum. */
+  /** Status of the member at `host:port`. Works without a quorum. */
   status(address: string): Promise<MemberStatus> {
     return this.#at(address).unary(STATUS, null, { timeoutMs: STATUS_MS, leaderless: true });
   }
@@ -108,7 +111,7 @@ export class EtcdAdministration {
     await this.#set.call(ALARM_DISARM, { memberId, kind }, request);
   }
 
-  /** Drops all history before the revision. One that was dropped already is fine. */
+  /** Drops all history before the revision. Succeeds if it has already been compacted. */
   async compact(revision: bigint): Promise<void> {
     try {
       await this.#set.call(COMPACT, { revision }, { timeoutMs: COMPACT_MS, kind: 'change' });
@@ -117,17 +120,17 @@ export class EtcdAdministration {
     }
   }
 
-  /** Gives freed space of one member back to the disk. One member at a time, the leader last. */
+  /** Returns one member's free space to the file system. Run it on one member at a time, the leader last. */
   async defragment(address: string): Promise<void> {
     await this.#at(address).unary(DEFRAGMENT, null, { timeoutMs: DEFRAGMENT_MS, leaderless: true });
   }
 
-  /** Asked of the leader, `host:port`. */
+  /** `leaderAddress` is `host:port`. */
   async moveLeader(leaderAddress: string, to: bigint): Promise<void> {
     await this.#at(leaderAddress).unary(MOVE_LEADER, { id: to }, { timeoutMs: CALL_MS });
   }
 
-  /** For what has its own module (`gateway-access.ts`). */
+  /** For calls defined in other modules (`gateway-access.ts`). */
   change<Q, R>(method: Method<Q, R>, request: Q): Promise<R> {
     return this.#set.call(method, request, { timeoutMs: CALL_MS, kind: 'change' });
   }

@@ -1,8 +1,8 @@
 /**
- * The port `KeyValueQuorum` on a real etcd (API v3, 3.4 and later) over gRPC with mutual TLS.
+ * `KeyValueQuorum` implemented on etcd (API v3, 3.4 and later) over gRPC with mutual TLS.
  *
- * Every call has a time limit and ends with an answer or a QuorumError. What a caller asks wrongly (too many
- * operations, too large a request) is an EtcdRefusal: a bug, not a failure.
+ * Every call has a timeout and ends with a result or a QuorumError. An invalid request (too many operations, too large)
+ * raises an EtcdRefusal and indicates a bug.
  */
 import type {
   CallOptions,
@@ -23,9 +23,9 @@ import { COMPACT, RANGE, TXN } from './kv-messages.ts';
 import { LeaderGuard } from './leader-guard.ts';
 import { LEASE_GRANT, LEASE_KEEP_ALIVE, LEASE_REVOKE } from './lease-messages.ts';
 
-/** A slow disk's sync; what a dying leader took with it is given up before (`leader-guard.ts`). */
+/** Allows for fsync on a slow disk. A proposal lost with a failed leader is abandoned sooner (`leader-guard.ts`). */
 const TXN_MS = 5_000;
-/** An election, and another member's answer. */
+/** Allows for an election and a retry on another member. */
 const RANGE_MS = 5_000;
 const LEASE_MS = 5_000;
 /** Physical compaction deletes in small batches with pauses. */
@@ -35,7 +35,7 @@ export interface EtcdOptions {
   /** `host:port`, the nearest first. */
   readonly endpoints: readonly string[];
   readonly credentials: ClientCredentials;
-  /** In front of every key, e.g. `/sealgate/<clusterId>/`. */
+  /** Prepended to every key, e.g. `/sealgate/<clusterId>/`. */
   readonly prefix: string;
 }
 
@@ -82,7 +82,7 @@ export class EtcdQuorum implements KeyValueQuorum {
 
   async grant(ttlMs: number): Promise<Lease> {
     const ttlSeconds = Math.ceil(ttlMs / 1_000);
-    // Asked twice, the lease that nobody knows of runs out.
+    // If the request is applied twice, the orphaned lease simply expires.
     const request = { timeoutMs: LEASE_MS, kind: 'repeatable' } as const;
     const lease = await this.#endpoints.call(LEASE_GRANT, { ttlSeconds }, request);
     return { id: lease.id, ttlMs: Number(lease.ttlSeconds) * 1_000 };
@@ -105,7 +105,7 @@ export class EtcdQuorum implements KeyValueQuorum {
     await this.#endpoints.call(COMPACT, { revision }, { timeoutMs: COMPACT_MS, kind: 'change' });
   }
 
-  /** Other certificates, for what is asked from now on. */
+  /** Uses these certificates for new calls. */
   renew(credentials: ClientCredentials): void {
     this.#endpoints.renew(credentials);
   }

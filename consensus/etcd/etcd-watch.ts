@@ -1,9 +1,10 @@
 /**
- * One watch on one member's stream, until it is stopped, cancelled or lost; starting again is its owner's decision.
+ * A watch on one member's stream. It runs until it is stopped, cancelled or lost; the caller decides whether to restart
+ * it.
  *
- * A stream can die without a word (a stopped member, a dropped connection), so its member is asked for a sign of life all the
- * time, over the same connection. Not by the watch's own progress requests: from 3.4.38, 3.5.22 and 3.6.2 on nobody answers
- * them while the watch begins behind the newest change, and the revisions that they told before ran ahead.
+ * A stream can die silently (a stopped member, a dropped connection), so the member is probed continuously over the
+ * same connection. Watch progress requests are unsuitable: since 3.4.38, 3.5.22 and 3.6.2 they go unanswered while the
+ * watch starts after the newest change, and in older versions the reported revision ran ahead of the delivered events.
  */
 import type { ServiceError } from '@grpc/grpc-js';
 import { type KeyRange, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
@@ -14,9 +15,9 @@ import type { EndpointSet } from './endpoint-set.ts';
 import type { KeySpace } from './key-space.ts';
 import { WATCH, type WatchMessage, type WatchResponse } from './watch-messages.ts';
 
-const OPEN_MS = 5_000; // All members together.
+const OPEN_MS = 5_000; // Total across all members.
 const LIFE_EVERY_MS = 1_000;
-const SILENCE_MS = 5_000; // A member under load answers late; three elections fit.
+const SILENCE_MS = 5_000; // A loaded member responds late. This allows for three elections.
 
 type OnChanges = (changes: readonly WatchChange[], revision: bigint) => void;
 
@@ -45,7 +46,7 @@ export class EtcdWatch implements Watch {
         else resolve();
       };
     });
-    this.done.catch(() => {}); // Its owner may look later.
+    this.done.catch(() => {}); // The caller may attach its handler later.
     const create: WatchMessage = { type: 'create', ...keys.range(request) };
     endpoints
       .attempt({ timeoutMs: OPEN_MS, kind: 'read' }, (endpoint, timeoutMs) =>
@@ -58,7 +59,7 @@ export class EtcdWatch implements Watch {
     this.#end();
   }
 
-  /** Resolves when the watch stands; from then on every failure ends it. */
+  /** Resolves when the watch is established. After that, any failure ends it. */
   async #open(endpoint: Endpoint, create: WatchMessage, timeoutMs: number): Promise<void> {
     const stream = await endpoint.stream(WATCH.path);
     if (this.#ended) {
@@ -101,7 +102,7 @@ export class EtcdWatch implements Watch {
     }
   }
 
-  /** Reports silence as a failure: before the watch stands after `openMs`, later after SILENCE_MS. */
+  /** Reports silence as a failure: after `openMs` until the watch is established, then after SILENCE_MS. */
   #watchLife(endpoint: Endpoint, stream: Stream, openMs: number, fail: (error: Error) => void) {
     let lastMs = performance.now();
     let timeoutMs = openMs;
@@ -143,13 +144,13 @@ async function saysSomething(endpoint: Endpoint): Promise<boolean> {
     await endpoint.unary(STATUS, null, { timeoutMs: SILENCE_MS, leaderless: true });
     return true;
   } catch (error) {
-    return !(error instanceof QuorumError) || error.code === 'denied'; // A refusal is an answer, too.
+    return !(error instanceof QuorumError) || error.code === 'denied'; // A rejection also proves that the member is alive.
   }
 }
 
 function cancelOf({ compactRevision, cancelReason }: WatchResponse): QuorumError {
   if (compactRevision !== 0n)
-    return new QuorumError('compacted', `changes before revision ${compactRevision} are forgotten`);
+    return new QuorumError('compacted', `changes before revision ${compactRevision} have been compacted`);
   const denied = /permission denied|user name is empty/.test(cancelReason);
   return new QuorumError(denied ? 'denied' : 'unavailable', cancelReason || 'the watch was cancelled');
 }

@@ -1,9 +1,9 @@
 /**
- * Who may do what in our own etcd: an administrator for each voter, one user for each gateway, known by the common name of
- * its client certificate, with as little as it needs. No certificate names etcd's own `root`.
+ * Access control in the managed etcd: an administrator for each voter and a least-privilege user for each gateway,
+ * identified by the common name of the client certificate. No certificate is issued for etcd's `root`.
  *
- * etcd's permission to write includes deleting, and before 3.5 a nested transaction passes it by: what protects the log
- * is its chain and its signatures. All steps may be done again.
+ * etcd's write permission includes deletion, and before 3.5 a nested transaction bypasses it, so the log relies on its
+ * hash chain and signatures for protection. All steps are idempotent.
  */
 import type { Permission } from './auth-messages.ts';
 import {
@@ -18,15 +18,15 @@ import {
 import { EtcdRefusal } from './call-failure.ts';
 import type { EtcdAdministration } from './etcd-administration.ts';
 
-/** etcd's name for the user and the role that may do all; common name of the supervisor's client certificate. */
+/** etcd's name for the superuser and its role. */
 export const ROOT_USER = 'root';
 
-/** What all gateways write: the log, its payloads and checkpoints, the vault, claims and locks, tokens that are used up. */
+/** Keys that all gateways write: the log with its payloads and checkpoints, the vault, claims, locks and used tokens. */
 const SHARED = ['events/', 'blob/', 'checkpoint/', 'vault/', 'spool/', 'lock/', 'token/'];
-/** What each gateway writes of itself. */
+/** Keys that each gateway writes only for itself. */
 const OWN = ['ack/', 'node/', 'alive/'];
 
-/** `prefix` as given to EtcdQuorum; `node` the gateway's id. */
+/** `prefix` is the one given to EtcdQuorum, and `node` is the gateway's id. */
 export function gatewayPermissions(prefix: string, node: string): Permission[] {
   return [
     { access: 'read', ...folder(prefix) },
@@ -36,15 +36,15 @@ export function gatewayPermissions(prefix: string, node: string): Permission[] {
   ];
 }
 
-/** `/` is followed by `0`. */
+/** `0` is the character after `/`. */
 const folder = (path: string): { key: string; end: string } => ({ key: path, end: `${path.slice(0, -1)}0` });
 
-/** A user with all rights for each voter, so that the one of a removed gateway can be taken. */
+/** Each voter has its own superuser, so that access can be revoked when the gateway is removed. */
 export const administratorOf = (node: string): string => `${ROOT_USER}-${node}`;
 
 /**
- * After it only certificates of known users are let in; the caller's own must be one with all rights: root's, or that of
- * `node` as an administrator.
+ * Enables authentication, after which only certificates of known users are accepted. The caller's certificate must have
+ * full rights, as root or as the administrator of `node`.
  */
 export async function enableAccess(administration: EtcdAdministration, node?: string): Promise<void> {
   await unlessExists(administration.change(ROLE_ADD, { name: ROOT_USER }));
@@ -54,7 +54,7 @@ export async function enableAccess(administration: EtcdAdministration, node?: st
   await administration.change(AUTH_ENABLE, null);
 }
 
-/** `node`: the common name of its client certificate, too. */
+/** `node` is also the common name of the gateway's client certificate. */
 export async function admitGateway(
   administration: EtcdAdministration,
   prefix: string,

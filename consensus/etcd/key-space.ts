@@ -1,4 +1,4 @@
-/** The cluster's own keys among all that an etcd may hold: every key gets the prefix on the way there and loses it on the way back. */
+/** Confines the cluster to its own keys in a shared etcd: adds the prefix to requests and strips it from responses. */
 import type {
   Compare,
   KeyRange,
@@ -12,7 +12,7 @@ import type {
 export class KeySpace {
   readonly prefix: string;
 
-  /** e.g. `/sealgate/<clusterId>/`; not empty, or an `end` could mean all keys of the server. */
+  /** For example `/sealgate/<clusterId>/`. Must not be empty, or a range could cover all keys on the server. */
   constructor(prefix: string) {
     if (prefix === '') throw new RangeError('the prefix of the keys is empty');
     this.prefix = prefix;
@@ -31,7 +31,7 @@ export class KeySpace {
   }
 
   own(value: KeyValue): KeyValue {
-    if (!value.key.startsWith(this.prefix)) throw new Error('etcd answered with a key of another prefix');
+    if (!value.key.startsWith(this.prefix)) throw new Error('etcd returned a key outside the prefix');
     return { ...value, key: value.key.slice(this.prefix.length) };
   }
 

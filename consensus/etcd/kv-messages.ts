@@ -1,8 +1,8 @@
 /**
- * Messages of etcd's key-value service (etcdserverpb.KV, mvccpb), the part that we use. Keys are whole, prefix included.
+ * The subset of etcd's key-value messages (etcdserverpb.KV, mvccpb) that we use. Keys include the prefix.
  *
- * Field and enum numbers are etcd's public interface; `test/unit/consensus/etcd/golden-messages.test.ts` holds every message
- * to its octets.
+ * Field and enum numbers are part of etcd's public interface. `test/unit/consensus/etcd/golden-messages.test.ts` checks
+ * the encoding of every message.
  */
 import type {
   Compare,
@@ -64,7 +64,7 @@ export const TXN: Method<Txn, TxnResponse> = {
   decode: readTxn,
 };
 
-/** `physical`: answered when the space inside the file is free, so that a defragmentation finds it. */
+/** Sets `physical`, so that etcd responds only once the space is free and a defragmentation can reclaim it. */
 export const COMPACT: Method<{ readonly revision: bigint }, ResponseHeader> = {
   path: '/etcdserverpb.KV/Compact',
   encode: ({ revision }) => encode([integer(1, revision), flag(2, true)]),

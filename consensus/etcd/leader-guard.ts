@@ -1,32 +1,32 @@
 /**
- * Gives a change up as soon as the leader that it went to is known to be gone. A dying leader takes proposals with it
- * without a word, and etcd tells only after 7 s: the caller would wait out its whole time limit while the next leader
- * has been ready for long. What is given up is `unclear`, as it would be at the limit.
+ * Abandons a write as soon as the leader it was sent to is known to be gone. A failing leader drops proposals silently
+ * and etcd reports this only after 7 s, so the caller would wait for its full timeout although a new leader has long
+ * been elected. An abandoned write is `unclear`, as it would be after a timeout.
  */
 import { QuorumError } from '../key-value-quorum.ts';
 import type { MemberStatus } from './cluster-messages.ts';
 import { STATUS } from './cluster-messages.ts';
 import type { Endpoint } from './endpoint.ts';
 
-/** A commit is done by then, even between continents. */
+/** A commit normally completes by then, even between continents. */
 const ASK_AFTER_MS = 300;
 const ASK_EVERY_MS = 150;
-/** A member answers this from memory; one that does not, answers nothing. */
+/** Status is served from memory, so a member that misses this timeout is unresponsive. */
 const STATUS_MS = 1_500;
-/** What was heard longer ago says nothing of the leader that a change goes to. */
+/** A term observed longer ago than this may not be that of the leader receiving the write. */
 const FRESH_MS = 1_000;
 
 export class LeaderGuard {
   #term = 0n;
   #heardMs = Number.NEGATIVE_INFINITY;
 
-  /** The raft term of any answer. */
+  /** Records the Raft term of a response. */
   note(term: bigint): void {
     this.#heardMs = performance.now();
     if (term > this.#term) this.#term = term;
   }
 
-  /** Runs the call with a signal that is aborted when it can be given up, or by the caller's own. */
+  /** Runs the call with a signal that aborts when the leader is gone or the caller's signal aborts. */
   async guard<R>(
     endpoint: Endpoint,
     signal: AbortSignal | undefined,
@@ -39,7 +39,7 @@ export class LeaderGuard {
     const ask = async (term: bigint | null): Promise<void> => {
       const status = await statusOf(endpoint);
       if (done) return;
-      if (status === 'denied') return; // An external etcd may refuse the question; the time limit stays.
+      if (status === 'denied') return; // An external etcd may deny status requests. The timeout still applies.
       const isGone = !status || status.leader === 0n || (term !== null && status.raftTerm > term);
       if (isGone) over.abort();
       else timer = setTimeout(() => void ask(status.raftTerm), ASK_EVERY_MS);
@@ -49,7 +49,7 @@ export class LeaderGuard {
       return await call(signal ? AbortSignal.any([signal, over.signal]) : over.signal);
     } catch (error) {
       if (!over.signal.aborted || !(error instanceof QuorumError)) throw error;
-      throw new QuorumError(error.code, 'given up: the leader that it went to is gone');
+      throw new QuorumError(error.code, 'abandoned: the leader it was sent to is gone');
     } finally {
       done = true;
       clearTimeout(timer);

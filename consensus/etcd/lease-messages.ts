@@ -1,4 +1,4 @@
-/** Messages of etcd's lease service (etcdserverpb.Lease), the part that we use. */
+/** The subset of etcd's lease messages (etcdserverpb.Lease) that we use. */
 import { type Method, type ResponseHeader, readHeaderOnly } from './method.ts';
 import { encode, FieldReader, integer } from './protobuf.ts';
 
@@ -21,7 +21,7 @@ export const LEASE_REVOKE: Method<{ readonly id: bigint }, ResponseHeader> = {
   decode: readHeaderOnly,
 };
 
-/** A stream in both directions; we send one request on each. */
+/** A bidirectional stream. We send one request per stream. */
 export const LEASE_KEEP_ALIVE: Method<{ readonly id: bigint }, LeaseResponse> = {
   path: '/etcdserverpb.Lease/LeaseKeepAlive',
   encode: ({ id }) => encode([integer(1, id)]),

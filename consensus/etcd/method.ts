@@ -1,4 +1,4 @@
-/** One remote procedure of etcd: where it is called, how its messages are written and read. */
+/** An etcd RPC method: its path and the codecs for its request and response. */
 import { FieldReader } from './protobuf.ts';
 
 export interface Method<Request, Response> {
@@ -8,7 +8,7 @@ export interface Method<Request, Response> {
   decode(bytes: Uint8Array): Response;
 }
 
-/** Field 1 of every response. Revision 0n: the procedure has nothing to do with keys. */
+/** Field 1 of every response. The revision is 0n for methods that do not involve keys. */
 export interface ResponseHeader {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -31,7 +31,7 @@ export function readHeader(reader: FieldReader): ResponseHeader {
   return { clusterId, memberId, revision, raftTerm };
 }
 
-/** For procedures whose answer says no more than that it was done. */
+/** For methods whose response has only a header. */
 export function readHeaderOnly(bytes: Uint8Array): ResponseHeader {
   const reader = new FieldReader(bytes);
   let header = NO_HEADER;

@@ -1,8 +1,8 @@
 /**
- * The wire format of Protocol Buffers, as far as etcd's messages need it: varints, octets, nested messages.
+ * The parts of the Protocol Buffers wire format that etcd's messages need: varints, bytes and nested messages.
  *
- * Own code, because a general library drops a misspelt field without a word and writes an unknown enum name as 0, and
- * because int64 is bigint here. Messages are described as a tree of known sizes and copied once, as in `der-writer.ts`.
+ * Hand-written because general libraries silently drop a misspelt field and encode an unknown enum name as 0, and
+ * because we need int64 as bigint. A message is built as a tree of known sizes and copied once, as in `der-writer.ts`.
  */
 const VARINT = 0;
 const FIXED64 = 1;
@@ -18,7 +18,7 @@ interface Node {
   readonly content: bigint | Uint8Array | readonly Field[];
 }
 
-/** Null: a field of its default value, which is not written (proto3). */
+/** Null for a field with its default value, which proto3 omits. */
 export type Field = Node | null;
 
 export type MessageFields = readonly Field[];
@@ -42,7 +42,7 @@ export const bytes = (number: number, value: Uint8Array): Field =>
 
 export const text = (number: number, value: string): Field => bytes(number, Buffer.from(value, 'utf8'));
 
-/** Written even when it is empty: a message that is there differs from one that is not. */
+/** Written even if empty, because an empty message differs from an absent one. */
 export function message(number: number, fields: MessageFields): Field {
   return delimited(number, contentBytes(fields), fields);
 }
@@ -98,7 +98,7 @@ function writeVarint(target: Buffer, start: number, value: number | bigint): num
   return at;
 }
 
-/** Octets that are no message: a bug on one of the two sides, or a foreign server. */
+/** A malformed message: either side has a bug, or the server is not etcd. */
 export class ProtobufError extends Error {
   constructor(message: string) {
     super(message);
@@ -107,8 +107,8 @@ export class ProtobufError extends Error {
 }
 
 /**
- * Reads a message field by field: `while (reader.next()) switch (reader.number) …`.
- * A field whose value is not read is passed over, so newer servers may send more than we know.
+ * Reads a message field by field: `while (reader.next()) switch (reader.number) …`. Fields that are not read are
+ * skipped, so newer servers may send fields we do not know.
  */
 export class FieldReader {
   number = 0;
@@ -188,7 +188,7 @@ export class FieldReader {
   }
 
   #varint(): bigint {
-    // Up to seven octets fit a number exactly; revisions and lengths are that short, lease and member ids are not.
+    // Up to seven bytes fit a number exactly. Revisions and lengths are that short; lease and member ids are not.
     let low = 0;
     let scale = 1;
     let high = 0n;

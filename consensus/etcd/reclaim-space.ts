@@ -1,22 +1,22 @@
 /**
- * Makes room in etcd after the trimmer has deleted events, and takes the alarm back that a full quota raised:
- * compaction, defragmentation of one member after the other with the leader last, alarms by member.
+ * Reclaims space in etcd after the trimmer has deleted events, and clears the NOSPACE alarm. It compacts, defragments
+ * the members one at a time with the leader last, then disarms each member's alarm.
  *
- * With the alarm standing etcd still deletes and compacts, but grants no lease: whoever deletes needs no lock for it.
+ * While the alarm is active etcd still deletes and compacts but grants no leases, so deleting must not require a lock.
  */
 import type { EtcdAdministration } from './etcd-administration.ts';
 
 export interface Reclaimed {
-  /** Sum over the members that were defragmented, octets. */
+  /** Total over the members that were defragmented. */
   readonly beforeBytes: number;
   readonly afterBytes: number;
-  /** Alarms taken back. */
+  /** Number of alarms cleared. */
   readonly disarmed: number;
-  /** `host:port` of members that did not answer and keep their size. */
+  /** `host:port` of members that did not respond and were not defragmented. */
   readonly left: readonly string[];
 }
 
-/** `addresses`: `host:port` of all members. `quotaBytes` as they were started with. */
+/** `addresses` lists all members as `host:port`. `quotaBytes` is the quota they were started with. */
 export async function reclaimSpace(
   administration: EtcdAdministration,
   addresses: readonly string[],

@@ -1,8 +1,8 @@
 /**
- * Which etcd versions may be run, and why not. Pure.
+ * Decides which etcd versions may be run. Pure.
  *
- * Refused is what is known to lose or corrupt data, or what lacks what we call; warned of is what its makers no longer
- * mend, or have mended since.
+ * A version is refused if it is known to lose or corrupt data, or lacks an API that we call. It causes a warning if it
+ * is no longer maintained or has known fixes available.
  */
 export interface EtcdVersion {
   readonly major: number;
@@ -18,7 +18,7 @@ const FINE: VersionVerdict = { verdict: 'fine' };
 const refused = (reason: string): VersionVerdict => ({ verdict: 'refused', reason });
 const warned = (reason: string): VersionVerdict => ({ verdict: 'warned', reason });
 
-/** The makers' own minimum for production: below, members could diverge after a crash. */
+/** The upstream minimum for production. In older releases members could diverge after a crash. */
 const PATCH_MIN_3_4 = 22;
 /** 3.5.0 to 3.5.2 corrupt data after a crash under load; 3.5.3 to 3.5.5 still can through authentication and defragmentation. */
 const PATCH_MIN_3_5 = 6;
@@ -28,10 +28,10 @@ const PATCH_RECOMMENDED = new Map([
   [6, 14],
   [7, 1],
 ]);
-/** Before it, a member that was removed can come back, and a promotion of a learner can be forgotten (3.6 refuses such data). */
+/** In older releases a removed member can reappear and a learner's promotion can be lost. 3.6 rejects such data. */
 const PATCH_BEFORE_3_6 = 26;
 
-/** From the output of `etcd --version`, or a version alone (`3.5.33`); null when there is none in it. */
+/** Parses the output of `etcd --version` or a bare version (`3.5.33`). Returns null if it contains none. */
 export function readEtcdVersion(output: string): EtcdVersion | null {
   const found = /^(?:etcd Version: *v?)?(\d{1,4})\.(\d{1,4})\.(\d{1,4})(?:[-+\s]|$)/m.exec(output);
   if (!found) return null;
@@ -48,23 +48,23 @@ export function checkVersion(version: EtcdVersion): VersionVerdict {
     return refused(`${label} is not supported: learners and their promotion need 3.4 or later`);
   if (minor === 4) {
     if (patch < PATCH_MIN_3_4)
-      return refused(`${label} can lose data: its makers' minimum is 3.4.${PATCH_MIN_3_4}`);
+      return refused(`${label} can lose data: the upstream minimum is 3.4.${PATCH_MIN_3_4}`);
     return warned(
-      `${label} gets no fixes any more; its access control can be bypassed: install 3.5.${PATCH_RECOMMENDED.get(5)} or later`,
+      `${label} is no longer maintained; its access control can be bypassed: install 3.5.${PATCH_RECOMMENDED.get(5)} or later`,
     );
   }
   if (minor === 5 && patch < PATCH_MIN_3_5)
-    return refused(`${label} can corrupt data: its makers' minimum is 3.5.${PATCH_MIN_3_5}`);
+    return refused(`${label} can corrupt data: the upstream minimum is 3.5.${PATCH_MIN_3_5}`);
   const recommended = PATCH_RECOMMENDED.get(minor);
-  if (recommended === undefined) return warned(`${label} is newer than what was tested here`);
+  if (recommended === undefined) return warned(`${label} is newer than the tested versions`);
   if (patch < recommended) return warned(`${label} lacks fixes of 3.${minor}.${recommended}`);
   return FINE;
 }
 
-/** From what a member's data was last written by, to what shall run on it now. */
+/** `from` is the version that last wrote the member's data, and `to` is the version about to run on it. */
 export function checkUpgrade(from: EtcdVersion, to: EtcdVersion): VersionVerdict {
   const label = `${writeEtcdVersion(from)} to ${writeEtcdVersion(to)}`;
-  if (from.major !== to.major) return refused(`${label}: no way between major versions`);
+  if (from.major !== to.major) return refused(`${label}: cannot change the major version`);
   if (to.minor < from.minor) return refused(`${label}: the older version does not read the newer one's data`);
   if (to.minor > from.minor + 1) return refused(`${label}: one minor version at a time`);
   if (from.minor === 5 && to.minor === 6 && from.patch < PATCH_BEFORE_3_6)

@@ -1,4 +1,4 @@
-/** Messages of etcd's watch stream (etcdserverpb.Watch, mvccpb.Event), the part that we use. */
+/** The subset of etcd's watch messages (etcdserverpb.Watch, mvccpb.Event) that we use. */
 import type { KeyValue, WatchChange } from '../key-value-quorum.ts';
 import { readKeyValue } from './kv-messages.ts';
 import { HEADER_FIELD, type Method, NO_HEADER, readHeader } from './method.ts';
@@ -12,11 +12,11 @@ export interface WatchMessage {
 }
 
 export interface WatchResponse {
-  /** Of the store, perhaps ahead of what this watch was told. */
+  /** The store's revision, which may be ahead of the changes delivered to this watch. */
   readonly revision: bigint;
   readonly created: boolean;
   readonly canceled: boolean;
-  /** Other than 0n: the watch wanted something older than this. */
+  /** Non-zero if the watch requested a revision older than this one. */
   readonly compactRevision: bigint;
   readonly cancelReason: string;
   readonly changes: readonly WatchChange[];
@@ -25,7 +25,7 @@ export interface WatchResponse {
 export const WATCH: Method<WatchMessage, WatchResponse> = {
   path: '/etcdserverpb.Watch/Watch',
   encode: ({ key, end, from }) => {
-    // prev_kv, and fragments so that no single answer outgrows what a request may hold.
+    // Sets prev_kv, and fragment so that no response exceeds the request size limit.
     return encode([
       message(1, [text(1, key), text(2, end ?? ''), integer(3, from ?? 0n), flag(6, true), flag(8, true)]),
     ]);

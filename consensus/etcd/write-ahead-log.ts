@@ -1,12 +1,14 @@
 /**
- * The end of an etcd member's write-ahead log: how far it counts as committed, and the record that makes it so to its last
- * entry. A member that dies learns a moment late, or never, that its last entries were committed; alone by force, it drops
- * those. On a copy that is only read they are kept: what they hold is judged elsewhere.
+ * Reads the commit index from an etcd member's write-ahead log and builds a record that marks all entries as committed.
+ * A failing member may never learn that its last entries were committed, and drops them when forced into a new cluster.
+ * On a read-only copy we keep them; their contents are validated elsewhere.
  *
- *   segment  {frame}*, then zeros          frame   u64 LE, its low 56 bits: length; its top octet: 0x80 | padding | record | 0…
- *   record   1 type, 2 crc, 3 data         crc     CRC-32C over the data of all records so far, from segment to segment
+ *   segment  {frame}*, then zeros
+ *   frame    u64 LE (low 56 bits: length; top byte: 0x80 | padding), record, zero padding
+ *   record   1 type, 2 crc, 3 data
+ *   crc      CRC-32C over the data of all records so far, continued across segments
  *
- * See: etcd server/storage/wal (doc.go, walpb/record.proto), raftpb HardState and Entry; the same from 3.0 to 3.6.
+ * See: etcd server/storage/wal (doc.go, walpb/record.proto), raftpb HardState and Entry; unchanged from 3.0 to 3.6.
  */
 import { crc32c } from '../leveldb/crc32c.ts';
 import { bytes, chosenInteger, encode, FieldReader, ProtobufError } from './protobuf.ts';
@@ -25,14 +27,14 @@ interface State {
 }
 
 export interface CommitOfAll {
-  /** Where to write, the rest of the segment cut off. */
+  /** Where to write the record. The rest of the segment is truncated. */
   readonly offset: number;
   readonly octets: Uint8Array;
   /** Entries that were not known to be committed. */
   readonly entries: bigint;
 }
 
-/** `segment`: the newest one, whole. Null when all its entries are committed, or it cannot be read as one. */
+/** Takes the whole newest segment. Returns null if all its entries are committed or it cannot be parsed. */
 export function commitOfAll(segment: Buffer): CommitOfAll | null {
   let state: State | null = null;
   let last = 0n;
@@ -42,10 +44,10 @@ export function commitOfAll(segment: Buffer): CommitOfAll | null {
     if (type === CRC) sum = crc;
     else {
       const next = crc32c(data, 0, data.length, sum);
-      if (next !== crc) break; // Torn: etcd cuts it off, too.
+      if (next !== crc) break; // A torn write, which etcd truncates too.
       sum = next;
       if (type === STATE) state = stateOf(data);
-      else if (type === ENTRY) last = indexOf(data); // One that is written again takes those behind it away.
+      else if (type === ENTRY) last = indexOf(data); // Rewriting an entry discards all later ones.
     }
     offset = end;
   }
@@ -61,14 +63,14 @@ export function commitOfAll(segment: Buffer): CommitOfAll | null {
 }
 
 interface WalRecord {
-  /** Offset behind it. */
+  /** Offset just past the record. */
   readonly end: number;
   readonly type: bigint;
   readonly crc: number;
   readonly data: Uint8Array;
 }
 
-/** As far as they are whole. */
+/** Stops at the first incomplete record. */
 function* recordsOf(segment: Buffer): Generator<WalRecord> {
   for (let at = 0; at + FRAME_BYTES <= segment.length; ) {
     const frame = segment.readBigUInt64LE(at);

@@ -1,10 +1,10 @@
-/** Checks all table files that a LevelDB uses, running or not; the sums of table.ts and the list of manifest.ts. */
+/** Verifies the checksums (table.ts) of all live table files (manifest.ts) of a LevelDB, whether it is open or not. */
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { tablesInUse } from './manifest.ts';
 import { tableProblem } from './table.ts';
 
-/** What is wrong with the first bad file, with its name; empty when all are whole. `rest` as for the scrub. */
+/** Describes the first damaged file; empty if all are intact. `throttle` is awaited after each file, as in the scrub. */
 export async function tablesProblem(
   folder: string,
   rest: (tookMs: number) => Promise<void> = async () => {},
@@ -33,13 +33,13 @@ async function fileProblem(folder: string, name: string): Promise<string> {
   }
 }
 
-/** How much a check would have to read. */
+/** Total size of the tables that a check would read. */
 export async function tablesBytes(folder: string): Promise<number> {
   let names: string[];
   try {
     names = (await tablesInUse(folder)) ?? [];
   } catch (error) {
-    if (error instanceof RangeError) return 0; // The check says so itself.
+    if (error instanceof RangeError) return 0; // The check itself will report it.
     throw error;
   }
   const sizes = names.map((name) =>

@@ -1,7 +1,7 @@
 /**
- * CRC-32C (Castagnoli; RFC 3720 §12.1), the checksum of LevelDB's files, and the masking LevelDB stores it under.
+ * CRC-32C (Castagnoli; RFC 3720 §12.1), the checksum of LevelDB's files, and LevelDB's masked form of it.
  *
- * Eight tables, eight octets a step: node:zlib has only the other polynomial.
+ * Implemented with slicing-by-8, because node:zlib offers only the other polynomial.
  */
 const POLYNOMIAL = 0x82f63b78;
 const MASK = 0xa282ead8;
@@ -23,7 +23,7 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
   ...[Int32Array, Int32Array, Int32Array, Int32Array],
 ];
 
-/** Of octets [from, to), as an unsigned number; `before`: that of the octets in front of them. */
+/** The unsigned checksum of bytes [from, to). `before` is the checksum of the preceding data. */
 export function crc32c(bytes: Uint8Array, from = 0, to: number = bytes.length, before = 0): number {
   let crc = ~before;
   let at = from;
@@ -43,7 +43,7 @@ export function crc32c(bytes: Uint8Array, from = 0, to: number = bytes.length, b
   return ~crc >>> 0;
 }
 
-/** As LevelDB stores it, since a CRC of octets that hold their own CRC says little. */
+/** LevelDB stores CRCs masked, because a CRC over data that contains its own CRC is weak. */
 export function maskedCrc32c(bytes: Uint8Array, from: number, to: number): number {
   const crc = crc32c(bytes, from, to);
   return (((crc >>> 15) | (crc << 17)) + MASK) >>> 0;

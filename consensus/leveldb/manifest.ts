@@ -1,6 +1,6 @@
 /**
- * Which table files a LevelDB holds (LevelDB's `impl` and `log_format` documents): the sum of all edits in the file that
- * `CURRENT` names. Other table files are left-overs of an interrupted compaction and nobody's concern.
+ * Lists a LevelDB's live table files by applying all edits in the manifest that `CURRENT` names (see LevelDB's `impl`
+ * and `log_format` documents). Other table files are leftovers of an interrupted compaction and are ignored.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ const RECORD = { full: 1, first: 2, last: 4 };
 const TAG = { comparator: 1, compactPointer: 5, deletedFile: 6, newFile: 7 };
 const NUMBER_TAGS: readonly number[] = [2, 3, 4, 9]; // Log number, next file, last sequence, previous log.
 
-/** File names of the tables in use; null when there is no database yet. Throws RangeError when the manifest is wrong. */
+/** Names of the live table files; null if there is no database yet. Throws RangeError if the manifest is damaged. */
 export async function tablesInUse(folder: string): Promise<string[] | null> {
   const current = await readIfThere(join(folder, 'CURRENT'));
   if (!current) return null;
@@ -46,8 +46,9 @@ function recordsOf(file: Buffer): Buffer[] {
     }
     const type = file[at + 6]!;
     const end = at + HEADER_BYTES + file.readUInt16LE(at + 4);
-    if (end > file.length) break; // Being written, or cut off while it was.
-    if (maskedCrc32c(file, at + 6, end) !== file.readUInt32LE(at)) throw new RangeError('manifest: sum');
+    if (end > file.length) break; // The record is still being written, or its write was interrupted.
+    if (maskedCrc32c(file, at + 6, end) !== file.readUInt32LE(at))
+      throw new RangeError('manifest: checksum mismatch');
     parts.push(file.subarray(at + HEADER_BYTES, end));
     if (type === RECORD.full || type === RECORD.last) {
       records.push(Buffer.concat(parts));
@@ -66,7 +67,7 @@ function applyEdit(edit: Buffer, live: Set<number>): void {
     return value;
   };
   const skipText = (): void => {
-    const length = number(); // Read first: it moves `at`.
+    const length = number(); // Read the length first, because that advances `at`.
     at += length;
   };
   while (at < edit.length) {

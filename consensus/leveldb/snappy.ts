@@ -1,8 +1,8 @@
 /** Snappy decompression (google/snappy, format_description.txt), for LevelDB's index blocks. Throws RangeError. */
 
-const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024; // Far above any block; a wrong length must not take the memory.
+const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024; // Far larger than any block. Stops a corrupt length from exhausting memory.
 
-/** A LEB128 number and where it ends. */
+/** Reads a LEB128 number. Returns it with the offset just past it. */
 export function readVarint(bytes: Uint8Array, at: number): [number, number] {
   let value = 0;
   for (let shift = 0; shift < 49; shift += 7) {
@@ -11,7 +11,7 @@ export function readVarint(bytes: Uint8Array, at: number): [number, number] {
     value += (byte & 0x7f) * 2 ** shift;
     if (byte < 0x80) return [value, at];
   }
-  throw new RangeError('a number without an end');
+  throw new RangeError('unterminated varint');
 }
 
 export function uncompressSnappy(data: Uint8Array): Uint8Array {
@@ -36,7 +36,7 @@ export function uncompressSnappy(data: Uint8Array): Uint8Array {
     for (let i = 0; i < width; i++) offset += data[at + i]! * 2 ** (8 * i);
     at += width;
     if (!(offset > 0 && offset <= filled) || filled + bytes > length) throw new RangeError('snappy: copy');
-    for (let i = 0; i < bytes; i++, filled++) out[filled] = out[filled - offset]!; // May overlap itself.
+    for (let i = 0; i < bytes; i++, filled++) out[filled] = out[filled - offset]!; // Source and destination may overlap.
   }
   if (filled !== length) throw new RangeError('snappy: too short');
   return out;

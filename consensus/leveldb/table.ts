@@ -1,14 +1,14 @@
 /**
- * Checks the sums of a LevelDB table file (LevelDB's document `table_format`): every block, and that blocks, filter, indexes and
- * footer fill the file without a gap.
+ * Verifies a LevelDB table file (see LevelDB's `table_format` document): the checksum of every block, and that data
+ * blocks, filter, indexes and footer fill the file without gaps.
  *
- * LevelDB as classic-level opens it does not do this when reading: a flipped octet in a table would be given out, copied
- * under a new sum by the next compaction, or end the process in an assertion.
+ * As opened by classic-level, LevelDB does not verify checksums on read. A corrupt byte would be returned as data, be
+ * copied under a new checksum by the next compaction, or abort the process in an assertion.
  */
 import { maskedCrc32c } from './crc32c.ts';
 import { readVarint, uncompressSnappy } from './snappy.ts';
 
-const TRAILER_BYTES = 5; // Kind of compression and sum, behind each block.
+const TRAILER_BYTES = 5; // Compression type and checksum, after each block.
 const FOOTER_BYTES = 48;
 const HANDLES_BYTES = 40;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
@@ -19,7 +19,7 @@ interface Handle {
   readonly size: number;
 }
 
-/** What is wrong with it; empty when nothing is. */
+/** Describes the damage; empty if the table is intact. */
 export function tableProblem(file: Buffer): string {
   try {
     checkTable(file);
@@ -46,7 +46,7 @@ function checkTable(file: Buffer): void {
     checkSum(file, block);
     next = block.offset + block.size + TRAILER_BYTES;
   }
-  if (next !== footerAt) throw new RangeError(`octets between ${next} and the footer`);
+  if (next !== footerAt) throw new RangeError(`unexpected bytes between ${next} and the footer`);
 }
 
 function readHandle(bytes: Uint8Array, at: number): [Handle, number] {
@@ -59,7 +59,7 @@ function checkSum(file: Buffer, { offset, size }: Handle): void {
   const end = offset + size;
   if (end + TRAILER_BYTES > file.length) throw new RangeError(`block at ${offset} beyond the file`);
   if (maskedCrc32c(file, offset, end + 1) !== file.readUInt32LE(end + 1)) {
-    throw new RangeError(`block at ${offset} does not have its sum`);
+    throw new RangeError(`block at ${offset} has a wrong checksum`);
   }
 }
 
@@ -70,7 +70,7 @@ function blockAt(file: Buffer, handle: Handle): Uint8Array {
   return file[end] === SNAPPY ? uncompressSnappy(stored) : stored;
 }
 
-/** The values of a block; keys are shortened against the one before and of no use here. */
+/** The values of a block. The keys are prefix-compressed and not needed here. */
 function entriesOf(block: Uint8Array): Uint8Array[] {
   const view = new DataView(block.buffer, block.byteOffset, block.length);
   const restarts = view.getUint32(block.length - 4, true);

@@ -1,13 +1,13 @@
 /**
- * Tells the others how far this gateway's own log is on its disk: `ack/<node>`. The trimmer waits for it, and in a pair
- * the voter's appends do.
+ * Publishes how much of the log is durable on this gateway, as `ack/<node>`. The trimmer waits for it, and in a pair so
+ * do the voter's appends.
  */
 import type { LogClock } from '../checkpoints.ts';
 import type { Head } from '../event-log.ts';
 import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
 import { ackKey, encodeAck } from './quorum-keys.ts';
 
-const RENEW_MS = 3_600_000; // Unchanged, it still says that the gateway is there; seven days of silence count as gone.
+const RENEW_MS = 3_600_000; // An unchanged ack is rewritten as a sign of life. After seven days of silence a gateway counts as gone.
 
 export interface AckPorts {
   readonly quorum: KeyValueQuorum;
@@ -31,7 +31,7 @@ export class AckWriter {
     this.#ports = ports;
   }
 
-  /** Writes every `everyMs`, when there is news, until `close`. */
+  /** Writes any change every `everyMs` until `close`. */
   start(): void {
     const tick = (): void => {
       void this.write();
@@ -40,7 +40,7 @@ export class AckWriter {
     tick();
   }
 
-  /** Writes the head of now, when it is not yet known; one write at a time. */
+  /** Writes the current head unless it is already published. One write runs at a time. */
   write(): Promise<void> {
     this.#again = true;
     this.#running ??= this.#run().finally(() => {
@@ -71,7 +71,7 @@ export class AckWriter {
         this.#acked = position;
         this.#ackedMs = clock.elapsedMs();
       } catch (error) {
-        if (!(error instanceof QuorumError)) throw error; // The next tick tries again.
+        if (!(error instanceof QuorumError)) throw error; // The next tick retries.
       }
     }
   }

@@ -1,6 +1,7 @@
 /**
- * The one way of events into the gateway's own log: those that follow its head, each once, whoever brings them first,
- * the tail or the own append's answer. One write at a time, told to the key ring before the next one is looked at.
+ * The only path by which events enter the local log. It stores each event that follows the head exactly once, whether
+ * it arrives first from the tail or from our own append. Writes are serialised, and the key ring sees each before the
+ * next is examined.
  */
 import type { SealedEvent, StreamVersions } from '../event-group.ts';
 import type { StoredEvent } from '../event-log.ts';
@@ -20,20 +21,20 @@ export class Applier {
     this.#onStored = onStored;
   }
 
-  /** Verified events, contiguous. Durable here when resolved; rejects with the store's LogError. */
+  /** Takes verified, contiguous events. They are durable locally once resolved. Rejects with the store's LogError. */
   apply(events: readonly SealedEvent[]): Promise<void> {
     const done = this.#turn.then(() => this.#write(events));
     this.#turn = done.catch(() => {});
     return done;
   }
 
-  /** Resolves when what was given so far is stored, or refused. */
+  /** Resolves when all events submitted so far are stored or rejected. */
   async idle(): Promise<void> {
     await this.#turn;
   }
 
   async #write(events: readonly SealedEvent[]): Promise<void> {
-    // Mostly the watch has been quicker than the own append's answer, or the other way round.
+    // The watch and the response to our own append both deliver the same events, and the slower one ends here.
     if (events.every(({ event }) => event.position <= this.#store.head.position)) return;
     let fresh: readonly SealedEvent[] = [];
     try {
@@ -46,7 +47,7 @@ export class Applier {
         return fresh;
       });
     } catch (error) {
-      this.#versions.clear(); // They may hold what the failed write would have made true.
+      this.#versions.clear(); // The cache may hold versions from the failed write.
       throw error;
     }
     if (fresh.length > 0) this.#onStored(fresh.map(({ event }) => event));

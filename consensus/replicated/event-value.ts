@@ -1,12 +1,12 @@
 /**
- * An event as the quorum holds it: its record, or a short form when reason and payload are large, which then lie in a
- * blob beside it. What comes back is the record itself, octet by octet, or nothing.
+ * Encodes an event for the quorum: its whole record or, if reason and payload are large, a short form with the body in
+ * a separate blob. Decoding yields the exact original record or nothing.
  *
  *   u8 1 | record
  *   u8 2 | 32 SHA-256 of the body | u32 body length | record with empty reason and payload, real hash and signature
  *   body   u32 | event id | u32 | reason | u32 | payload
  *
- * The body names the event, so a blob belongs to one event and goes when that one is trimmed.
+ * The body contains the event id, so a blob belongs to one event and is deleted when that event is trimmed.
  */
 import { hash as digestOf } from 'node:crypto';
 import { decodeRecord, encodeCanonical, recordOf } from '../event-codec.ts';
@@ -15,18 +15,18 @@ import type { StoredEvent } from '../event-log.ts';
 import type { Operation } from '../key-value-quorum.ts';
 import { BLOBS } from './quorum-keys.ts';
 
-/** Bodies above go to a blob: 100 events must fit one transaction of 1 MiB, most are below a kilobyte. */
+/** Larger bodies go to a blob. 100 events must fit one 1 MiB transaction, and most are under a kilobyte. */
 export const INLINE_BODY_BYTES_MAX = 64 * 1024;
-/** Applied to a group that would be too large otherwise: then only its short forms count. */
+/** The lower limit for a group that would otherwise be too large for one transaction. */
 export const CROWDED_BODY_BYTES_MAX = 2 * 1024;
 const PIECE_BYTES = 512 * 1024;
-const BODY_BYTES_MAX = 2 * 1024 * 1024; // Payload and reason at their largest, with room.
+const BODY_BYTES_MAX = 2 * 1024 * 1024; // The maximum payload and reason, plus a margin.
 const WHOLE = 1;
 const SHORT = 2;
 const DIGEST_BYTES = 32;
 const SHORT_BYTES = 1 + DIGEST_BYTES + 4;
 
-/** Where the body of a short form is. */
+/** Identifies the blob that holds the body of a short form. */
 export interface BlobName {
   readonly sha256: string;
   readonly bytes: number;
@@ -55,7 +55,7 @@ export function bodyOf({ id, reason, payload }: Pick<StoredEvent, 'id' | 'reason
   );
 }
 
-/** Pieces of a body, the first one last: when that is there, all are. */
+/** Puts for a body's chunks. Chunk 0 comes last, so its presence implies that all are present. */
 export function blobPuts(body: Uint8Array): Extract<Operation, { type: 'put' }>[] {
   const sha256 = digestOf('sha256', body);
   const puts: Extract<Operation, { type: 'put' }>[] = [];
@@ -70,12 +70,12 @@ export function pieceKey({ sha256 }: Pick<BlobName, 'sha256'>, chunk: number): s
   return `${BLOBS}${sha256}/${chunk}`;
 }
 
-/** Keys of all pieces, in order. */
+/** Keys of all chunks, in order. */
 export function pieceKeys(blob: BlobName): string[] {
   return Array.from({ length: Math.ceil(blob.bytes / PIECE_BYTES) }, (_, n) => pieceKey(blob, n));
 }
 
-/** The blob that a value needs; null when it needs none, or is none of ours. */
+/** The blob that a value refers to; null if it has none or is malformed. */
 export function blobOf(value: Uint8Array): BlobName | null {
   if (value[0] !== SHORT || value.length <= SHORT_BYTES) return null;
   const data = Buffer.from(value.buffer, value.byteOffset, value.length);
@@ -84,7 +84,7 @@ export function blobOf(value: Uint8Array): BlobName | null {
   return { sha256: data.toString('hex', 1, 1 + DIGEST_BYTES), bytes };
 }
 
-/** The record of an event's value; `body` of its blob, when it needs one. Null when they do not fit together. */
+/** Reconstructs an event's record from its value and, for a short form, the blob's `body`. Returns null if they do not match. */
 export function recordOfValue(value: Uint8Array, body: Buffer | null): Buffer | null {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
   if (bytes[0] === WHOLE) return bytes.subarray(1);
@@ -102,7 +102,7 @@ export function recordOfValue(value: Uint8Array, body: Buffer | null): Buffer | 
   }
 }
 
-/** The hash that a value says its event has; unverified. Null when it is too short to have one. */
+/** The unverified event hash in a value; null if the value is too short. */
 export function hashOfValue(value: Uint8Array): Uint8Array | null {
   const sealBytes = DIGEST_BYTES + 64;
   return value.length <= sealBytes ? null : value.subarray(-sealBytes, -64);
@@ -113,7 +113,7 @@ function partsOf(body: Buffer): [Buffer, Buffer, Buffer] {
   for (let at = 0; parts.length < 3; ) {
     const from = at + 4;
     at = from + body.readUInt32BE(at);
-    if (at > body.length) throw new RangeError('a body that is cut off');
+    if (at > body.length) throw new RangeError('truncated body');
     parts.push(body.subarray(from, at));
   }
   return parts as [Buffer, Buffer, Buffer];

@@ -1,11 +1,11 @@
 /**
- * Leaves the others their turn: a gateway that has just appended while others append, too, waits a moment before the
- * next transaction; one that has lost tries again at once. Otherwise the quickest would starve the rest (measured
+ * Fairness between appending gateways. Under contention, a gateway that has just appended pauses before its next
+ * transaction, while one that lost the race retries immediately. Otherwise the fastest would starve the rest (measured:
  * 5,205 : 1,440 : 1,430 appends).
  */
-const RIVAL_MS = 250; // An event of another gateway within this means that it may want the next turn.
-const PAUSE_MS_MAX = 50; // Far more than a transaction takes at one site; between sites the others' turns take longer anyway.
-const ROUND_TRIP_SHARE = 0.2; // Of the newest measurement in the running mean.
+const RIVAL_MS = 250; // A gateway that appended within this time counts as a contender.
+const PAUSE_MS_MAX = 50; // Far longer than a transaction within one site. Between sites the other gateways need longer anyway.
+const ROUND_TRIP_SHARE = 0.2; // Weight of the newest sample in the moving average.
 
 export class FairTurns {
   readonly #node: string;
@@ -18,7 +18,7 @@ export class FairTurns {
     this.#random = random;
   }
 
-  /** To be told of every event that was stored. */
+  /** Must be called for every stored event. */
   note(node: string, elapsedMs: number): void {
     if (node !== this.#node) this.#lastSeen.set(node, elapsedMs);
   }
@@ -27,7 +27,7 @@ export class FairTurns {
     this.#roundTripMs += (tookMs - this.#roundTripMs) * ROUND_TRIP_SHARE;
   }
 
-  /** How long to leave the head to the others after an append of ours; 0 when nobody else appends. */
+  /** How long to pause after our own append; 0 without contention. */
   pauseMs(elapsedMs: number): number {
     let rivals = 0;
     for (const seenMs of this.#lastSeen.values()) if (elapsedMs - seenMs < RIVAL_MS) rivals += 1;

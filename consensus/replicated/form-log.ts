@@ -1,12 +1,12 @@
 /**
- * Begins a generation in an empty quorum: its record, and the head of the log that it goes on from. Events stay where
- * they are; who joins gets them from the other gateways.
+ * Starts a generation in an empty quorum by writing its metadata and the head that it continues from. Existing events
+ * are not copied; joining gateways fetch them from their peers.
  */
 import type { Head } from '../event-log.ts';
 import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
 import { decodeMeta, encodeHead, encodeMeta, FLOOR, HEAD, META, type Meta } from './quorum-keys.ts';
 
-/** Asked twice, done once. Rejects `fenced` when the quorum already holds another log or generation. */
+/** Idempotent. Rejects with `fenced` if the quorum already holds another log or generation. */
 export async function formLog(quorum: KeyValueQuorum, meta: Meta, head: Head): Promise<void> {
   const value = encodeHead(head);
   const { succeeded, results } = await quorum.txn({

@@ -1,6 +1,6 @@
 /**
- * A sealed group as transactions: blobs of large bodies first, each piece in one of its own, then all events and the
- * head in one. A blob that was taken away before its event came makes the append fail, by comparison.
+ * Turns a sealed group into transactions: one per chunk of each large body, then one for all events and the head. The
+ * last compares the blobs' revisions, so it fails if a blob was deleted in the meantime.
  */
 import type { SealedEvent } from '../event-group.ts';
 import type { CallOptions, Compare, KeyValueQuorum, Operation } from '../key-value-quorum.ts';
@@ -15,13 +15,13 @@ import {
 } from './event-value.ts';
 import { eventKey } from './quorum-keys.ts';
 
-const EVENTS_BYTES_MAX = 1024 * 1024; // etcd refuses requests over 1.5 MiB; keys and framing need room.
+const EVENTS_BYTES_MAX = 1024 * 1024; // etcd rejects requests over 1.5 MiB, and keys and framing need room too.
 
 export type Put = Extract<Operation, { type: 'put' }>;
 
 export interface GroupPuts {
   readonly events: readonly Put[];
-  /** Pieces of each large body, in the order in which they must be put. */
+  /** The chunks of each large body, in the order in which they must be written. */
   readonly blobs: readonly (readonly Put[])[];
 }
 
@@ -46,7 +46,7 @@ function isLarge({ event }: SealedEvent): boolean {
   return bodyBytes(event) > INLINE_BODY_BYTES_MAX;
 }
 
-/** Puts blobs that are not there yet; repeating it changes nothing. Remembers the revisions an append must compare. */
+/** Writes blobs idempotently and remembers the revisions that the append must compare. */
 export class BlobWriter {
   readonly #quorum: KeyValueQuorum;
   readonly #revisions = new Map<string, bigint>();
@@ -71,7 +71,7 @@ export class BlobWriter {
     return compares;
   }
 
-  /** They may be gone again, or are of no more use. */
+  /** Call when the blobs may have been deleted or are no longer needed. */
   forget(): void {
     this.#revisions.clear();
   }

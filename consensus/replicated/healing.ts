@@ -1,7 +1,7 @@
 /**
- * When a gateway's own log is damaged: what the head to reach is, where the missing events come from, and putting the
- * rebuilt log in place, at the start or while the gateway runs. Without anybody to ask, the log stays as it is: what is
- * whole is served, and `status` says what is wrong.
+ * Repairs a damaged local log, at startup or while running: determines the target head, fetches the missing events and
+ * swaps in the rebuilt log. If no source is reachable the log is left as it is: its intact part is served and `status`
+ * reports the damage.
  */
 import { join } from 'node:path';
 import { type Head, LogError, type Position } from '../event-log.ts';
@@ -25,7 +25,7 @@ export interface HealingPorts {
   readonly timeoutMs: number;
 }
 
-/** Opens the store, rebuilt when it was damaged and could be. Throws `log-damaged` when it cannot be opened at all. */
+/** Opens the store, rebuilding it if it is damaged and that is possible. Throws `log-damaged` if it cannot be opened at all. */
 export async function openHealed(ports: HealingPorts): Promise<LevelStore> {
   await finishRebuild(ports.store.folder);
   let store: LevelStore | null = null;
@@ -47,7 +47,7 @@ export async function openHealed(ports: HealingPorts): Promise<LevelStore> {
   return healed;
 }
 
-/** Rebuilds the damaged log of a running gateway; what was done, empty when nothing could be. */
+/** Rebuilds the damaged log of a running gateway. Returns a description of the repair, or an empty string if none was possible. */
 export async function heal(store: LevelStore, ports: HealingPorts): Promise<string> {
   const { damage } = store;
   if (!damage || damage.foreign) return '';
@@ -63,10 +63,10 @@ function repairNotice(problem: string, fetched: number): string {
   return `${problem}; the log was rebuilt, ${fetched} events came from other gateways`;
 }
 
-/** Count of the events that came from elsewhere; null when it could not be done. */
+/** Returns the number of events fetched from elsewhere, or null if the rebuild failed. */
 async function rebuilt(ports: HealingPorts, db: LevelDatabase | null): Promise<number | null> {
   try {
-    // LevelDB ends the process on some octets in its tables, so it does not read them when their sums are wrong.
+    // Some corrupt bytes make LevelDB abort the process, so it must not read tables with bad checksums.
     const isReadable = db !== null && (await tablesProblem(join(ports.store.folder, 'log'))) === '';
     const local = isReadable ? db : null;
     const goal = await knownHead(ports, local);
@@ -77,7 +77,7 @@ async function rebuilt(ports: HealingPorts, db: LevelDatabase | null): Promise<n
   }
 }
 
-/** The furthest head that this gateway is known to have had on disk; else the quorum's. */
+/** The latest head known to have been durable on this gateway, or else the quorum's head. */
 async function knownHead({ store, view }: HealingPorts, local: LevelDatabase | null): Promise<Head | null> {
   const file = (await readHeadFile(join(store.folder, 'head')))?.state ?? null;
   const stored = await local?.get(HEAD_KEY).catch(() => undefined);
@@ -88,7 +88,7 @@ async function knownHead({ store, view }: HealingPorts, local: LevelDatabase | n
   return view.head;
 }
 
-/** The quorum's part of the log, and below its floor the other gateways'. */
+/** Reads events from the quorum, and from other gateways for those below its floor. */
 function elsewhere({ quorum, peers, view, timeoutMs }: HealingPorts): PeerLog {
   const events = new QuorumEvents(quorum, view, timeoutMs);
   return {
@@ -114,11 +114,11 @@ function elsewhere({ quorum, peers, view, timeoutMs }: HealingPorts): PeerLog {
   };
 }
 
-/** A gateway that cannot be asked has nothing. */
+/** Treats an unreachable gateway as having no events. */
 async function* askable(peers: PeerLog, from: Position): AsyncGenerator<Uint8Array> {
   try {
     yield* peers.segments(from);
   } catch {
-    // Whatever went wrong there: how far it came decides.
+    // The cause does not matter. The caller checks how far it got.
   }
 }

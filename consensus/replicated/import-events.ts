@@ -1,7 +1,7 @@
 /**
- * Brings into a log to which nothing is appended now what others hold beyond it, before a new generation begins from it:
- * from the logs of other gateways, and from the engine that this gateway ran. What is stored has the place, the chain and
- * the signature that an event must have; whatever does not, and all behind it, stays out.
+ * Before a new generation starts from the local log, imports any later events from other gateways' logs and from this
+ * gateway's former etcd member. Nothing may be appended meanwhile. Each event's position, chain link and signature are
+ * verified, and the import stops at the first that fails.
  */
 import { SYSTEM_CLOCK } from '#consensus/checkpoints.ts';
 import { StreamVersions } from '#consensus/event-group.ts';
@@ -20,16 +20,19 @@ import { VaultMirror } from './vault-mirror.ts';
 export interface ImportPorts {
   readonly local: LevelEventLog;
   readonly clusterId: string;
-  /** Of the quorum that is read. */
+  /** Generation of the quorum being read. */
   readonly generation: number;
   readonly signer: Signer;
   readonly keys: KeyRing;
-  /** Told of events when they are on disk, before the next ones are judged: the key ring folds them here. */
+  /** Called once events are durable and before the next are verified, so that the key ring can apply them. */
   readonly onStored: OnStored;
   readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
 }
 
-/** Records that begin behind the own head. Rejects `log-damaged` on one without signature, and as the records do. */
+/**
+ * The records must start right after the local head. Rejects with `log-damaged` on an invalid signature, or with the
+ * source's error.
+ */
 export async function importRecords(ports: ImportPorts, records: AsyncIterable<Uint8Array>): Promise<void> {
   const store = levelReplicaStore(ports.local.files);
   const applier = new Applier(store, new StreamVersions(), ports.onStored);
@@ -40,8 +43,8 @@ export async function importRecords(ports: ImportPorts, records: AsyncIterable<U
 }
 
 /**
- * Events of the quorum beyond the own head, and its vault. Rejects with the reason why the own log does not reach the
- * quorum's head afterwards; what could be stored is.
+ * Imports the quorum's events beyond the local head, and its vault. If the local log does not reach the quorum's head,
+ * rejects with the reason and keeps what was stored.
  */
 export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuorum): Promise<void> {
   const { local, clusterId, signer, keys } = ports;
@@ -61,7 +64,7 @@ export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuoru
   });
   try {
     await replica.start();
-    // Behind the events: they say whose signatures the vault's entries may bear.
+    // After the events, which determine whose signatures are valid on vault entries.
     await mirror.start();
     const { position } = await local.head();
     const end = replica.view.head?.position ?? null;

@@ -1,27 +1,27 @@
 /**
- * Stores events that came as records, from other gateways' logs: those that follow the own head, each signed by a gateway
- * that may write at its place. Ends at the first one that does not follow; what came before it stays.
+ * Stores records fetched from other gateways' logs. Each must follow the local head and be signed by a gateway
+ * authorised at its position. Stops at the first that does not follow and keeps the earlier ones.
  */
 import type { SealedEvent } from '#consensus/event-group.ts';
 import { LogError, type StoredEvent } from '#consensus/event-log.ts';
 import type { Applier } from './applier.ts';
 import type { Follows, ReplicaStore } from './replica-store.ts';
 
-const PIECE_EVENTS = 500; // Stored at once.
+const PIECE_EVENTS = 500; // Events per write.
 
 export interface SegmentPorts {
   readonly store: Pick<ReplicaStore, 'head'>;
   readonly applier: Pick<Applier, 'apply'>;
   readonly follows: Follows;
-  /** True for an event after which the key ring may be another: the next one is judged when it is stored. */
+  /** True for an event that may change the key ring. It is stored before the next event is verified. */
   readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
-  /** Whether an event bears the signature of a gateway that may write at its place. */
+  /** Whether the event is signed by a gateway authorised at its position. */
   readonly verify: (event: StoredEvent) => boolean | Promise<boolean>;
-  /** Called with the last event that follows: whether more are wanted. */
+  /** Called with each accepted event. Returns whether to continue. */
   goesOn(last: StoredEvent): boolean;
 }
 
-/** Rejects `log-damaged` on an event without signature, with the store's LogError, and as the records do. */
+/** Rejects with `log-damaged` on an invalid signature, with the store's LogError, or with the source's error. */
 export async function importSegments(ports: SegmentPorts, records: AsyncIterable<Uint8Array>): Promise<void> {
   let last: Pick<StoredEvent, 'position' | 'hash'> = ports.store.head;
   let chunk: SealedEvent[] = [];
@@ -29,7 +29,7 @@ export async function importSegments(ports: SegmentPorts, records: AsyncIterable
     const good = await signedOf(chunk, ports.verify);
     if (good.length > 0) await ports.applier.apply(good);
     if (good.length < chunk.length)
-      throw new LogError('log-damaged', 'a gateway gave an event without signature');
+      throw new LogError('log-damaged', 'a gateway sent an event without a valid signature');
     chunk = [];
   };
   for await (const record of records) {
@@ -43,7 +43,7 @@ export async function importSegments(ports: SegmentPorts, records: AsyncIterable
   await flush();
 }
 
-/** As many of the events, from the first on, as bear a signature that holds. */
+/** The longest prefix of the events whose signatures are valid. */
 export async function signedOf(
   chained: readonly SealedEvent[],
   verify: (event: StoredEvent) => boolean | Promise<boolean>,

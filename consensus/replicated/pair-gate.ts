@@ -1,13 +1,14 @@
 /**
- * The pair without a third box: appends of the only voter are answered when the standby has them on its disk, too,
- * while the standby is there (`alive/<standby>`). Without it the voter goes on alone, and counts.
+ * Synchronous replication for a pair without a witness. While the standby is alive (`alive/<standby>`), the only voter
+ * acknowledges an append once it is durable on the standby too. Otherwise the voter continues alone and counts the
+ * unreplicated events.
  */
 import type { LogClock } from '../checkpoints.ts';
 import type { Position } from '../event-log.ts';
 import { type KeyValueQuorum, QuorumError, type Watch } from '../key-value-quorum.ts';
 import { ackKey, decodeAck } from './quorum-keys.ts';
 
-const POLL_MS = 500; // While appends wait: what a lost watch could hold them up.
+const POLL_MS = 500; // Poll interval while appends are waiting. Bounds the delay that a lost watch can cause.
 
 export interface PairAck {
   /** Node id of the standby. */
@@ -25,7 +26,7 @@ export class PairGate {
   readonly #waiting: { position: Position; resolve: () => void }[] = [];
   readonly #watches = new Map<string, Watch>();
   #acked: Position = 0n;
-  #isAlive = true; // Until the first look says otherwise.
+  #isAlive = true; // Assumed until the first poll.
   #alone = 0n;
   #looking: Promise<void> | null = null;
   #cancel: (() => void) | null = null;
@@ -35,17 +36,17 @@ export class PairGate {
     this.#ports = ports;
   }
 
-  /** Whether the standby was there at the last look. */
+  /** Whether the standby was alive at the last poll. */
   get isTogether(): boolean {
     return this.#isAlive;
   }
 
-  /** Events that were answered while they stood on this gateway only. */
+  /** Number of events acknowledged while stored only on this gateway. */
   get alone(): bigint {
     return this.#alone;
   }
 
-  /** Resolves when the standby has the log up to there, or is away. */
+  /** Resolves when the standby has the log up to `last`, or is down. */
   async wait({ first, last }: { first: Position; last: Position }): Promise<void> {
     if (last <= this.#acked) return;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -90,7 +91,7 @@ export class PairGate {
     }
   }
 
-  /** A hint that something has changed; what it is, the next look says. */
+  /** The watch only signals that something changed. The next poll reads the actual state. */
   #follow(key: string): void {
     if (this.#watches.has(key) || this.#closed) return;
     const watch = this.#ports.quorum.watch({ key }, (changes) => {
@@ -99,7 +100,7 @@ export class PairGate {
         if (acked && acked.position > this.#acked) this.#acked = acked.position;
       }
       this.#release();
-      // Also while nothing is appended: operators are told that it is away until it is back.
+      // Also poll while idle, because operators see the standby as down until a poll finds it again.
       if (this.#waiting.length > 0 || !this.#isAlive) void this.#look();
     });
     this.#watches.set(key, watch);

@@ -1,9 +1,9 @@
 /**
- * Appends that were taken and are not answered yet: how long each may wait, and which of them may already stand in the
- * log although no answer said so.
+ * Tracks appends taken from the queue but not yet settled: their deadlines, and which are in doubt because they may
+ * have been committed without a response.
  *
- * Who is in doubt is never told that the append came to nothing, until the log has moved past the head it was sent at
- * and does not hold it: the transaction compared that head, so it can never be done any more.
+ * An append in doubt is never reported as failed until the log has moved past the head it was sent at without
+ * containing it. Its transaction compared that head, so from then on it cannot succeed.
  */
 import type { AppendQueue, GroupLimits, Waiting } from '../append-queue.ts';
 import type { Validation } from '../event-group.ts';
@@ -11,9 +11,9 @@ import { LogError } from '../event-log.ts';
 
 export class PendingAppends {
   readonly #queue: AppendQueue;
-  /** When each append is given up, milliseconds of the monotonic clock. */
+  /** Deadline of each append on the monotonic clock, in milliseconds. */
   readonly #deadlines = new WeakMap<Waiting, number>();
-  /** Sent without a clear answer, at a head of this revision. */
+  /** Appends with an unknown outcome, and the head revision they were sent at. */
   readonly #doubts = new Map<Waiting, bigint>();
   #waiting: readonly Waiting[] = [];
 
@@ -25,7 +25,7 @@ export class PendingAppends {
     return this.#waiting.length === 0;
   }
 
-  /** Taken and not answered, in their order. */
+  /** The unsettled appends, in order. */
   get waiting(): readonly Waiting[] {
     return this.#waiting;
   }
@@ -34,24 +34,27 @@ export class PendingAppends {
     this.#deadlines.set(waiting, deadlineMs);
   }
 
-  /** Takes more from the queue, as far as they fit. */
+  /** Takes as many more from the queue as fit. */
   fill(limits: GroupLimits): void {
     this.#waiting = this.#queue.take(limits, this.#waiting);
   }
 
-  /** They were sent at that head, and may stand or come to stand. Those that were not yet in doubt. */
+  /** Marks appends sent at this head revision as in doubt. Returns those that were not in doubt before. */
   doubt(waiting: readonly Waiting[], revision: bigint): Waiting[] {
     const fresh = waiting.filter((one) => !this.#doubts.has(one));
     for (const one of fresh) this.#doubts.set(one, revision);
     return fresh;
   }
 
-  /** They surely do not stand. */
+  /** Marks appends as definitely not committed. */
   trust(waiting: readonly Waiting[]): void {
     for (const one of waiting) this.#doubts.delete(one);
   }
 
-  /** Judged at a head of that revision: what was sent at an older one and is not in the log never will be. */
+  /**
+   * Call after validating at this head revision. An append sent at an older revision that is not in the log can no
+   * longer be committed.
+   */
   judged(validations: readonly Validation[], revision: bigint): void {
     for (const { waiting, appended } of validations) {
       const sentAt = this.#doubts.get(waiting);
@@ -59,13 +62,13 @@ export class PendingAppends {
     }
   }
 
-  /** Answers those of them that still wait. */
+  /** Settles those that are still pending. */
   settle(validations: readonly Validation[]): void {
     const settled = new Set<Waiting>();
     for (const { waiting, appended, answer: response } of validations) {
       if (!this.#waiting.includes(waiting)) continue;
       settled.add(waiting);
-      // Found after an unclear answer: it was this very append that has recorded it.
+      // Found in the log after an unknown outcome, so this append recorded it and it is not a repeat.
       const isOwn = this.#doubts.delete(waiting) && appended?.repeated;
       if (isOwn) waiting.resolve({ ...appended, repeated: false });
       else response();
@@ -73,7 +76,7 @@ export class PendingAppends {
     this.#waiting = this.#waiting.filter((waiting) => !settled.has(waiting));
   }
 
-  /** Answers all, or the given ones, with the error; `unresolved` those in doubt. */
+  /** Rejects the given appends (default: all) with the error, or with `unresolved` if they are in doubt. */
   reject(error: unknown, given: readonly Waiting[] = this.#waiting): void {
     const rejected = new Set(given);
     for (const waiting of rejected) {
@@ -83,14 +86,14 @@ export class PendingAppends {
     this.#waiting = this.#waiting.filter((waiting) => !rejected.has(waiting));
   }
 
-  /** All of them stand in the quorum's log, and nobody here can read them. */
+  /** For appends that the quorum committed but that cannot be read locally. */
   leaveUnresolved(reason: string): void {
     for (const waiting of this.#waiting) waiting.reject(unresolved(reason));
     this.trust(this.#waiting);
     this.#waiting = [];
   }
 
-  /** Gives up who has waited long enough, also in the queue. */
+  /** Rejects appends that are past their deadline, including those still in the queue. */
   expire(nowMs: number, error: LogError): void {
     const isOver = (waiting: Waiting): boolean => nowMs >= this.#deadlines.get(waiting)!;
     this.reject(error, [...this.#waiting.filter(isOver), ...this.#queue.remove(isOver)]);
@@ -98,5 +101,5 @@ export class PendingAppends {
 }
 
 function unresolved(reason: string): LogError {
-  return new LogError('unresolved', `${reason}; ask again with the same ids`);
+  return new LogError('unresolved', `${reason}; retry with the same ids`);
 }

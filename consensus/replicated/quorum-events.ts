@@ -1,6 +1,6 @@
 /**
- * Events as the quorum gives them: those that the watch has brought, else a range by key, with their bodies from blobs.
- * Only octets are gathered here; whether they are the log's events is for the tail to judge.
+ * Reads events from the quorum: from those buffered by the watch or else by a range read, with large bodies resolved
+ * from blobs. The tail verifies them.
  */
 import type { Position } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, keyAfter } from '../key-value-quorum.ts';
@@ -9,9 +9,9 @@ import { EVENTS, eventKey, FLOOR, HEAD, positionOf } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 
 export const FETCH_EVENTS = 100; // At most 1 MiB of short forms and inline bodies, as one append wrote them.
-const KEPT_EVENTS_MAX = 2000; // What a watch may bring ahead of the tail; more is fetched again.
+const KEPT_EVENTS_MAX = 2000; // How many events the watch may buffer ahead of the tail. Any more are fetched again later.
 
-/** The value of an event's key, of the position that the key says. */
+/** The value of an event key, with the position parsed from the key. */
 export interface FoundEvent {
   readonly position: Position;
   readonly found: KeyValue;
@@ -29,14 +29,14 @@ export class QuorumEvents {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Keeps what a watch or an answer has brought. */
+  /** Buffers an event delivered by the watch or in a response. */
   keep(position: Position, found: KeyValue): void {
     const known = this.#brought.get(position);
     if (known && known.modRevision >= found.modRevision) return;
     if (known || this.#brought.size < KEPT_EVENTS_MAX) this.#brought.set(position, found);
   }
 
-  /** What is kept up to a position is of no more use. */
+  /** Discards buffered events up to and including a position. */
   drop(to: Position): void {
     for (const position of this.#brought.keys()) if (position <= to) this.#brought.delete(position);
   }
@@ -45,7 +45,7 @@ export class QuorumEvents {
     this.#brought.clear();
   }
 
-  /** Contiguous events from a position on, as they were brought; none when the first one was not. */
+  /** Contiguous buffered events starting at `from`; empty if that one is not buffered. */
   brought(from: Position, to: Position): FoundEvent[] {
     const events: FoundEvent[] = [];
     for (let position = from; position <= to && events.length < FETCH_EVENTS; position += 1n) {
@@ -56,7 +56,7 @@ export class QuorumEvents {
     return events;
   }
 
-  /** Contiguous events from a position on, as the quorum has them now, with head and floor of the same moment. */
+  /** Fetches contiguous events starting at `from`, and updates the head and floor from the same revision. */
   async fetch(from: Position): Promise<FoundEvent[]> {
     const events = { key: eventKey(from), end: eventKey(from + BigInt(FETCH_EVENTS)) };
     const success = [{ key: HEAD }, { key: FLOOR }, events].map((range) => ({
@@ -71,7 +71,7 @@ export class QuorumEvents {
     return contiguous(range ?? [], from);
   }
 
-  /** The record that a value stands for; null when its body is gone or does not fit. */
+  /** Reconstructs the record for a value. Returns null if its blob is missing or does not match. */
   async recordOf({ value }: KeyValue): Promise<Buffer | null> {
     const blob = blobOf(value);
     if (!blob) return recordOfValue(value, null);

@@ -1,15 +1,15 @@
 /**
- * The keys of the replicated log, and the values of the small ones.
+ * Key layout of the replicated log, and codecs for the small values.
  *
- *   meta               {clusterId, gen, format, chain}    once in a generation
- *   head, floor        {seq, hash, gen}                   last event; event before the first one still in the quorum
+ *   meta               {clusterId, gen, format, chain}    written once per generation
+ *   head, floor        {seq, hash, gen}                   last event; last event trimmed from the quorum
  *   events/<16 digits> event value (event-value.ts)       contiguous above the floor, up to the head
- *   blob/<sha256>/<n>  pieces of a large body             before the event that names it
+ *   blob/<sha256>/<n>  chunks of a large body             written before the event that refers to it
  *   ack/<node>         {seq, hash, gen, atMs}             durable on that gateway
  *   checkpoint/<16 digits>  {nodes: {<node>: signed head}}
  *   vault/…            replicated-vault.ts
  *
- * `events/`, `floor` and `head` stand side by side in the order of keys, so that one watch sees them all.
+ * `events/`, `floor` and `head` are adjacent in key order, so that one watch covers them all.
  */
 import type { Head, Position } from '../event-log.ts';
 import type { KeyRange } from '../key-value-quorum.ts';
@@ -39,7 +39,7 @@ export function ackKey(node: string): string {
   return ACKS + node;
 }
 
-/** Null for a key that is not one of a position. */
+/** Returns null if the key is not `prefix` followed by a position. */
 export function positionOf(key: string, prefix: string): Position | null {
   const digits = key.slice(prefix.length);
   return key.startsWith(prefix) && /^\d{16}$/.test(digits) ? BigInt(digits) : null;
@@ -54,7 +54,7 @@ export function encodeMeta({ clusterId, generation }: Meta): Uint8Array {
   return json({ clusterId, gen: generation, format: 1, chain: 'sha256' });
 }
 
-/** Null when it is not one, or of a format that this version does not know. */
+/** Returns null if the value is malformed or has an unknown format. */
 export function decodeMeta(value: Uint8Array): Meta | null {
   const { clusterId, gen, format, chain } = parsed(value);
   if (format !== 1 || chain !== 'sha256' || typeof clusterId !== 'string' || !isCount(gen)) return null;
@@ -71,7 +71,7 @@ export function decodeHead(value: Uint8Array): Head | null {
   return { position: BigInt(seq), hash: Buffer.from(hash, 'hex'), generation: gen };
 }
 
-/** How far a gateway's own log is on its disk; the time is that gateway's wall clock. */
+/** The last event that is durable on a gateway, with that gateway's wall-clock time. */
 export interface Ack extends Head {
   readonly atMs: number;
 }
@@ -96,7 +96,7 @@ function json(value: object): Uint8Array {
   return Buffer.from(JSON.stringify(value));
 }
 
-/** An object without fields for whatever is none. */
+/** Returns an empty object for anything that is not a JSON object. */
 function parsed(value: Uint8Array): Record<string, unknown> {
   try {
     const found: unknown = JSON.parse(Buffer.from(value).toString('utf8'));

@@ -1,13 +1,13 @@
 /**
- * Follows the quorum's log into the gateway's own: what is stored has the next position, the hash of the one before as
- * `prev`, and the signature of a gateway that the key ring admits at that place. Nothing else is ever stored.
+ * Replicates the quorum's log into the local one. An event is stored only if it has the next position, links to its
+ * predecessor's hash, and is signed by a gateway that the key ring authorises at that position.
  *
- *   watch ─▶ kept events, head ─┐
- *   look, every pollMs ─▶ head ─┴▶ behind? ─▶ kept events ─▶ else range by key ─▶ else the other gateways' logs
- *                                              └── judged ──▶ own log       nothing fits: told, tried at the next look
+ *   watch ─▶ buffer, head ──────┐
+ *   poll, every pollMs ─▶ head ─┴▶ behind? ─▶ buffer ─▶ else range read ─▶ else the other gateways' logs
+ *                                             └── verified ──▶ local log   nothing valid: report, retry at next poll
  *
- * The watch only makes it quick. Whatever it repeats, loses or invents, the head decides how far to go and the chain
- * decides what goes in.
+ * The watch only reduces latency. Whatever it repeats, loses or invents, the head decides how far to read and the hash
+ * chain decides what is stored.
  */
 import type { LogClock } from '../checkpoints.ts';
 import type { SealedEvent } from '../event-group.ts';
@@ -31,10 +31,10 @@ export interface TailPorts {
   readonly applier: Applier;
   readonly tamper: TamperWatch;
   readonly clock: LogClock;
-  /** Whether an event bears the signature of a gateway that may write at its place. */
+  /** Whether the event is signed by a gateway authorised at its position. */
   readonly verify: (event: StoredEvent) => boolean | Promise<boolean>;
   readonly follows: Follows;
-  /** True for an event after which the key ring may be another: the next one is judged when it is stored. */
+  /** True for an event that may change the key ring. It is stored before the next event is verified. */
   readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
   readonly pollMs: number;
 }
@@ -52,18 +52,18 @@ export class QuorumTail {
     this.#ports = ports;
   }
 
-  /** What stands in the way of the next event; null when nothing does. */
+  /** Why the next event cannot be stored, or null. */
   get blocked(): { readonly position: Position; readonly reason: string } | null {
     return this.#blocked;
   }
 
-  /** True when the own log ends at the newest head that is known. */
+  /** True if the local log ends at the newest known head. */
   get isAtHead(): boolean {
     const { view, store } = this.#ports;
     return this.#blocked === null && view.head !== null && view.head.position === store.head.position;
   }
 
-  /** Looks once, then follows until `close`. Resolves after the first look, whatever came of it. */
+  /** Follows the quorum until `close`. Resolves after the first poll, whatever its outcome. */
   async start(): Promise<void> {
     await this.#poll();
   }
@@ -76,7 +76,7 @@ export class QuorumTail {
     await this.#ports.tamper.close();
   }
 
-  /** Resolves when the own log is at the head, or cannot get there now. */
+  /** Resolves when the local log has reached the head or cannot advance for now. */
   advance(): Promise<void> {
     this.#again = true;
     this.#running ??= this.#run().finally(() => {
@@ -100,7 +100,7 @@ export class QuorumTail {
     const watch = quorum.watch({ ...TAIL_RANGE, from }, (changes) => this.#heed(changes));
     this.#watch = watch;
     const ended = (): void => {
-      if (this.#watch === watch) this.#watch = null; // The next look begins another one.
+      if (this.#watch === watch) this.#watch = null; // The next poll starts a new watch.
     };
     watch.done.then(ended, ended);
     tamper.sweep();
@@ -131,16 +131,16 @@ export class QuorumTail {
       try {
         while (!this.#closed && (await this.#step()));
       } catch (error) {
-        // Without an answer, or with a store that takes nothing now, the next look tries again.
+        // If the quorum does not respond or the store rejects writes, the next poll retries.
         if (!(error instanceof QuorumError) && !(error instanceof LogError)) throw error;
       }
     }
   }
 
-  /** One piece further; false when there is nothing to do, or nothing can be done. */
+  /** Advances by one chunk. Returns false if there is nothing to do or no progress is possible. */
   async #step(): Promise<boolean> {
     const { view, store, events, applier } = this.#ports;
-    await applier.idle(); // The own append's answer may be bringing them just now.
+    await applier.idle(); // Our own append may be storing these events right now.
     const own = store.head;
     const head = view.head;
     if (!head) return false;
@@ -153,7 +153,7 @@ export class QuorumTail {
     return this.#catchUp(own, head);
   }
 
-  /** Stores the first of the found events, as far as they hold; false when the first does not. */
+  /** Stores the valid prefix of the events. Returns false if nothing was stored. */
   async #take(own: Head, found: readonly FoundEvent[]): Promise<boolean> {
     const accepted = await this.#accepted(own, found);
     if (accepted.length === 0) return false;
@@ -169,7 +169,7 @@ export class QuorumTail {
     if (own.position > head.position) {
       this.#block(own.position, `the quorum ends at ${head.position}, this gateway has ${own.position}`);
     } else if (Buffer.compare(own.hash, head.hash) !== 0) {
-      this.#block(own.position, `event ${own.position} is another one in the quorum`);
+      this.#block(own.position, `event ${own.position} differs from the one in the quorum`);
     } else this.#blocked = null;
     return false;
   }
@@ -193,7 +193,7 @@ export class QuorumTail {
     this.#blocked = null;
   }
 
-  /** What the quorum does not have, or not as it must be, the other gateways have. */
+  /** Fetches from other gateways the events that are missing or invalid in the quorum. */
   async #catchUp(own: Head, head: Head): Promise<boolean> {
     const { peers, view, store, applier, follows, changesKeys, verify } = this.#ports;
     const next = own.position + 1n;
@@ -205,7 +205,7 @@ export class QuorumTail {
     }
     if (store.head.position > own.position) {
       this.#blocked = null;
-      this.#ports.tamper.suspect(next, null); // The quorum should have had it, unless it is below the floor.
+      this.#ports.tamper.suspect(next, null); // Unless it is below the floor, the quorum should have had it.
       return true;
     }
     const isTrimmed = view.floor !== null && next <= view.floor.position;

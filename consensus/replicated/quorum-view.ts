@@ -1,8 +1,9 @@
 /**
- * What this gateway knows of the quorum's log: its generation, head and floor, and whether a majority answers.
+ * This gateway's view of the quorum's log: its generation, head and floor, and whether a majority responds.
  *
- * Heads are told by answers, looks and the watch, late and in any order; only one of a newer revision counts. What no
- * honest gateway writes (a head that is gone, goes back, or is another at the same place) is told, never followed.
+ * Heads arrive from responses, polls and the watch, late and in any order, so only a newer revision counts. A head that
+ * no honest gateway would write (deleted, moved backwards, or with a different hash at the same position) is reported
+ * and never followed.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { LogClock } from '../checkpoints.ts';
@@ -11,14 +12,14 @@ import { type KeyValue, type KeyValueQuorum, QuorumError } from '../key-value-qu
 import { decodeHead, decodeMeta, FLOOR, HEAD, META } from './quorum-keys.ts';
 
 export interface QuorumHead extends Head {
-  /** Compared by the next append. */
+  /** The next append compares against this revision. */
   readonly revision: bigint;
 }
 
 export interface QuorumViewOptions {
   readonly quorum: KeyValueQuorum;
   readonly clusterId: string;
-  /** The highest generation that this gateway has heard of: an older one is refused. */
+  /** The highest generation that this gateway has seen. An older one is rejected. */
   readonly generation: number;
   readonly lookTimeoutMs: number;
   readonly clock: LogClock;
@@ -33,7 +34,7 @@ export class QuorumView {
   #altered = '';
   #fenced: string | null = null;
   #lost = 'the quorum was not reached yet';
-  /** When all was well the last time. */
+  /** When there was last no problem. */
   #soundMs: number;
 
   constructor(options: QuorumViewOptions) {
@@ -41,55 +42,55 @@ export class QuorumView {
     this.#soundMs = options.clock.elapsedMs();
   }
 
-  /** The newest head; null before the first look, and when fenced. */
+  /** The newest head; null before the first poll and when fenced. */
   get head(): QuorumHead | null {
     return this.#head;
   }
 
-  /** The event before the first one that the quorum still holds. */
+  /** The last event that has been trimmed from the quorum. */
   get floor(): Head | null {
     return this.#floor;
   }
 
-  /** Generation of the quorum, or the highest heard of. */
+  /** The quorum's generation or the highest seen, whichever is greater. */
   get generation(): number {
     return Math.max(this.#meta?.generation ?? 0, this.#options.generation);
   }
 
-  /** Revision of the generation's record: compared by every append. */
+  /** Revision of the generation's metadata, which every append compares. */
   get metaRevision(): bigint {
     return this.#meta?.revision ?? 0n;
   }
 
-  /** Why this gateway has no part in the quorum's generation; empty when it has. */
+  /** Why this gateway is excluded from the quorum's generation; empty if it is not. */
   get fenced(): string {
     return this.#fenced ?? '';
   }
 
-  /** Why the quorum takes no appends of ours; empty when it does. */
+  /** Why the quorum does not accept our appends; empty if it does. */
   get problem(): string {
     return this.#fenced ?? (this.#lost || this.#altered);
   }
 
-  /** The same in a word; null when it does. */
+  /** `problem` as a code; null if there is none. */
   get obstacle(): LogObstacle | null {
     if (this.#fenced !== null) return 'fenced';
     if (this.#lost !== '') return 'no-quorum';
     return this.#altered === '' ? null : 'quorum-altered';
   }
 
-  /** How long there has been a problem, milliseconds; 0 without one. */
+  /** How long the problem has lasted, in milliseconds; 0 if there is none. */
   get troubledMs(): number {
     return this.problem === '' ? 0 : this.#options.clock.elapsedMs() - this.#soundMs;
   }
 
-  /** A majority has answered. */
+  /** Records that a majority has responded. */
   noteContact(): void {
     this.#lost = '';
     this.#noteSound();
   }
 
-  /** Asks the quorum for generation, head and floor of this moment; the revision of the answer, null without one. */
+  /** Reads the current generation, head and floor from the quorum. Returns the revision, or null if there is no response. */
   async look(): Promise<bigint | null> {
     const { quorum, lookTimeoutMs } = this.#options;
     const knownBefore = this.#head?.revision ?? 0n;
@@ -102,7 +103,7 @@ export class QuorumView {
       this.noteContact();
       this.#noteMeta(meta);
       if (floor) this.noteFloor(floor);
-      if (revision < knownBefore) this.#alter('the quorum has lost changes that it had answered');
+      if (revision < knownBefore) this.#alter('the quorum has lost changes that it had acknowledged');
       else if (head) this.noteHead(head);
       else if (meta) this.#alter('the head is gone from the quorum');
       return revision;
@@ -130,7 +131,7 @@ export class QuorumView {
     }
   }
 
-  /** The own transaction has moved the head. */
+  /** Records a head written by our own transaction. */
   noteOwnHead(head: QuorumHead): void {
     if (this.#fenced !== null || (this.#head && head.revision <= this.#head.revision)) return;
     this.#head = head;
@@ -148,15 +149,16 @@ export class QuorumView {
     this.#floorRevision = modRevision;
   }
 
-  /** The generation's record, as an answer has it. */
+  /** Checks the generation metadata in a response. */
   #noteMeta(found: KeyValue | undefined): void {
     const meta = found && decodeMeta(found.value);
     const { clusterId, generation } = this.#options;
     if (!found) this.#alter('the quorum holds no log yet');
-    else if (!meta) this.#alter("the quorum's log is of a format that this version does not know");
-    else if (meta.clusterId !== clusterId) this.#fence(`the quorum is of another cluster, ${meta.clusterId}`);
+    else if (!meta) this.#alter("the quorum's log has a format that this version does not support");
+    else if (meta.clusterId !== clusterId)
+      this.#fence(`the quorum belongs to another cluster, ${meta.clusterId}`);
     else if (meta.generation < generation) {
-      this.#fence(`the quorum is of generation ${meta.generation}, this gateway has seen ${generation}`);
+      this.#fence(`the quorum is at generation ${meta.generation}, this gateway has seen ${generation}`);
     } else if (!this.#meta) this.#meta = { generation: meta.generation, revision: found.modRevision };
     else if (!isDeepStrictEqual(this.#meta, { generation: meta.generation, revision: found.modRevision })) {
       this.#fence(
@@ -171,7 +173,7 @@ export class QuorumView {
 
   #fence(reason: string): void {
     this.#fenced = reason;
-    this.#head = null; // Nothing of that history is to be followed.
+    this.#head = null; // Nothing of that history may be followed.
   }
 
   #noteSound(): void {

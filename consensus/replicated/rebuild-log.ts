@@ -1,13 +1,13 @@
 /**
- * Heals a damaged local log: builds another one beside it, from what is whole here and what the other gateways have, up
- * to the head that was known to be on disk, and puts it in the place of the damaged one.
+ * Repairs a damaged local log by building a new one from its intact events and those of other gateways, up to the last
+ * head known to be durable, and then swapping it in.
  *
- * The hash at that head proves every event before it, wherever it came from. LevelDB cannot be mended in place: a wrong
- * block stops its compaction, too.
+ * The hash at that head authenticates every earlier event, whatever its source. LevelDB cannot be repaired in place,
+ * because a bad block also stops its compaction.
  *
- *   <ledger>/rebuilt/            the new log, growing          removed and begun anew after a crash
- *   <ledger>/rebuilt/complete    it may take the place         finished after a crash
- *   <ledger>/damaged-log/        the old one, for a moment
+ *   <ledger>/rebuilt/            the new log, in progress      after a crash: removed and started again
+ *   <ledger>/rebuilt/complete    marks it ready for the swap   after a crash: the swap is finished
+ *   <ledger>/damaged-log/        the old log, during the swap
  */
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -21,19 +21,19 @@ import type { PeerLog } from '../peer-log.ts';
 import { type SideChange, type SideSpace, sideValue } from '../side-entry.ts';
 import { followingEvent } from './replica-store.ts';
 
-const PIECE_EVENTS = 500; // Of one write, two syncs.
+const PIECE_EVENTS = 500; // Events per write. Each write costs two syncs.
 const SIDE_ENTRIES = 500;
 
 export interface RebuildOptions {
   readonly store: StoreOptions;
-  /** The damaged log, when LevelDB can read it; null: everything comes from elsewhere. */
+  /** The damaged log, or null if LevelDB cannot read it and everything must be fetched. */
   readonly local: LevelDatabase | null;
   readonly source: PeerLog;
   /** The head to reach, with its hash. */
   readonly goal: Head;
 }
 
-/** Count of the events that came from elsewhere. Rejects with a LogError when the goal cannot be reached. */
+/** Returns the number of events fetched from `source`. Rejects with a LogError if the goal cannot be reached. */
 export async function rebuildLog({ store: given, local, source, goal }: RebuildOptions): Promise<number> {
   const folder = join(given.folder, 'rebuilt');
   await rm(folder, { recursive: true, force: true });
@@ -46,11 +46,11 @@ export async function rebuildLog({ store: given, local, source, goal }: RebuildO
       if (store.state.position < goal.position)
         fetched += await fetchEvents(store, source, goal, local !== null);
       if (store.state.position === before) {
-        throw new LogError('log-damaged', `no other gateway gave event ${before + 1n}`, before + 1n);
+        throw new LogError('log-damaged', `no other gateway provided event ${before + 1n}`, before + 1n);
       }
     }
     if (Buffer.compare(store.state.hash, goal.hash) !== 0) {
-      throw new LogError('log-damaged', `event ${goal.position} of the other gateways is another one`);
+      throw new LogError('log-damaged', `event ${goal.position} differs on the other gateways`);
     }
     if (local) for (const space of ['vault', 'checkpoints'] as const) await copySide(store, local, space);
   } finally {
@@ -63,7 +63,7 @@ export async function rebuildLog({ store: given, local, source, goal }: RebuildO
   return fetched;
 }
 
-/** Puts a complete rebuilt log in place; nothing to do without one. LevelDB must be closed. May be cut off anywhere. */
+/** Swaps in a complete rebuilt log, if there is one. LevelDB must be closed. Safe to interrupt at any point. */
 export async function finishRebuild(folder: string): Promise<void> {
   const rebuilt = join(folder, 'rebuilt');
   const damaged = join(folder, 'damaged-log');
@@ -79,10 +79,10 @@ export async function finishRebuild(folder: string): Promise<void> {
     await syncFolder(folder);
   }
   await rm(rebuilt, { recursive: true, force: true });
-  await rm(damaged, { recursive: true, force: true }); // It may hold keys that are to be erased later.
+  await rm(damaged, { recursive: true, force: true }); // It may contain keys that must be erasable later.
 }
 
-/** Events that are whole in the old log, from the new one's end on. */
+/** Copies intact events from the old log, starting at the end of the new one. */
 async function copyEvents(store: LevelStore, local: LevelDatabase, goal: Head): Promise<void> {
   for (;;) {
     const { position } = store.state;
@@ -93,7 +93,7 @@ async function copyEvents(store: LevelStore, local: LevelDatabase, goal: Head): 
   }
 }
 
-/** With a local log, one piece at most: the old one may go on behind it. */
+/** If there is a local log, fetches at most one chunk, because the old log may be intact again after it. */
 async function fetchEvents(
   store: LevelStore,
   source: PeerLog,
@@ -114,7 +114,7 @@ async function fetchEvents(
   return fetched + (await add(store, chunk));
 }
 
-/** Writes the records that follow, each checked; how many there were. */
+/** Verifies and writes the records that continue the chain. Returns their number. */
 async function add(store: LevelStore, records: readonly Buffer[]): Promise<number> {
   const events: SealedEvent[] = [];
   let { position, hash } = store.state;
@@ -130,7 +130,7 @@ async function add(store: LevelStore, records: readonly Buffer[]): Promise<numbe
   return events.length;
 }
 
-/** Entries beside the events that are whole; for the vault the quorum then says what is missing, and what was erased. */
+/** Copies the intact side entries. The vault is later reconciled with the quorum for missing and erased entries. */
 async function copySide(store: LevelStore, local: LevelDatabase, space: SideSpace): Promise<void> {
   const chunks = local.everything(sideRange(space), SIDE_ENTRIES);
   for (;;) {
@@ -145,7 +145,7 @@ async function copySide(store: LevelStore, local: LevelDatabase, space: SideSpac
   }
 }
 
-/** What LevelDB or a check says is wrong counts as not there. */
+/** Returns `fallback` if LevelDB or a checksum reports damage. */
 async function readable<T>(read: () => Promise<T>, otherwise: T): Promise<T> {
   try {
     return await read();

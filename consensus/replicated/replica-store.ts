@@ -1,6 +1,6 @@
 /**
- * The gateway's own log as the replicated engine needs it: facts at its head, and events that follow it. A port, so
- * that the engine's core also runs over a log in memory (simulation).
+ * The local log as replication sees it: lookups at the head, and appending events after it. It is an interface so that
+ * simulations can run the replication core on an in-memory log.
  */
 import { checkedEvent, encodeCanonical, recordOf } from '../event-codec.ts';
 import type { LogFacts, SealedEvent } from '../event-group.ts';
@@ -9,13 +9,13 @@ import { factsOf } from '../level-read.ts';
 import type { LevelStore } from '../level-store.ts';
 
 export interface ReplicaStore extends LogFacts {
-  /** The last event that is on stable storage here. */
+  /** The last locally durable event. */
   readonly head: Head;
-  /** Rejects with the LogError that says why nothing can be written now. */
+  /** Rejects with a LogError if the store currently accepts no writes. */
   admit(): Promise<void>;
-  /** Runs while the head stands still. */
+  /** Runs while the head cannot move. */
   exclusive<T>(run: () => Promise<T>): Promise<T>;
-  /** `build` says, at the head as it is, which events follow it. Durable when resolved. */
+  /** `build` receives the current head and returns the events to append. Durable once resolved. */
   write(build: (head: Head) => readonly SealedEvent[]): Promise<void>;
   eventAt(position: Position): Promise<StoredEvent>;
 }
@@ -37,12 +37,12 @@ export function levelReplicaStore(store: LevelStore): ReplicaStore {
   };
 }
 
-/** An event's record, as it was before it was read. */
+/** Re-encodes an event to its original record. */
 export function recordOfEvent(event: StoredEvent): Buffer {
   return recordOf(encodeCanonical(event), event.hash, event.signature);
 }
 
-/** The event of a record from elsewhere, that must stand at a position and follow a hash; null when it does not. */
+/** Decodes a remote record that must be at `position` and follow `prev`. Returns null if it does not. */
 export type Follows = (record: Buffer, position: Position, prev: Uint8Array) => SealedEvent | null;
 
 export const followingEvent: Follows = (record, position, prev) => {

@@ -1,8 +1,8 @@
 /**
- * The core of the replicated engine: one gateway's part in the quorum's log, over a store that is a port.
+ * The replication core: one gateway's replica of the quorum's log, on an abstract store.
  *
- *   appends ─▶ ReplicatedSequencer ─▶ quorum ─▶ QuorumTail ─▶ Applier ─▶ own log
- *                     └──────── own answer ────────────────────┘
+ *   appends ─▶ ReplicatedSequencer ─▶ quorum ─▶ QuorumTail ─▶ Applier ─▶ local log
+ *                     └──────── txn response ──────────────────┘
  */
 import type { LogClock } from '../checkpoints.ts';
 import { StreamVersions } from '../event-group.ts';
@@ -34,18 +34,18 @@ export interface ReplicaOptions {
   readonly peers: PeerLog;
   readonly store: ReplicaStore;
   readonly clusterId: string;
-  /** The highest generation that this gateway has heard of. */
+  /** The highest generation that this gateway has seen. */
   readonly generation: number;
   readonly signer: Signer;
-  /** Whether an event bears the signature of a gateway that may write at its place. */
+  /** Whether the event is signed by a gateway authorised at its position. */
   readonly verify: (event: StoredEvent) => boolean | Promise<boolean>;
   readonly follows: Follows;
   readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
-  /** Whether an event of this gateway may stand there. */
+  /** Whether this gateway may write an event at that position. */
   readonly mayWrite: (position: Position) => boolean;
   readonly onStored: OnStored;
   readonly clock: LogClock;
-  /** In [0, 1); spreads retries. */
+  /** Returns a number in [0, 1), for retry jitter. */
   readonly random: () => number;
   readonly timing: ReplicationTiming;
 }
@@ -77,7 +77,7 @@ export class Replica {
     this.#sequencer = new ReplicatedSequencer({ ...shared, tail: this.tail, versions, turns });
   }
 
-  /** Resolves after the first look at the quorum, whatever came of it. */
+  /** Resolves after the first poll of the quorum, whatever its outcome. */
   start(): Promise<void> {
     return this.tail.start();
   }
@@ -86,7 +86,7 @@ export class Replica {
     return this.#sequencer.append(batch, expect, signal);
   }
 
-  /** The quorum's head of this moment. Rejects `no-quorum` or `fenced`. */
+  /** The quorum's current head. Rejects with `no-quorum` or `fenced`. */
   async quorumHead(): Promise<Head> {
     const { view } = this;
     await view.look();
@@ -96,12 +96,12 @@ export class Replica {
     return { position, hash, generation };
   }
 
-  /** Why nothing can be appended now, apart from the store's own reasons; empty when it can. */
+  /** Why appends are blocked, ignoring problems of the store itself; empty if they are not. */
   get problem(): string {
     return this.view.problem || (this.tail.blocked?.reason ?? '');
   }
 
-  /** The same in a word. */
+  /** `problem` as a code. */
   get obstacle(): LogObstacle | null {
     return this.view.obstacle ?? (this.tail.blocked ? 'quorum-altered' : null);
   }

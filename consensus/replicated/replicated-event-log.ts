@@ -1,10 +1,10 @@
 /**
- * The replicated engine: the event log of a gateway in a cluster, behind the same surface as the embedded one, on the
- * same local store. Reads are local; appends go through the quorum's head.
+ * The event log of a gateway in a cluster, with the same interface and local store as the embedded log. Reads are
+ * local, and appends go through the quorum's head.
  *
- *   ReplicatedEventLog = LevelLog (the local store and all that reads it) + Replica (order) + vault, acks, checkpoints
+ *   ReplicatedEventLog = LevelLog (the local store and its readers) + Replica (ordering) + vault, acks, checkpoints
  *
- * Opens without a quorum: what is here can be read, `status` says why nothing can be appended.
+ * It opens without a quorum: local data can be read, and `status` says why appends are blocked.
  */
 import { type LogClock, SYSTEM_CLOCK } from '../checkpoints.ts';
 import {
@@ -33,22 +33,22 @@ import { SharedCheckpoints } from './shared-checkpoints.ts';
 import { REPLICATION_TIMING, type ReplicationTiming } from './timing.ts';
 import { VaultMirror } from './vault-mirror.ts';
 
-const HEAL_MS = 30_000; // A gateway that cannot be asked now may be there in half a minute.
+const HEAL_MS = 30_000; // Interval between repair attempts, since an unreachable gateway may come back.
 
 export interface ReplicatedLogOptions extends LevelLogOptions {
   readonly quorum: KeyValueQuorum;
   readonly peers: PeerLog;
-  /** Whether this gateway is one of the voters, or a client of theirs. */
+  /** Whether this gateway is an etcd voter or only a client. */
   readonly mode: 'voter' | 'client';
-  /** The highest generation that this gateway has heard of: an older quorum is refused. */
+  /** The highest generation that this gateway has seen. An older quorum is rejected. */
   readonly generation?: number;
-  /** Told of events when they are on disk, before the next ones are judged: the key ring folds them here. */
+  /** Called once events are durable and before the next are verified, so that the key ring can apply them. */
   readonly onStored?: (events: readonly StoredEvent[]) => void;
-  /** True for an event that may change the key ring: the events behind it are judged after `onStored` has had it. */
+  /** True for an event that may change the key ring. Later events are verified only after `onStored` has seen it. */
   readonly changesKeys?: (event: Pick<StoredEvent, 'stream'>) => boolean;
-  /** On the only voter of a pair: appends wait for the standby. */
+  /** Set on the only voter of a pair, whose appends wait for the standby. */
   readonly ackWait?: PairAck;
-  /** On the standby of a pair: its acknowledgements are waited for. */
+  /** Set on the standby of a pair, which acknowledges immediately because the voter waits for it. */
   readonly ackAtOnce?: boolean;
   readonly timing?: Partial<ReplicationTiming>;
 }
@@ -106,7 +106,7 @@ export class ReplicatedEventLog extends LevelLog {
     this.#pair = ackWait ? new PairGate({ ...ackWait, quorum, clock, timeoutMs }) : null;
   }
 
-  /** Throws `log-damaged` when LevelDB cannot open its files at all, and there is nobody to heal it from. */
+  /** Throws `log-damaged` if LevelDB cannot open its files and no other gateway is available to repair from. */
   static async open(options: ReplicatedLogOptions): Promise<ReplicatedEventLog> {
     const { quorum, peers, clusterId, generation = 1, clock = SYSTEM_CLOCK } = options;
     const { lookTimeoutMs, txnTimeoutMs } = { ...REPLICATION_TIMING, ...options.timing };
@@ -122,7 +122,7 @@ export class ReplicatedEventLog extends LevelLog {
     const log = new ReplicatedEventLog(options, await LevelLog.partsOf(store, options), healing);
     await log.#replica.start();
     const compared = log.#mirror.start();
-    if (log.#replica.problem === '') await compared; // Without a quorum it comes to nothing, and is done again.
+    if (log.#replica.problem === '') await compared; // Without a quorum the sync fails and is retried later.
     log.#acks.start();
     log.#watchDamage();
     return log;
@@ -159,7 +159,7 @@ export class ReplicatedEventLog extends LevelLog {
     };
   }
 
-  /** As that of a single gateway; what is damaged is rebuilt from the other gateways. */
+  /** Scrubs like a single gateway, then repairs any damage from the other gateways. */
   override async scrub(options: { unhurried: boolean }): Promise<ScrubReport> {
     const report = await super.scrub(options);
     if (!report.damage) return report;
@@ -167,7 +167,7 @@ export class ReplicatedEventLog extends LevelLog {
     return repaired === '' ? report : { ...(await super.scrub(options)), mended: repaired };
   }
 
-  /** Answers what waits, ends subscriptions, closes the files; the quorum is its owner's to close. */
+  /** Settles pending appends, ends subscriptions and closes the files. The caller closes the quorum. */
   async close(): Promise<void> {
     this.#cancelHeal?.();
     await this.#healed;
@@ -179,7 +179,7 @@ export class ReplicatedEventLog extends LevelLog {
     await this.store.close();
   }
 
-  /** Damage that a read has found is healed without waiting for the scrub. */
+  /** Repairs damage found by a read without waiting for the scrub. */
   #watchDamage(): void {
     const check = (): void => {
       if (this.store.damage) void this.#heal();
@@ -200,7 +200,9 @@ export class ReplicatedEventLog extends LevelLog {
   #notice(): string {
     const pair = this.#pair;
     const alone =
-      pair && !pair.isTogether ? `the standby is away; ${pair.alone} events stand on this gateway only` : '';
+      pair && !pair.isTogether
+        ? `the standby is away; ${pair.alone} events are stored on this gateway only`
+        : '';
     return [this.#replica.tamper.warning, this.#mirror.refused, alone]
       .filter((text) => text !== '')
       .join('; ');

@@ -1,14 +1,14 @@
 /**
- * The order of events in a cluster: a queue in front of the quorum's head. All appends that wait go in one transaction,
- * one in flight, judged and sealed against the own log, which must end where the head is; the transaction proves that
- * nothing came between.
+ * Orders events in a cluster with a queue in front of the quorum's head. Pending appends share one transaction, and
+ * only one is in flight. They are validated and sealed against the local log, which must end at the quorum's head; the
+ * transaction proves that nothing came in between.
  *
- *   taken ─▶ own log at the head? ─▶ judged, sealed ─▶ transaction: head unmoved?
- *     ▲            │ no: tail                            │ yes ─▶ stored here ─▶ answered
- *     │◀───────────┴────── missed events, same answer ◀──┤ no
- *     └◀── own ids found? at the next head ◀── look ◀────┘ unclear
+ *   taken ─▶ local log at head? ─▶ validate, seal ─▶ transaction: head unchanged?
+ *     ▲            │ no: tail                            │ yes ─▶ store locally ─▶ resolve
+ *     │◀───────────┴──── missed events, in the response ◀┤ no
+ *     └◀── our ids found at the next head? ◀── poll ◀────┘ unclear
  *
- * What was sent without a clear answer is never declared failed while the head it was made for still stands.
+ * An append with an unknown outcome is never reported as failed while the head it was built for is still current.
  */
 import { AppendQueue, type GroupLimits, type Waiting } from '../append-queue.ts';
 import type { LogClock } from '../checkpoints.ts';
@@ -37,8 +37,8 @@ import type { TamperWatch } from './tamper-watch.ts';
 import type { ReplicationTiming } from './timing.ts';
 
 const GROUP: GroupLimits = {
-  events: BATCH_EVENTS_MAX, // Each one operation of the 128 that a transaction may have.
-  bytes: 512 * 1024, // Of payload; with names and signatures below the 1 MiB of a transaction.
+  events: BATCH_EVENTS_MAX, // Each event uses one of the 128 operations allowed in a transaction.
+  bytes: 512 * 1024, // Payload bytes. With names and signatures this stays below the 1 MiB of a transaction.
 };
 
 const REMOVED = 'this gateway was removed from the cluster';
@@ -54,7 +54,7 @@ export interface SequencerPorts {
   readonly versions: StreamVersions;
   readonly turns: FairTurns;
   readonly signer: Signer;
-  /** False once this gateway's signature counts no more: an event of it would hold up all others. */
+  /** False once this gateway's signature is no longer valid. An event from it would then block all other gateways. */
   readonly mayWrite: (position: Position) => boolean;
   readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
   readonly clock: LogClock;
@@ -62,7 +62,7 @@ export interface SequencerPorts {
   readonly timing: ReplicationTiming;
 }
 
-/** A group at a head, ready to be sent. */
+/** A group sealed at a given head, ready to be sent. */
 interface Attempt {
   readonly head: QuorumHead;
   readonly sealed: readonly SealedEvent[];
@@ -84,7 +84,7 @@ export class ReplicatedSequencer {
     this.#blobs = new BlobWriter(ports.quorum);
   }
 
-  /** Fails at once while it is known that nothing can be appended, and has been for a while. */
+  /** Fails fast if this gateway is fenced or appends have been blocked for a while. */
   append(batch: readonly Draft[], expect: Expect, signal?: AbortSignal): Promise<Appended> {
     const { view, timing } = this.#ports;
     if (view.fenced !== '') return Promise.reject(new LogError('fenced', view.fenced));
@@ -96,14 +96,14 @@ export class ReplicatedSequencer {
     });
   }
 
-  /** True for an event of the group that is on its way: its signature is the own one, just made. */
+  /** True for an event of the group in flight. We have just signed it, so it needs no verification. */
   isOwn({ position, hash }: StoredEvent): boolean {
     const first = this.#sent[0]?.event.position;
     const own = first === undefined ? undefined : this.#sent[Number(position - first)];
     return own !== undefined && Buffer.compare(own.event.hash, hash) === 0;
   }
 
-  /** Answers what waits, soon: nothing is tried again from now on. */
+  /** Stops retrying and waits for the pending appends to settle. */
   async close(): Promise<void> {
     this.#closed = true;
     await this.#running;
@@ -134,7 +134,7 @@ export class ReplicatedSequencer {
     this.#failures = 0;
   }
 
-  /** At the head, and only there; null when the own log does not end where the quorum's does. */
+  /** Validates the pending appends. Returns null unless the local log ends at the quorum's head. */
   #judge(): Promise<Attempt | null> {
     const { store, view, tail, versions, signer } = this.#ports;
     return store.exclusive(async () => {
@@ -148,7 +148,7 @@ export class ReplicatedSequencer {
     });
   }
 
-  /** Nothing goes behind an event in one group with it that may end the right to write: that of this gateway, too. */
+  /** Ends the group after an event that may change the key ring, since it could revoke this gateway's right to write. */
   #upToNewKeys(): readonly Waiting[] {
     const at = this.#pending.waiting.findIndex(({ batch }) => batch.some(this.#ports.changesKeys));
     return this.#pending.waiting.slice(0, at === -1 ? undefined : at + 1);
@@ -161,7 +161,7 @@ export class ReplicatedSequencer {
     if (!tail.isAtHead) throw new QuorumError('unavailable', tail.blocked?.reason ?? 'catching up');
   }
 
-  /** Refusals by a version that the own log has not seen yet, perhaps: they stand when the head still does. */
+  /** These rejections may be based on a stale local log. They are final only if the head has not moved. */
   async #confirm({ head, judgements: validations }: Attempt): Promise<void> {
     const { view } = this.#ports;
     if ((await view.look()) === null) throw new QuorumError('unavailable', view.problem);
@@ -225,7 +225,7 @@ export class ReplicatedSequencer {
     if (pauseMs > 0) await this.#pause(pauseMs);
   }
 
-  /** Another gateway was first: its events came with the answer. */
+  /** Another gateway appended first. Its events are in the response. */
   async #outrun({ head }: Attempt, { results }: TxnResult): Promise<void> {
     const { view, events, tail } = this.#ports;
     const [found, missed] = results.map((result) => (result.type === 'range' ? result.values : []));
@@ -234,7 +234,7 @@ export class ReplicatedSequencer {
       if (position !== null) events.keep(position, value);
     }
     if (found?.[0]) view.noteHead(found[0]);
-    // The head stands: then it was the generation, or a blob that is gone.
+    // The head is unchanged, so the generation changed or a blob was deleted.
     if (found?.[0]?.modRevision === head.revision) {
       this.#blobs.forget();
       await view.look();
@@ -243,8 +243,8 @@ export class ReplicatedSequencer {
   }
 
   /**
-   * A full store says so of what it has just done, too: only when the head still stands was it not. Who is in doubt from
-   * an earlier attempt remains so.
+   * A full store may report `no-space` for a write it has just applied, so the write failed only if the head is
+   * unchanged. Appends in doubt from an earlier attempt stay in doubt.
    */
   async #refusedForSpace(
     { head }: Attempt,
@@ -277,10 +277,10 @@ export class ReplicatedSequencer {
     await this.#ports.tail.advance();
   }
 
-  /** Those whose time is over are told what is known; closing, each gets its one attempt. */
+  /** Rejects appends that have timed out. When closing, each append gets only one attempt. */
   #giveUp(): void {
     const { clock, view, tail } = this.#ports;
-    const reason = view.problem || (tail.blocked?.reason ?? 'the quorum did not take it in time');
+    const reason = view.problem || (tail.blocked?.reason ?? 'the quorum did not accept the append in time');
     const error = new LogError('no-quorum', reason);
     if (this.#closed) this.#pending.reject(error);
     else this.#pending.expire(clock.elapsedMs(), error);

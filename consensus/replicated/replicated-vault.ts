@@ -1,7 +1,7 @@
 /**
- * The vault of a cluster: every entry stands in the quorum, signed, and in each gateway's own vault space, which
- * answers. What was erased stays erased: an erasure names the entry by its check and bars it from coming back, also
- * from a gateway that was away, or from a request that arrives late.
+ * The vault of a cluster. Every entry is stored, signed, in the quorum and in each gateway's local vault, which serves
+ * reads. Erasure is permanent: an erasure record names the entry by its checksum and prevents it from being restored,
+ * whether by a gateway that was offline or by a delayed request.
  */
 import { LogError } from '../event-log.ts';
 import {
@@ -22,7 +22,7 @@ import {
   valueOfEntry,
 } from './vault-entry.ts';
 
-const ATTEMPTS_MAX = 5; // Each fails only when another gateway changes the same entry, or an answer is lost.
+const ATTEMPTS_MAX = 5; // An attempt fails only if another gateway changes the same entry or a response is lost.
 
 export interface VaultPorts extends VaultContext {
   readonly quorum: KeyValueQuorum;
@@ -71,12 +71,12 @@ export class ReplicatedVault implements VaultStore {
   async delete(name: string): Promise<void> {
     checkName(name);
     const erasures = await this.#asLogError(() => this.#untilClear(() => this.#eraseOnce(name)));
-    // First the erasures: a generation that begins now must have them, too.
+    // Store the erasures first, so that a generation starting at this moment has them too.
     for (const { check, value } of erasures) await this.#ports.local.put(ERASED + check, value);
     await this.#ports.local.delete(name);
   }
 
-  /** The value that stands afterwards; null to try again. */
+  /** Returns the stored value, or null to retry. */
   async #putOnce(name: string, value: Uint8Array, onlyIfAbsent: boolean): Promise<Uint8Array | null> {
     const key = entryKey(name);
     const erasure = { key: erasureKey(checkOfEntry(name, value)), createRevision: 0n };
@@ -89,11 +89,11 @@ export class ReplicatedVault implements VaultStore {
     const { succeeded, results } = await this.#txn(compare, [entry], failure);
     if (succeeded) return value;
     const [barred] = results[0]?.type === 'range' ? results[0].values : [];
-    if (barred) throw new LogError('version-conflict', 'this very entry of the vault was erased');
+    if (barred) throw new LogError('version-conflict', 'this vault entry was erased and cannot be restored');
     return null;
   }
 
-  /** What was there before is erased by name: a gateway that was away does not bring it back. */
+  /** Records an erasure for the old value, so that a gateway that was offline cannot restore it. */
   async #replaceOnce(name: string, from: Uint8Array, to: Uint8Array): Promise<'replaced' | 'other' | null> {
     const key = entryKey(name);
     const found = await this.#find(name);
@@ -111,7 +111,7 @@ export class ReplicatedVault implements VaultStore {
     return (await this.#txn(compare, success, [])).succeeded ? 'replaced' : null;
   }
 
-  /** The erasures that stand afterwards; null to try again. */
+  /** Returns the stored erasures, or null to retry. */
   async #eraseOnce(name: string): Promise<{ check: string; value: Uint8Array }[] | null> {
     const key = entryKey(name);
     const found = await this.#find(name);
@@ -137,12 +137,12 @@ export class ReplicatedVault implements VaultStore {
     return values[0] ?? null;
   }
 
-  /** Null for what no gateway of this cluster has put: it is as good as absent. */
+  /** A value not signed by a gateway of this cluster is treated as absent. */
   #valueOf({ key, value }: KeyValue): Uint8Array | null {
     return valueOfEntry(key, value, this.#ports);
   }
 
-  /** Null also when the own space is damaged: then the quorum is asked. */
+  /** Also returns null if the local vault is damaged, so that the caller falls back to the quorum. */
   async #local(name: string): Promise<Uint8Array | null> {
     try {
       return await this.#ports.local.get(name);
@@ -156,13 +156,13 @@ export class ReplicatedVault implements VaultStore {
     return this.#ports.quorum.txn({ compare, success, failure }, this.#ports);
   }
 
-  /** Everything here may be done twice, so an answer after which it may stand is a reason to look again. */
+  /** All operations here are idempotent, so an unknown outcome is simply retried. */
   async #untilClear<T>(once: () => Promise<T | null>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
         const done = await once();
         if (done !== null) return done;
-        if (attempt === ATTEMPTS_MAX) throw new QuorumError('unclear', 'the entry is changed all the time');
+        if (attempt === ATTEMPTS_MAX) throw new QuorumError('unclear', 'the entry keeps changing');
       } catch (error) {
         const mayStand = error instanceof QuorumError && ['unclear', 'no-space'].includes(error.code);
         if (!mayStand || attempt === ATTEMPTS_MAX) throw error;
@@ -183,5 +183,5 @@ export class ReplicatedVault implements VaultStore {
 }
 
 function checkName(name: string): void {
-  if (name.startsWith(ERASED)) throw new TypeError('a vault name that is kept for erasures');
+  if (name.startsWith(ERASED)) throw new TypeError('the vault name is reserved for erasures');
 }

@@ -1,10 +1,10 @@
 /**
- * A gateway that comes back with events that the cluster's new generation does not have: they are kept in a file, the
- * log goes back to where both histories part, and the gateway can follow the new one.
+ * Handles a gateway that returns with events missing from the cluster's new generation. They are saved to a file and
+ * the log is rewound to the fork point, so that the gateway can follow the new history.
  *
  *   <ledger>/diverged/<generation>-<first>-<last>.events     u32 length | event record, repeated
  *
- * The generation is the new one. The log must be closed; being cut off anywhere, it is done again from the start.
+ * `<generation>` is the new one. The log must be closed. If interrupted, the procedure is simply run again.
  */
 import { mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ const FOLDER = 'diverged';
 const NAME = /^(\d+)-(\d+)-(\d+)\.events$/;
 const NONE: PeerLog = { segments: async function* nothing() {} };
 
-/** Events first to last of this gateway that generation `generation` does not have. */
+/** The local events `first` to `last`, which `generation` does not contain. */
 export interface Divergence {
   readonly generation: number;
   readonly first: Position;
@@ -30,9 +30,9 @@ export interface Divergence {
 }
 
 /**
- * Sets the own events behind the fork aside; null when there are none, the log being a beginning of the others'.
- * `peers` are gateways of the generation. Throws `log-damaged` when the own log must be healed first, or shares nothing with
- * theirs: then it is no gateway of this cluster, or nobody has answered.
+ * Sets aside the local events after the fork point. Returns null if the local log is a prefix of the peers' log.
+ * `peers` are gateways of the new generation. Throws `log-damaged` if the local log needs repair first, or has no event
+ * in common with theirs (it belongs to another cluster, or no peer responded).
  */
 export async function setDivergedAside(
   options: StoreOptions,
@@ -59,7 +59,7 @@ export async function setDivergedAside(
   }
 }
 
-/** What was set aside here, in the order of generations. */
+/** Lists the divergences set aside on this gateway, ordered by generation. */
 export async function divergences(folder: string): Promise<Divergence[]> {
   const found = (await namesIn(join(folder, FOLDER)))
     .map((name) => NAME.exec(name))
@@ -78,7 +78,7 @@ export async function divergedEvents(folder: string, divergence: Divergence): Pr
   return decodeRecordList(await readFile(pathOf(folder, divergence)));
 }
 
-/** The last event that the others have, too: where they have one, they have all before it. */
+/** Binary search for the last shared event. Peers that have an event also have all earlier ones. */
 async function forkOf(store: LevelStore, peers: PeerLog): Promise<Head> {
   let same: Head = { position: 0n, hash: NO_HASH, generation: 1 };
   let low = 0n;
@@ -102,9 +102,9 @@ async function hasEvent(peers: PeerLog, own: StoredEvent): Promise<boolean> {
   return false;
 }
 
-/** On stable storage, whole, before anything is taken out of the log. */
+/** Writes the diverged events durably before anything is removed from the log. */
 async function keep(store: LevelStore, folder: string, divergence: Divergence): Promise<void> {
-  // The folder of the log keeps others out, or lets a backup in by its ACL.
+  // The log's own directory keeps others out, and its ACL can admit a backup user.
   await mkdir(join(folder, FOLDER), { recursive: true, mode: 0o750 });
   const path = pathOf(folder, divergence);
   const file = await open(`${path}.new`, 'w', 0o640);

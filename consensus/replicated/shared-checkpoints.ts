@@ -1,7 +1,7 @@
 /**
- * Checkpoints that all gateways sign: one every so many events, `checkpoint/<position>` in the quorum. Nothing
- * above the newest one that a majority has signed is ever trimmed, so who catches up from another gateway's log can
- * check it against what several have seen.
+ * Checkpoints signed by all gateways at a fixed event interval, stored as `checkpoint/<position>` in the quorum. The
+ * log is never trimmed beyond the newest checkpoint signed by a majority, so a gateway that catches up from a single
+ * peer can verify the result against what several have seen.
  */
 import type { Position, StoredEvent } from '../event-log.ts';
 import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
@@ -15,7 +15,7 @@ import {
 import type { KeyRing, Signer } from '../signing.ts';
 import { checkpointKey } from './quorum-keys.ts';
 
-const ATTEMPTS_MAX = 10; // Each other gateway writes it once.
+const ATTEMPTS_MAX = 10; // Each of the other gateways writes the key only once.
 
 export interface CheckpointPorts {
   readonly quorum: KeyValueQuorum;
@@ -26,7 +26,7 @@ export interface CheckpointPorts {
   readonly timeoutMs: number;
 }
 
-/** Signed heads of one position, by gateway, as far as their signatures hold. */
+/** The validly signed heads for one position, by gateway. */
 export function decodeCheckpoint(
   value: Uint8Array,
   position: Position,
@@ -56,7 +56,7 @@ export class SharedCheckpoints {
     this.#ports = ports;
   }
 
-  /** Signs what is to be signed of events that were just stored here. */
+  /** Signs a checkpoint for each newly stored event that falls on the interval. */
   note(events: readonly StoredEvent[]): void {
     const { clusterId, signer, everyEvents } = this.#ports;
     for (const event of events) {
@@ -65,7 +65,7 @@ export class SharedCheckpoints {
     }
   }
 
-  /** Puts what was signed; what cannot be put now is kept for the next call. */
+  /** Publishes the signed checkpoints. Any that fail are kept for the next call. */
   async write(): Promise<void> {
     while (this.#due.length > 0) {
       try {
@@ -94,6 +94,6 @@ export class SharedCheckpoints {
       );
       if (succeeded) return;
     }
-    throw new QuorumError('unclear', 'the checkpoint is changed all the time');
+    throw new QuorumError('unclear', 'the checkpoint keeps changing');
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Finds what somebody has done to events in the quorum that this gateway has already stored: altered or deleted above
- * the floor. The quorum has no append-only right, so the gateways watch, tell, and put back what
- * their own chain proves; their own logs stay as they are.
+ * Detects events above the floor that were altered or deleted in the quorum after this gateway stored them. etcd has no
+ * append-only permission, so the gateways watch for tampering, report it and restore the events from their own verified
+ * logs, which are never changed.
  */
 import type { Position, StoredEvent } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
@@ -12,9 +12,9 @@ import { EVENTS, eventKey, FLOOR, positionOf } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 import { type ReplicaStore, recordOfEvent } from './replica-store.ts';
 
-const KNOWN_MAX = 4000; // Positions whose value is known to be the own one: what a watch repeats is mostly recent.
-const SUSPECTS_MAX = 1000; // More at once are found again by the next sweep.
-const SWEEP_KEYS = 5000; // Of one range, without values: some 200 KiB.
+const KNOWN_MAX = 4000; // Number of verified positions to remember. A watch mostly repeats recent changes.
+const SUSPECTS_MAX = 1000; // Any more are found by the next sweep.
+const SWEEP_KEYS = 5000; // Keys per range read, without values: about 200 KiB.
 
 export interface TamperPorts {
   readonly quorum: KeyValueQuorum;
@@ -36,31 +36,31 @@ export class TamperWatch {
     this.#ports = ports;
   }
 
-  /** What was found, for operators; stays until the process ends. Empty when nothing was. */
+  /** The latest finding, for operators. It persists until the process ends, and is empty if there was none. */
   get warning(): string {
     return this.#warning;
   }
 
-  /** The value of that revision is the event that was stored here. */
+  /** Records that the value at this revision matches the local event. */
   know(position: Position, revision: bigint): void {
     this.#known.delete(position);
     this.#known.set(position, revision);
     if (this.#known.size > KNOWN_MAX) this.#known.delete(this.#known.keys().next().value!);
   }
 
-  /** Something was said of an event that stands in the own log; `value` as it was said, null: look. */
+  /** Flags a reported change to an event that is already stored locally. `value` is the reported value, or null to read it. */
   suspect(position: Position, value: KeyValue | null): void {
     if (value && this.#known.get(position) === value.modRevision) return;
     if (this.#suspects.size < SUSPECTS_MAX) this.#suspects.set(position, value);
     void this.check();
   }
 
-  /** Looks for events that are missing between floor and own head. */
+  /** Looks for events missing between the floor and the local head. */
   sweep(): void {
     void this.#guarded(() => this.#findMissing());
   }
 
-  /** Settles what is suspected. */
+  /** Checks all flagged positions. */
   check(): Promise<void> {
     this.#running ??= this.#guarded(() => this.#checkAll()).finally(() => {
       this.#running = null;
@@ -68,7 +68,7 @@ export class TamperWatch {
     return this.#running;
   }
 
-  /** Resolves when the own log is read no more. */
+  /** Resolves once the local log is no longer being read. */
   async close(): Promise<void> {
     this.#closed = true;
     await this.#running;
@@ -78,7 +78,7 @@ export class TamperWatch {
     try {
       await run();
     } catch (error) {
-      if (!(error instanceof QuorumError)) throw error; // Without an answer, the next look tries again.
+      if (!(error instanceof QuorumError)) throw error; // If the quorum does not respond, the next poll retries.
     }
   }
 
@@ -114,7 +114,7 @@ export class TamperWatch {
     const record = recordOfValue(found.value, null) ?? (await this.#ports.events.recordOf(found));
     if (!record?.equals(recordOfEvent(own))) return false;
     const known = this.#known.get(own.position);
-    // No gateway writes an event twice but to put it back.
+    // A gateway rewrites an event only to restore it.
     if (known !== undefined && known !== found.modRevision) {
       this.#tell(own.position, 'deleted or altered', ', and another gateway has put it back');
     }
@@ -122,7 +122,7 @@ export class TamperWatch {
     return true;
   }
 
-  /** Watches lie: only what the quorum itself says now is told and mended. */
+  /** Watch notifications are unreliable, so read the quorum directly before reporting and repairing. */
   async #confirm(position: Position, own: StoredEvent): Promise<void> {
     const { quorum, view, timeoutMs } = this.#ports;
     const success = [FLOOR, eventKey(position)].map((key) => ({ type: 'range' as const, key }));
@@ -136,7 +136,7 @@ export class TamperWatch {
   }
 
   #tell(position: Position, what: string, since = ''): void {
-    this.#warning = `event ${position} was ${what} in the quorum by someone else than its gateways${since}`;
+    this.#warning = `event ${position} was ${what} in the quorum by someone other than the gateways${since}`;
   }
 
   async #mend(own: StoredEvent, revision: bigint): Promise<void> {

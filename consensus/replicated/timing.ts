@@ -1,18 +1,18 @@
-/** How long the replicated engine waits for what, and how often it does things. Tests shorten them. */
+/** Timeouts and intervals of the replicated log. Tests shorten them. */
 export interface ReplicationTiming {
-  /** Between two looks at the quorum's head: bounds what a silent watch can hide, and how late a lost quorum is told. */
+  /** Interval between polls of the quorum's head. Bounds the delay from a silent watch and in detecting quorum loss. */
   readonly pollMs: number;
-  /** A look that is not answered within this means that there is no quorum. */
+  /** A poll without a response within this time means that there is no quorum. */
   readonly lookTimeoutMs: number;
-  /** One transaction. An election takes 1 to 2.5 s. */
+  /** Timeout of one transaction. An election takes 1 to 2.5 s. */
   readonly txnTimeoutMs: number;
-  /** How long an append is tried again before its caller is told that it came to nothing. */
+  /** How long an append is retried before it fails. */
   readonly appendTimeoutMs: number;
   readonly backoffMsMin: number;
   readonly backoffMsMax: number;
-  /** Between two acknowledgements of what is on the own disk. */
+  /** Interval between acknowledgements of the local head. */
   readonly ackMs: number;
-  /** Between two checkpoints that all gateways sign. */
+  /** Number of events between shared checkpoints. */
   readonly checkpointEvents: number;
 }
 

@@ -1,8 +1,9 @@
 /**
- * Trims the quorum's part of the log: events that every active gateway has on its disk and a majority has signed a
- * checkpoint over leave the quorum, never the gateways. One gateway at a time does it, behind a lock of its own.
+ * Trims the log in the quorum. Events are deleted from it, never from the gateways, once every active gateway has
+ * stored them and a majority has signed a checkpoint covering them. A lock ensures that one gateway trims at a time.
  *
- * The floor is raised first, then what lies below is deleted: who misses an event reads the floor and asks a gateway.
+ * The floor is raised before anything is deleted, so a reader that misses an event sees the floor and fetches it from a
+ * gateway.
  */
 import type { Head, Position } from '../event-log.ts';
 import {
@@ -30,44 +31,44 @@ import {
 } from './quorum-keys.ts';
 import { decodeCheckpoint } from './shared-checkpoints.ts';
 
-const KEPT_EVENTS = 20_000n; // Who was away for a while reads from the quorum; some 20 MB.
-const SILENT_MS = 7 * 86_400_000; // A gateway that is silent for longer catches up from another one.
-const PAGE_EVENTS = 100; // With a blob each, within the operations of one transaction.
+const KEPT_EVENTS = 20_000n; // Lets a gateway catch up from the quorum after a short outage. About 20 MB.
+const SILENT_MS = 7 * 86_400_000; // A gateway that is silent for longer must catch up from a peer.
+const PAGE_EVENTS = 100; // Even with a blob each, this fits the operation limit of one transaction.
 
-/** What decides how much of the log the quorum keeps. */
+/** The inputs that determine how much of the log the quorum retains. */
 export interface TrimRules {
   readonly quorum: KeyValueQuorum;
   readonly clusterId: string;
   readonly keys: KeyRing;
-  /** Node ids of all gateways with a log: their acknowledgements and signatures count. */
+  /** Node ids of all gateways with a log. Only their acknowledgements and signatures count. */
   readonly gateways: readonly string[];
-  /** Wall clock: only how long a gateway has been silent is judged by it. */
+  /** Wall clock, used only to determine how long a gateway has been silent. */
   readonly nowMs: number;
   readonly keptEvents?: bigint;
-  /** Who has acknowledged nothing for so long no longer holds the floor back. */
+  /** A gateway that has acknowledged nothing for this long no longer holds back the floor. */
   readonly silentMs?: number;
   readonly timeoutMs: number;
 }
 
 export interface TrimOptions extends TrimRules {
-  /** Compared in every transaction, e.g. the creation of the lock that makes this the only trimmer. */
+  /** Compared in every transaction, e.g. the creation revision of the trimmer's lock. */
   readonly fence?: Compare;
-  /** False in a quorum that others use as well. */
+  /** False if the etcd cluster is shared with other applications. */
   readonly compact: boolean;
 }
 
 export interface TrimState {
   readonly head: Position;
-  /** The last event that the quorum does not hold any more. */
+  /** The last event that has been trimmed from the quorum. */
   readonly floor: Position;
-  /** What keeps the floor from rising further, for operators; empty when nothing does. */
+  /** What holds back the floor, for operators; empty if nothing does. */
   readonly heldBy: string;
 }
 
 export interface TrimReport {
   readonly floor: Position;
   readonly removed: number;
-  /** What keeps the floor from rising further, for operators; empty when nothing does. */
+  /** What holds back the floor, for operators; empty if nothing does. */
   readonly heldBy: string;
 }
 
@@ -77,7 +78,7 @@ export async function trimLog(options: TrimOptions): Promise<TrimReport> {
   const { floor, next, heldBy } = check;
   const rises = next.position > floor.position;
   if (rises && !(await raise(check.floorValue, next, options))) {
-    return { floor: floor.position, removed: 0, heldBy: 'another gateway trims' };
+    return { floor: floor.position, removed: 0, heldBy: 'another gateway is trimming' };
   }
   const { position: lowest } = rises ? next : floor;
   const removed = await removeUpTo(lowest, options);
@@ -87,7 +88,7 @@ export async function trimLog(options: TrimOptions): Promise<TrimReport> {
   return { floor: lowest, removed, heldBy };
 }
 
-/** What the quorum holds, and why not less; null when it cannot be read. Changes nothing. */
+/** Reports what the quorum retains and why, without changing it. Returns null if that cannot be read. */
 export async function trimState(rules: TrimRules): Promise<TrimState | null> {
   const check = await lookAt(rules);
   if (!check) return null;
@@ -98,7 +99,7 @@ interface Look {
   readonly head: Head;
   readonly floor: Head;
   readonly floorValue: KeyValue;
-  /** What the floor may be raised to; position 0 when to nothing. */
+  /** The new floor; position 0 if the floor cannot be raised. */
   readonly next: Head;
   readonly heldBy: string;
 }
@@ -141,7 +142,7 @@ function limitOf(
   return limit;
 }
 
-/** The newest checkpoint up to the limit that a majority of the gateways has signed alike. */
+/** The newest checkpoint up to the limit for which a majority of the gateways signed the same hash. */
 async function newFloor(limit: Position, floor: Position, options: TrimRules): Promise<Head> {
   const none = { position: 0n, hash: new Uint8Array(), generation: 0 };
   if (limit <= floor) return none;
@@ -160,7 +161,7 @@ async function newFloor(limit: Position, floor: Position, options: TrimRules): P
   return none;
 }
 
-/** The checkpoint must be that of the event that the quorum holds, or no floor is made of it. */
+/** A checkpoint can become the floor only if it matches the event in the quorum. */
 async function stands({ position, hash }: Head, { quorum, timeoutMs }: TrimRules): Promise<boolean> {
   const { values } = await quorum.range({ key: eventKey(position) }, { timeoutMs });
   const found = values[0] && hashOfValue(values[0].value);
@@ -196,7 +197,7 @@ async function removeUpTo(floor: Position, options: TrimOptions): Promise<number
   }
 }
 
-/** The newest one at or below the floor stays: who catches up checks against it. */
+/** Keeps the newest checkpoint at or below the floor, for gateways that catch up to verify against. */
 async function removeOldCheckpoints(floor: Position, options: TrimOptions): Promise<void> {
   const range = { key: CHECKPOINTS, end: checkpointKey(floor + 1n), keysOnly: true };
   const { values } = await options.quorum.range(range, options);
@@ -205,7 +206,7 @@ async function removeOldCheckpoints(floor: Position, options: TrimOptions): Prom
   await guarded(options, [], [{ type: 'delete', key: CHECKPOINTS, end: newest.key }]);
 }
 
-/** Bodies whose event never came: older than the first event that is kept, and named by none. */
+/** Deletes blobs whose event was never written: older than the first retained event and not referenced by any. */
 async function removeOrphans(floor: Position, options: TrimOptions): Promise<void> {
   const { quorum } = options;
   const [first] = (await quorum.range({ key: eventKey(floor + 1n) }, options)).values;

@@ -1,11 +1,11 @@
 /**
- * Vault entries as the quorum holds them: signed by the gateway that put them, so that nobody who merely reaches the
- * quorum can replace or erase a key on all gateways.
+ * Vault entries as stored in the quorum. Each is signed by the gateway that wrote it, so access to the quorum alone is
+ * not enough to replace or erase a key on all gateways.
  *
  *   vault/v/<name>    u8 1 | u32 | node | 64 signature | value
- *   vault/x/<check>   the same without value: the entry of that check was erased, and must not come back
+ *   vault/x/<check>   the same without a value: the entry with this checksum was erased and must not be restored
  *
- * The check is that of the entry in LevelDB (side-entry.ts): it tells nothing of name or value.
+ * `<check>` is the entry's checksum in LevelDB (side-entry.ts), which reveals neither name nor value.
  */
 import { vaultKey } from '../level-keys.ts';
 import { sideEntry, storedCheck } from '../side-entry.ts';
@@ -14,7 +14,7 @@ import { type KeyRing, type Signer, verifyMessageSignature } from '../signing.ts
 export const VAULT = 'vault/';
 const ENTRY = `${VAULT}v/`;
 const ERASURE = `${VAULT}x/`;
-/** Erasures in the own vault space; a name cannot begin with it. */
+/** Prefix of erasures in the local vault. Ordinary names may not start with it. */
 export const ERASED = '\0x/';
 const FORMAT = 1;
 const SIGNATURE_BYTES = 64;
@@ -33,13 +33,13 @@ export function erasureKey(check: string): string {
   return ERASURE + check;
 }
 
-/** The name in the own vault space that belongs to a key of the quorum; null for a key of another kind. */
+/** Maps a quorum key to its name in the local vault. Returns null for other keys. */
 export function localName(key: string): string | null {
   if (key.startsWith(ENTRY)) return key.slice(ENTRY.length);
   return key.startsWith(ERASURE) ? ERASED + key.slice(ERASURE.length) : null;
 }
 
-/** The key in the quorum that belongs to a name in the own vault space. */
+/** Maps a name in the local vault to its quorum key. */
 export function quorumKey(name: string): string {
   return name.startsWith(ERASED) ? erasureKey(name.slice(ERASED.length)) : entryKey(name);
 }
@@ -56,7 +56,7 @@ export function signedEntry(key: string, value: Uint8Array, { clusterId, signer 
   return Buffer.concat([Buffer.of(FORMAT), length, Buffer.from(node), signature, value]);
 }
 
-/** The value of a signed entry; null when it is none, or not signed by a gateway of this cluster. */
+/** The value of a signed entry; null if it is malformed or not signed by a gateway of this cluster. */
 export function valueOfEntry(key: string, stored: Uint8Array, context: VaultContext): Buffer | null {
   const bytes = Buffer.from(stored);
   if (bytes[0] !== FORMAT || bytes.length < 5) return null;

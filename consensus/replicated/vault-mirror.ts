@@ -1,8 +1,9 @@
 /**
- * Keeps the own vault space equal to the vault in the quorum: changes as the watch tells them, everything compared at
- * the start, after each gap, and once an hour.
+ * Keeps the local vault in sync with the vault in the quorum. It applies changes from the watch, and runs a full
+ * comparison at startup, after each gap and once an hour.
  *
- * An entry is erased here only when a signed erasure names it; one that is merely gone from the quorum is put back.
+ * A local entry is erased only if a signed erasure names it. An entry that is merely missing from the quorum is
+ * restored there.
  */
 import type { LogClock } from '../checkpoints.ts';
 import { LogError } from '../event-log.ts';
@@ -22,9 +23,9 @@ import {
   valueOfEntry,
 } from './vault-entry.ts';
 
-const COMPARE_MS = 3_600_000; // A change that no watch has told is mended within the hour.
+const COMPARE_MS = 3_600_000; // A change that the watch missed is repaired within the hour.
 const RETRY_MS = 2000;
-const PAGE_KEYS = 500; // Wrapped keys have some hundred octets.
+const PAGE_KEYS = 500; // A wrapped key is a few hundred bytes.
 const RANGE = { key: VAULT, end: prefixEnd(VAULT) };
 
 export interface MirrorPorts extends VaultPorts {
@@ -39,19 +40,19 @@ export class VaultMirror {
   #cancel: (() => void) | null = null;
   #closed = false;
   #refused = '';
-  /** Checks of erasures that were taken just now, and whose entries are still to be looked for. */
+  /** Checksums from newly received erasures whose entries have not been searched for yet. */
   readonly #erased = new Set<string>();
 
   constructor(ports: MirrorPorts) {
     this.#ports = ports;
   }
 
-  /** What somebody else than a gateway of this cluster did to the vault; empty when nothing was seen. */
+  /** Describes tampering with the vault in the quorum; empty if none was seen. */
   get refused(): string {
     return this.#refused;
   }
 
-  /** Compares everything now, then follows until `close`. Resolves after the first comparison, done or not. */
+  /** Runs a full comparison, then follows changes until `close`. Resolves after the first comparison, even if it failed. */
   async start(): Promise<void> {
     await this.#serially(() => this.#compareAndFollow());
   }
@@ -99,7 +100,7 @@ export class VaultMirror {
 
   async #heed(changes: readonly WatchChange[]): Promise<void> {
     try {
-      // Erasures first: they say what the rest of the same change may do.
+      // Apply erasures first, because they determine how the other changes are handled.
       const isErasure = ({ value }: WatchChange): boolean =>
         localName(value.key)?.startsWith(ERASED) ?? false;
       for (const { type, value } of changes.filter(isErasure)) if (type === 'put') await this.#take(value);
@@ -111,7 +112,7 @@ export class VaultMirror {
     }
   }
 
-  /** Makes the own entry what the quorum now says of the key; a watch may have told of something older. */
+  /** Syncs one key from its current value in the quorum, since a watch notification may be stale. */
   async #settle(key: string): Promise<void> {
     const { values } = await this.#ports.quorum.range({ key }, this.#ports);
     const [found] = values;
@@ -139,7 +140,7 @@ export class VaultMirror {
     await this.#eraseRest();
   }
 
-  /** An entry of the quorum into the own space, when a gateway has signed it and it was not erased. */
+  /** Copies a quorum entry to the local vault if a gateway signed it and it has not been erased. */
   async #take(found: KeyValue): Promise<void> {
     const { local } = this.#ports;
     const name = localName(found.key);
@@ -161,7 +162,7 @@ export class VaultMirror {
     }
   }
 
-  /** An entry that was erased, and has come back from somewhere: out of the quorum again, and out of the own space. */
+  /** Removes an erased entry that has reappeared, from both the quorum and the local vault. */
   async #bar({ key, modRevision }: KeyValue, name: string): Promise<void> {
     const { local, quorum } = this.#ports;
     await quorum.txn({ compare: [{ key, modRevision }], success: [{ type: 'delete', key }] }, this.#ports);
@@ -169,7 +170,7 @@ export class VaultMirror {
     if (known && (await local.get(ERASED + checkOfEntry(name, known)))) await local.delete(name);
   }
 
-  /** Entries that a new erasure names and no change did: brought back before the erasure was known here. */
+  /** Erases local entries that a new erasure names but no change touched. They were restored before the erasure arrived here. */
   async #eraseRest(): Promise<void> {
     if (this.#erased.size === 0) return;
     const { local, quorum } = this.#ports;
@@ -183,7 +184,7 @@ export class VaultMirror {
     for (const check of erased) this.#erased.delete(check);
   }
 
-  /** Gathered first: what is removed under an open iterator stays in LevelDB's files. */
+  /** Collects the names first, because values deleted under an open iterator stay in LevelDB's files. */
   async #ownNames(isWanted: (name: string, check: string) => boolean): Promise<string[]> {
     const names: string[] = [];
     for await (const chunk of this.#ports.store.db.everything(sideRange('vault'), PAGE_KEYS)) {
@@ -195,7 +196,7 @@ export class VaultMirror {
     return names;
   }
 
-  /** Not in the quorum: erased, when an erasure says so; otherwise lost, and put back. */
+  /** Handles a key missing from the quorum: deletes it locally if it was erased, and otherwise restores it. */
   async #missing(key: string): Promise<void> {
     const { local, quorum } = this.#ports;
     const name = localName(key);

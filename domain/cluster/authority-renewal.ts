@@ -1,22 +1,23 @@
 /**
- * How the cluster's own CAs are replaced after a gateway was removed: whoever has its disk may have read their keys.
+ * Renewal of the cluster's internal CAs after a gateway is removed, since anyone with its disk may have their keys.
  *
- *   removed ─▶ announced; trust: the next ones, too ─▶ issue: certificates of the next ─▶ retire: trust these alone ─▶ done
+ *   removed ─▶ announced; trust: old and new CAs ─▶ issue: from the new CAs ─▶ retire: trust only the new ─▶ done
  *
- * A step ends when every member has taken it, so all wait for one that is away, until it is back or removed, too.
+ * A step ends when every member has completed it, so the renewal waits for an offline member until it returns or is
+ * removed.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 
 export interface NodeAuthority {
-  /** Which key of the vault signs for it; begun anew with each renewal. */
+  /** Identifies the CA's signing key in the vault. Each renewal starts a new series. */
   readonly series: number;
   /** DER. */
   readonly certificate: Base64Url;
 }
 
-/** The cluster's own CAs: of gateways, of the engine's members and of its clients. */
+/** The cluster's internal CAs: for gateways, etcd members and etcd clients. */
 export interface NodeAuthorities {
   readonly gateway: NodeAuthority;
   readonly peer: NodeAuthority;
@@ -29,9 +30,9 @@ export type RenewalStep = (typeof RENEWAL_STEPS)[number];
 
 export interface AuthorityRenewal {
   readonly step: RenewalStep;
-  /** In `trust` the next CAs, later the former ones; of an external engine only that of the gateways. */
+  /** The new CAs during `trust`, and the old ones afterwards. With an external etcd, only the gateway CA. */
   readonly other: SomeAuthorities;
-  /** Node ids of the members that have taken this step. */
+  /** Node ids of the members that have completed this step. */
   readonly taken: readonly string[];
 }
 
@@ -39,7 +40,7 @@ export type RenewalCommand =
   | {
       readonly type: 'AnnounceAuthorities';
       readonly authorities: SomeAuthorities;
-      /** How many members had been removed when their keys were made: one that left since may know them. */
+      /** The number of removed members when the keys were generated. A member removed since then may know them. */
       readonly removals: number;
       readonly at: Instant;
     }
@@ -64,12 +65,12 @@ export type RenewalEvent =
       readonly at: Instant;
     };
 
-/** What of the cluster a renewal concerns. */
+/** The part of the cluster state that a renewal affects. */
 export interface RenewalState {
-  /** Whose certificates are issued. */
+  /** The CAs that currently issue certificates. */
   readonly authorities: NodeAuthorities;
   readonly renewal: AuthorityRenewal | null;
-  /** A gateway was removed, and no renewal has begun since. */
+  /** The CA keys may be compromised: a gateway was removed and no renewal has started since. */
   readonly authoritiesAreKnown: boolean;
 }
 
@@ -84,7 +85,7 @@ const NEXT: Readonly<Record<RenewalStep, Exclude<RenewalStep, 'trust'> | 'done'>
   retire: 'done',
 };
 
-/** Null: no such member. An empty list: there is nothing to record. */
+/** Returns null for an unknown member, and an empty list if there is nothing to record. */
 export function decideRenewal(command: RenewalCommand, cluster: RenewingCluster): RenewalEvent[] | null {
   const { renewal, members } = cluster;
   const { at } = command;
@@ -100,7 +101,7 @@ export function decideRenewal(command: RenewalCommand, cluster: RenewingCluster)
   return [taken, ...advance({ ...renewal, taken: [...renewal.taken, node] }, members, at)];
 }
 
-/** The next step, when all have taken this one: the last may have taken it, or been removed. */
+/** Advances once all members have completed the step, which a member's removal can also bring about. */
 export function advance(
   renewal: AuthorityRenewal | null,
   members: RenewingCluster['members'],
@@ -132,7 +133,7 @@ export function evolveRenewal<State extends RenewalState>(state: State, event: R
   }
 }
 
-/** A generation has CAs of its own for its engine; gateways go on to know each other, each step is taken anew. */
+/** A new generation has its own etcd CAs but keeps the gateway CA. All members must repeat the current step. */
 export function inNewGeneration<State extends RenewalState>(state: State, started: NodeAuthorities): State {
   const { renewal, authorities } = state;
   const { gateway } = renewal?.other ?? {};
@@ -143,12 +144,12 @@ export function inNewGeneration<State extends RenewalState>(state: State, starte
   };
 }
 
-/** What is trusted beside the CAs whose certificates are issued. */
+/** The CAs that are trusted in addition to the issuing ones. */
 export function alsoTrusted({ renewal }: Pick<RenewalState, 'renewal'>): SomeAuthorities {
   return renewal === null || renewal.step === 'retire' ? {} : renewal.other;
 }
 
-/** CAs of one kind that are trusted, the older first. */
+/** The trusted CAs of one kind, oldest first. */
 export function trustedOf(
   name: keyof NodeAuthorities,
   authorities: NodeAuthorities,
@@ -160,8 +161,8 @@ export function trustedOf(
 }
 
 /**
- * The series of the next CAs' keys: another one after each removal, so that no key is used that was made while a gateway
- * was a member that has left since.
+ * The series for the next CA keys. It changes with every removal, so that no key is used that was generated while a
+ * since removed gateway was a member.
  */
 export function nextSeries({ gateway, peer, client }: NodeAuthorities, removals: number): number {
   return Math.max(gateway.series, peer.series, client.series) + Math.max(1, removals);
@@ -172,7 +173,10 @@ interface RenewedMember {
   readonly role: GatewayRole;
 }
 
-/** Members that have not taken the present step yet, gateways first: a witness is looked after by hand, when they are done. */
+/**
+ * Members that have not completed the current step. Witnesses are listed separately because they are updated by hand,
+ * after the gateways.
+ */
 export function waitedFor<Member extends RenewedMember>({
   renewal,
   members,
@@ -188,8 +192,9 @@ export function waitedFor<Member extends RenewedMember>({
 }
 
 /**
- * What a witness is given, which comes for its certificates by hand: those of the next CAs as soon as all gateways trust
- * them, so that it has to come once less. Null while the gateways are at it: it is not to restart beside them.
+ * The renewal state to give a witness, whose certificates are renewed by hand. It gets certificates from the new CAs as
+ * soon as all gateways trust them, which saves one manual step. Returns null while gateways are still on the step,
+ * because the witness must not restart at the same time.
  */
 export function renewalForWitness<
   State extends RenewalState & { readonly members: readonly RenewedMember[] },

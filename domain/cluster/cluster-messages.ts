@@ -1,16 +1,16 @@
-/** What is asked of the cluster's decider, what it records, and what is known of a member (`cluster.ts`). */
+/** Commands, events and member data of the cluster decider (`cluster.ts`). */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
 import type { NodeAuthorities, RenewalCommand, RenewalEvent } from './authority-renewal.ts';
 import type { DepartureCommand, DepartureEvent } from './departure.ts';
 import type { GatewayRole } from './gateway-role.ts';
 
-/** Where a member is reached; the engine's addresses also while it does not vote. */
+/** A member's addresses. The etcd addresses are recorded even while it is not a voter. */
 export interface MemberAddresses {
   readonly site: string;
   /** `host:port`; empty for a witness. */
   readonly peerAddress: string;
-  /** `https://host:port` of its engine, for clients and for other members. */
+  /** `https://host:port` of its etcd, for clients and for other members. */
   readonly etcdClient: string;
   readonly etcdPeer: string;
 }
@@ -18,7 +18,10 @@ export interface MemberAddresses {
 export interface MemberFacts extends MemberAddresses {
   readonly node: string;
   readonly name: string;
-  /** Raw Ed25519 that its events are signed with, raw X25519 that the cluster key is sealed to; empty for a witness. */
+  /**
+   * The raw Ed25519 key that verifies its events, and the raw X25519 key that the cluster key is sealed to. Empty for a
+   * witness.
+   */
   readonly publicKey: Base64Url;
   readonly nodeKey: Base64Url;
 }
@@ -29,14 +32,14 @@ export type ClusterCommand =
       readonly clusterId: string;
       readonly founder: MemberFacts;
       readonly authorities: NodeAuthorities;
-      /** The order is kept by an etcd of the operator's own; no gateway votes. */
+      /** The cluster uses an external etcd, so no gateway votes. */
       readonly external: boolean;
       readonly at: Instant;
     }
   | {
       readonly type: 'AdmitMember';
       readonly member: MemberFacts;
-      /** `auto`: what the cluster needs. */
+      /** `auto` picks the role that the cluster needs. */
       readonly role: GatewayRole | 'auto';
       readonly at: Instant;
     }
@@ -44,11 +47,11 @@ export type ClusterCommand =
   | {
       readonly type: 'RemoveMember';
       readonly node: string;
-      /** Three voters become one with a standby, when nobody can take the place. */
+      /** Allows three voters to shrink to one voter and a standby if no member can take over the vote. */
       readonly toPair: boolean;
       readonly at: Instant;
     }
-  /** The gateway that was told to leave has nothing left; `begun`: `at` of that departure. */
+  /** The departing gateway has been drained. `begun` is the `at` of that departure. */
   | {
       readonly type: 'CompleteDeparture';
       readonly node: string;

@@ -1,9 +1,9 @@
 /**
- * Who belongs to the cluster, what each member does, and which generation it is in. One stream, `cluster`.
+ * Cluster membership, member roles and the current generation. Stream `cluster`.
  *
- * How many vote: one, three or five, never two or four (either death would stop changes; the second of a pair is a
- * standby). The first gateways vote; with the third member the first three do. Roles that follow from a command are
- * decided with it, in one batch.
+ * There are one, three or five voters, never two or four. With two, losing either would block changes, so the second
+ * gateway of a pair is a standby. When a third member joins, all three vote. Role changes that follow from a command
+ * are recorded in the same batch.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import {
@@ -43,13 +43,13 @@ export type Cluster =
       readonly status: 'formed';
       readonly clusterId: string;
       readonly generation: number;
-      /** True: every gateway follows, and none ever votes. */
+      /** True with an external etcd, where no gateway ever votes. */
       readonly external: boolean;
-      /** In the order of their admission. */
+      /** In order of admission. */
       readonly members: readonly ClusterMemberState[];
-      /** Node ids; one never comes back. */
+      /** Node ids of removed members. They can never rejoin. */
       readonly removed: readonly string[];
-      /** Who was told to give away its mails; null: nobody. */
+      /** The gateway being drained, if any. */
       readonly departure: Departure | null;
     } & RenewalState);
 
@@ -160,12 +160,15 @@ function remove(
   if (typeof decided === 'string') return refuse(decided);
   const type = leaving.role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved';
   const left = members.filter((member) => member !== leaving);
-  // Its removal last: when it records this itself, nobody believes what it signs behind. The new voters before: whoever
-  // reads the log so far sees never fewer than are needed.
+  // The removal comes last, because a gateway that removes itself cannot sign any later event. Promotions come first,
+  // so that no prefix of the log has too few voters.
   return accept(...roleEvents(decided, at), ...advance(renewal, left, at), { type, node, at });
 }
 
-/** The survivor votes alone; the others follow it until members are admitted again. The dead are removed for good. */
+/**
+ * The survivor becomes the only voter, and the others follow it until they are admitted again. Dead members are removed
+ * permanently.
+ */
 function startGeneration(
   command: Extract<ClusterCommand, { type: 'StartGeneration' }>,
   { generation, members, external }: Formed,
@@ -221,7 +224,7 @@ function evolve(cluster: Cluster, event: ClusterEvent): Cluster {
       const departure = cluster.departure?.node === node ? null : cluster.departure;
       return { ...cluster, members, removed: [...cluster.removed, node], departure, authoritiesAreKnown };
     }
-    case 'GenerationStarted': // Who is left is needed.
+    case 'GenerationStarted': // Cancels any departure, because all remaining gateways are needed.
       return inNewGeneration(
         { ...cluster, generation: event.generation, departure: null },
         event.authorities,

@@ -1,26 +1,26 @@
 /**
- * That a gateway shall give away its mails, and then leave or stay empty: recorded, so that it comes about whoever asked
- * for it. One at a time, since the others take its mails.
+ * A departure drains a gateway, which then leaves the cluster or stays empty. It is recorded so that it completes
+ * independently of the client that requested it. Only one runs at a time, because the other gateways take its messages.
  *
- *   begun ─▶ emptied, out: removed with the same step as any member ─▶ over
- *     │ └──▶ emptied, and stays so ─▶ called off: accepts mail again
- *     └────▶ given up: accepts mail again, and the reason stands until it is begun anew or called off
+ *   begun ─▶ drained, aim out: removed like any other member ─▶ finished
+ *     │ └──▶ drained, aim empty ─▶ cancelled: accepts mail again
+ *     └────▶ given up: accepts mail again; the reason is kept until it is restarted or cancelled
  */
 import { accept, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 import { rolesAfterRemoval, type VoterRefusal } from './voters.ts';
 
-/** `empty`: it stays a member and accepts no mail; `out`: it is removed as soon as nothing is left on it. */
+/** `empty`: it stays a member but accepts no mail. `out`: it is removed once it is drained. */
 export type DepartureAim = 'empty' | 'out';
 
 export interface Departure {
   readonly node: string;
   readonly aim: DepartureAim;
-  /** Three voters become one with a standby, when nobody can take the place. */
+  /** Allows three voters to shrink to one voter and a standby if no member can take over the vote. */
   readonly toPair: boolean;
-  /** When it was begun; tells it from an earlier one of the same gateway. */
+  /** The start time, which distinguishes it from earlier departures of the same gateway. */
   readonly at: Instant;
-  /** Why it did not come about, a sentence; empty while it is under way. */
+  /** A sentence explaining why it failed; empty while it is in progress. */
   readonly givenUp: string;
 }
 
@@ -36,7 +36,7 @@ export type DepartureCommand =
   | {
       readonly type: 'GiveUpDeparture';
       readonly node: string;
-      /** `at` of the one that is meant. */
+      /** The `at` of the departure. */
       readonly begun: Instant;
       readonly why: string;
       readonly at: Instant;
@@ -77,7 +77,7 @@ export function decideDeparture(
   }
 }
 
-/** What would be refused at its end is refused now, before a gateway stops to accept mail for it. */
+/** Rejects now anything that would be rejected at the end, before the gateway stops accepting mail. */
 function begin(
   { node, aim, toPair, at }: Extract<DepartureCommand, { type: 'BeginDeparture' }>,
   { members, departure }: LeavingCluster,
@@ -87,7 +87,7 @@ function begin(
   if (leaving.role === 'witness') return refuse('has-no-mail');
   if (departure !== null && departure.givenUp === '') {
     if (departure.node !== node) return refuse('another-departure');
-    // Who is to leave is emptied anyway.
+    // A gateway that is leaving is drained anyway.
     if (aim === 'empty' || (departure.aim === 'out' && departure.toPair === toPair)) return accept();
   }
   const isLast = !members.some((member) => member !== leaving && member.role !== 'witness');

@@ -1,11 +1,11 @@
-/** What a member of a cluster does. */
+/** Roles of cluster members. */
 
 /**
- * `voter` runs a member of the engine; `gateway` follows the voters; `standby` too, and an append waits for it while it is
- * there (pair without a third box); `witness` votes, but has no key and processes no mail.
+ * A `voter` runs an etcd member. A `gateway` follows the voters. A `standby` also follows, and appends wait for it
+ * while it is up (a pair without a witness). A `witness` votes but has no keys and processes no mail.
  */
 export type GatewayRole = 'voter' | 'gateway' | 'standby' | 'witness';
 
-/** The engine needs a majority of those. */
+/** Whether the member counts towards etcd's majority. */
 export const votes = ({ role }: { readonly role: GatewayRole }): boolean =>
   role === 'voter' || role === 'witness';

@@ -1,10 +1,10 @@
 /**
- * Where the cluster key lives: in files that `keys` opens, or in the security module (token) of each gateway. Stream
+ * Where the cluster key is stored: in files that the `keys` process opens, or in each gateway's HSM (token). Stream
  * `cluster-key`.
  *
- * Every gateway tells its token's wrapping key, and which of the others' its security officer has marked as trusted: a key
- * leaves a token only wrapped for one of these. A move is begun here and carried out by one gateway
- * (node/pki/keys/process/replace-cluster-key.ts); one into the other direction takes its place.
+ * Every gateway publishes its token's wrapping key, and which other gateways' keys its security officer has marked as
+ * trusted. A key leaves a token only wrapped for one of those. A move is started here and carried out by one gateway
+ * (node/pki/keys/process/replace-cluster-key.ts). Starting a move in the opposite direction supersedes it.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -22,14 +22,14 @@ export interface GatewayToken {
   /** Node ids whose wrapping key is trusted on this token. */
   readonly trusts: readonly string[];
   /**
-   * The mechanism (`CKM_…`) that it lacks to hold the cluster key at all, or to share it with other tokens. Or the guard of a key
-   * (`CKA_…`) that it ignores.
+   * The mechanism (`CKM_…`) that the token lacks for holding the cluster key or for sharing it with other tokens, or
+   * the key protection attribute (`CKA_…`) that it ignores.
    */
   readonly lacks?: { readonly to: 'seal' | 'share'; readonly mechanism: string };
 }
 
 export interface KeyMove {
-  /** From 1; names the replacement of the key that it is. */
+  /** Starts at 1 and identifies the key replacement that performs this move. */
   readonly number: number;
   readonly to: KeyHome;
   readonly at: Instant;
@@ -38,7 +38,7 @@ export interface KeyMove {
 export interface KeyHomeState {
   readonly home: KeyHome;
   readonly move: KeyMove | null;
-  /** How many were begun. */
+  /** The number of moves started so far. */
   readonly moves: number;
   readonly tokens: readonly GatewayToken[];
 }
@@ -111,7 +111,7 @@ function evolve(state: KeyHomeState, event: KeyHomeEvent): KeyHomeState {
       const isSameKey = state.tokens.some((one) => one.node === node && one.wrappingKey === wrappingKey);
       const others = state.tokens
         .filter((one) => one.node !== node)
-        // Another key of a gateway is not the one that was marked as trusted.
+        // Trust in a gateway's old wrapping key does not carry over to a new one.
         .map((one) => (isSameKey ? one : { ...one, trusts: one.trusts.filter((name) => name !== node) }));
       return { ...state, tokens: [...others, { node, token, wrappingKey, trusts, ...(lacks && { lacks }) }] };
     }
@@ -124,11 +124,11 @@ function evolve(state: KeyHomeState, event: KeyHomeEvent): KeyHomeState {
   }
 }
 
-/** What is left to be done before the key can live in tokens. */
+/** An unmet prerequisite for storing the key in tokens. */
 export type MissingForTokens =
   | { readonly node: string; readonly missing: 'token' }
   | { readonly node: string; readonly missing: 'mechanism'; readonly mechanism: string }
-  /** The security officer of this gateway's token has not marked the key of `of`. */
+  /** The security officer of this gateway's token has not marked the key of `of` as trusted. */
   | { readonly node: string; readonly missing: 'trust'; readonly of: string };
 
 export function missingForTokens(
@@ -143,21 +143,24 @@ export function missingForTokens(
     const { lacks } = token;
     if (lacks && (lacks.to === 'seal' || others.length > 0))
       return [{ node, missing: 'mechanism', mechanism: lacks.mechanism }];
-    // Nobody is asked to trust a token that must not get the key.
+    // Do not ask for trust in a token that must not receive the key.
     return others
       .filter((other) => other.lacks?.to !== 'seal' && !token.trusts.includes(other.node))
       .map((other) => ({ node, missing: 'trust', of: other.node }));
   });
 }
 
-/** Of what a token lacks: whoever has its PIN could take the cluster key out. */
+/** True if what the token lacks is a protection attribute, so that anyone with its PIN could extract the cluster key. */
 export const isGuard = (mechanism: string): boolean => mechanism.startsWith('CKA_');
 
-/** A device on the network that several gateways use: no key has to leave it. A copy has the same key under another serial number. */
+/**
+ * True for a network HSM shared by several gateways, which no key needs to leave. A cloned token has the same key but
+ * another serial number.
+ */
 export const isSameToken = (a: GatewayToken, b: GatewayToken): boolean =>
   a.token === b.token && a.wrappingKey === b.wrappingKey;
 
-/** Tokens that only removed gateways have told, and that the token of `node` still trusts. */
+/** Tokens that only removed gateways used and that the token of `node` still trusts. */
 export function surplusTrust(
   { tokens }: Pick<KeyHomeState, 'tokens'>,
   gateways: readonly string[],
@@ -170,8 +173,8 @@ export function surplusTrust(
 }
 
 /**
- * Series of the cluster's own secrets (spool, status header): another one after each removal of a gateway and each move, so
- * that none is used that a removed gateway or an old copy of a disk knows.
+ * The series of the cluster's internal secrets (spool, status header). It changes with every removal and every move, so
+ * that no secret known to a removed gateway or an old disk copy stays in use.
  */
 export const secretSeries = ({ moves }: Pick<KeyHomeState, 'moves'>, removals: number): number =>
   moves + removals;

@@ -1,7 +1,7 @@
 /**
- * Another member in the place of one: that it is wanted, and who was there when it was, so that the cluster can bring it
- * about (node/cluster/membership/member/replacement-job.ts). What has been done since is seen at the members. One at a time; stream
- * `replacement`.
+ * Records a request to replace a member, with the membership at that time, so that the cluster can carry it out
+ * (node/cluster/membership/member/replacement-job.ts). Progress is derived from the current members. Only one runs at a
+ * time. Stream `replacement`.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
@@ -9,18 +9,18 @@ import type { GatewayRole } from './gateway-role.ts';
 export const REPLACEMENT_STREAM = 'replacement';
 
 export interface Replacement {
-  /** Node id and name of the member that goes. */
+  /** Node id and name of the member being replaced. */
   readonly node: string;
   readonly name: string;
-  /** Its role when this began. */
+  /** Its role when the replacement began. */
   readonly role: GatewayRole;
-  /** How many voted then. */
+  /** The number of voters at that time. */
   readonly voters: number;
-  /** Node ids of all members then: whoever is not among them has come for this. */
+  /** Node ids of all members at that time. Any other member has joined as the replacement. */
   readonly known: readonly string[];
   /**
-   * The member need not give away its mails before it goes. Null: begun by an older version, where whoever asked for it
-   * did the steps; nothing is done for it until it is asked for again.
+   * The member may leave without being drained. Null if an older version began the replacement, where the client
+   * performed the steps; nothing then happens until it is requested again.
    */
   readonly withoutDrain: boolean | null;
   readonly at: Instant;
@@ -28,7 +28,7 @@ export interface Replacement {
 
 export type ReplacementCommand =
   | ({ readonly type: 'BeginReplacement'; readonly withoutDrain: boolean } & Replacement)
-  /** It is complete, or was called off. `node`: only when it is this member's; null: whichever is under way. */
+  /** Completes or cancels the replacement of `node`, or whichever is in progress if `node` is null. */
   | { readonly type: 'EndReplacement'; readonly node: string | null; readonly at: Instant };
 
 export type ReplacementEvent =
@@ -37,7 +37,7 @@ export type ReplacementEvent =
 
 export type ReplacementRefusal = 'another-replacement';
 
-/** State: the one under way, or null. */
+/** The state is the replacement in progress, or null. */
 export const replacementDecider: Decider<
   ReplacementCommand,
   ReplacementEvent,
@@ -47,7 +47,7 @@ export const replacementDecider: Decider<
   zero: null,
   decide,
   evolve: (_, event) => (event.type === 'ReplacementBegun' ? partsOf(event) : null),
-  /** ReplacementBegun 2: with `withoutDrain`. */
+  /** Version 2 of ReplacementBegun adds `withoutDrain`. */
   schemas: { ReplacementBegun: 2, ReplacementEnded: 1 },
 };
 
@@ -64,7 +64,7 @@ function decide(
   }
 }
 
-/** Asked for again it goes on from where it is, perhaps without waiting for the mails any more. */
+/** A repeated request continues the replacement, and may change `withoutDrain`. */
 function begin(
   command: Extract<ReplacementCommand, { type: 'BeginReplacement' }>,
   running: Replacement | null,

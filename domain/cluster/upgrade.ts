@@ -1,11 +1,11 @@
 /**
- * A new version for all gateways, one after the other: that it is wanted, whose turn it is, and how far that one is. Each gateway
- * does its own steps (node/host/upgrade/upgrade-steps.ts). One upgrade at a time; stream `upgrade`.
+ * A rolling upgrade: the target version, the gateway whose turn it is, and its current step. Each gateway performs its
+ * own steps (node/host/upgrade/upgrade-steps.ts). Only one upgrade runs at a time. Stream `upgrade`.
  *
  *   wait ─▶ drain ─▶ install ─▶ check ─▶ accept ─▶ the next gateway, or complete
- *     └───────┴─────────┴─────────┴────────┴─────▶ stopped, until an operator goes on or calls it off
+ *     └───────┴─────────┴─────────┴────────┴─────▶ stopped, until an operator resumes or cancels it
  *
- * The version before has to read every event that a new one writes here: they run side by side while they are written.
+ * The previous version must be able to read every event that a new one writes here, because both run side by side.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
@@ -15,8 +15,8 @@ export const UPGRADE_STEPS = ['wait', 'drain', 'install', 'check', 'accept'] as 
 export type UpgradeStep = (typeof UPGRADE_STEPS)[number];
 
 /**
- * `hand-over`: it gives its mails to the others. `pause`: it accepts none, and keeps those that wait. `none`: it is drained already,
- * or no other gateway accepts mail.
+ * `hand-over`: the gateway hands its messages to the others. `pause`: it accepts no new mail and keeps its queue.
+ * `none`: it is already drained, or no other gateway accepts mail.
  */
 export type DrainMode = 'hand-over' | 'pause' | 'none';
 
@@ -25,46 +25,46 @@ export interface UpgradedGateway {
   readonly name: string;
 }
 
-/** How a gateway goes about its turn; it finds that out itself. */
+/** How a gateway performs its upgrade. It determines this itself. */
 export interface UpgradeMode {
   readonly drain: DrainMode;
-  /** Somebody installs the version on its machine. */
+  /** An operator installs the version manually. */
   readonly byHand: boolean;
-  /** The version that it ran before. */
+  /** The version it ran before. */
   readonly from: string;
 }
 
 interface UpgradeRequest {
   readonly version: string;
-  /** In the order of their turns. */
+  /** In upgrade order. */
   readonly gateways: readonly UpgradedGateway[];
-  /** How long a gateway may be silent or unwell in one step. */
+  /** How long a gateway may be unresponsive or unhealthy in one step. */
   readonly patienceMs: number; // legacy name
-  /** No gateway hands over its mails. */
+  /** No gateway hands over its messages. */
   readonly withoutDrain: boolean;
 }
 
 export interface Upgrade extends UpgradeRequest {
   readonly state: 'running' | 'stopped' | 'complete' | 'called-off';
-  /** So many of `gateways` are upgraded; it is the turn of the next. */
+  /** The number of upgraded gateways, which is also the index of the current one. */
   readonly done: number;
   readonly step: UpgradeStep;
-  /** Null in the step `wait`. */
+  /** Null in the `wait` step. */
   readonly way: UpgradeMode | null;
-  /** Why it has stopped, a sentence; else empty. */
+  /** A sentence explaining why it stopped; otherwise empty. */
   readonly cause: string;
-  /** The number of its events so far, with those of earlier upgrades: what a gateway had seen when it acts. */
+  /** The number of events in the stream, including earlier upgrades. Commands carry it so that stale ones are ignored. */
   readonly revision: number;
-  /** Of the last event. */
+  /** Time of the last event. */
   readonly at: Instant;
 }
 
 export type UpgradeCommand = { readonly at: Instant } & (
   | ({ readonly type: 'BeginUpgrade' } & UpgradeRequest)
-  /** The step of `revision` is done. */
+  /** The step that was current at `revision` is complete. */
   | { readonly type: 'AdvanceUpgrade'; readonly revision: number; readonly way: UpgradeMode }
   | { readonly type: 'StopUpgrade'; readonly revision: number; readonly cause: string }
-  /** `members`: node ids of today; who was removed meanwhile is left out. */
+  /** `members` are the current node ids. Gateways removed in the meantime are skipped. */
   | { readonly type: 'ResumeUpgrade'; readonly members: readonly string[]; readonly withoutDrain: boolean }
   | { readonly type: 'CallOffUpgrade' }
 );
@@ -95,7 +95,7 @@ export type UpgradeEvent = { readonly at: Instant } & (
 
 export type UpgradeRefusal = 'another-upgrade' | 'no-upgrade' | 'nothing-to-upgrade';
 
-/** State: the last one, or null. */
+/** The state is the latest upgrade, or null. */
 export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | null, UpgradeRefusal> = {
   zero: null,
   decide,
@@ -110,17 +110,17 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
   },
 };
 
-/** Whose turn it is, also while it is stopped; null: no upgrade is under way. */
+/** The gateway whose turn it is, even while the upgrade is stopped; null if none is in progress. */
 export const turnOf = (upgrade: Upgrade | null): UpgradedGateway | null =>
   upgrade?.state === 'running' || upgrade?.state === 'stopped'
     ? (upgrade.gateways[upgrade.done] ?? null)
     : null;
 
-/** A gateway at fault stays without mail: nobody knows what it would do with it. */
+/** A gateway whose upgrade failed stays drained, because it cannot be trusted with mail. */
 export const keepsDrained = (upgrade: Upgrade | null, node: string): boolean =>
   turnOf(upgrade)?.node === node && upgrade?.step !== 'wait' && upgrade?.step !== 'accept';
 
-/** What the step before has seen to may be true no more, after the time that an operator needs. */
+/** The step to resume at. What the previous step established may no longer hold by the time an operator resumes. */
 const RESUMED_AT: Readonly<Record<UpgradeStep, UpgradeStep>> = {
   wait: 'wait',
   drain: 'wait',

@@ -1,8 +1,8 @@
 /**
- * Which members vote: one, three or five. Pure arithmetic over roles.
+ * Decides which members vote, keeping their number at one, three or five. Pure.
  *
- * A second gateway is a standby until a third member comes; then the first three vote. Whoever is asked to vote beyond
- * that follows the voters, unless the operator asks for five.
+ * A second gateway is a standby until a third member joins, and then all three vote. Further gateways only follow,
+ * unless the operator asks for five voters.
  */
 import { type GatewayRole, votes } from './gateway-role.ts';
 
@@ -28,7 +28,7 @@ interface Member {
 const VOTERS_MAX = 5;
 const VOTERS_USUAL = 3;
 
-/** The role of who is admitted, and what changes for the others. */
+/** The new member's role, and the resulting role changes for the others. */
 export function rolesAfterAdmission(
   members: readonly Member[],
   request: GatewayRole | 'auto',
@@ -47,12 +47,12 @@ export function rolesAfterAdmission(
   }
   const role = request === 'witness' ? 'witness' : 'voter';
   if (voters >= VOTERS_MAX) return 'too-many-voters';
-  // Two more at once: the newcomer, and the first of those who do not vote yet.
+  // Voters are added in twos: the new member and the first non-voter.
   if (!first) return voters === 1 ? 'two-voters' : 'even-voters';
   return { role, changes: promotion(others, first) };
 }
 
-/** One votes more; a standby is needed no more, and follows as the others do. */
+/** Promotes one member to voter. Any other standby is no longer needed and becomes an ordinary gateway. */
 function promotion(others: readonly Member[], promoted: Member): RoleChange[] {
   const relieved = others.filter(({ node, role }) => role === 'standby' && node !== promoted.node);
   return [
@@ -61,7 +61,7 @@ function promotion(others: readonly Member[], promoted: Member): RoleChange[] {
   ];
 }
 
-/** What changes for those who stay. */
+/** The role changes for the remaining members. */
 export function rolesAfterRemoval(
   members: readonly Member[],
   leaving: Member,
@@ -72,23 +72,23 @@ export function rolesAfterRemoval(
   if (!votes(leaving)) return leaving.role === 'standby' ? nextStandby(staying) : [];
   const voters = staying.filter(votes);
   const replacement = staying.find((member) => !votes(member));
-  // Whoever is to vote copies the engine from one who does.
+  // A new voter must copy etcd's data from an existing one.
   if (replacement && voters.length === 0) return 'only-voter';
   if (replacement) return [{ node: replacement.node, role: 'voter' }];
   if (voters.length === 0) return 'last-gateway';
   if (voters.length === VOTERS_MAX - 1) return fewer(voters, VOTERS_USUAL);
   if (!toPair) return 'three-to-two';
-  if (voters.some(({ role }) => role === 'witness')) return 'three-to-two'; // A pair has no witness: remove that one.
+  if (voters.some(({ role }) => role === 'witness')) return 'three-to-two'; // A pair has no witness, so the witness must be removed first.
   return fewer(voters, 1);
 }
 
-/** While one votes, somebody has every change before it counts. */
+/** A single voter needs a standby, which receives every change before it is acknowledged. */
 function nextStandby(staying: readonly Member[]): RoleChange[] {
   const next = staying.filter(votes).length === 1 ? staying.find((member) => !votes(member)) : undefined;
   return next ? [{ node: next.node, role: 'standby' }] : [];
 }
 
-/** The longest members go on voting; one of the others is a standby when only one votes. */
+/** Keeps the oldest members as voters. If only one voter remains, the demoted one becomes its standby. */
 function fewer(voters: readonly Member[], count: number): RoleChange[] {
   const gateways = voters.filter(({ role }) => role === 'voter');
   const kept = count - (voters.length - gateways.length);

@@ -1,4 +1,7 @@
-/** ClusterPort and ClusterAdministration over the ledger's socket; its calls outlast a restart of the ledger as those of `ledgerClient` do. */
+/**
+ * ClusterPort and ClusterAdministration over the ledger's socket. As with `ledgerClient`, calls survive a restart of
+ * the ledger.
+ */
 
 import type { IpcStream } from '#node/platform/ipc/client.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
@@ -34,7 +37,7 @@ export function clusterClient(socketPath: string, waitMs: number = LEDGER_WAIT_M
         pauseMs = RETRY_MIN_MS;
         if (!stop.aborted) on(view);
       });
-      // However it ended: the ledger is away or on its way down, and nothing else can go wrong there.
+      // The stream fails only if the ledger is down or shutting down, so always reconnect.
       await running.done.catch(() => {});
       await pause(pauseMs, stop);
       pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS);

@@ -1,4 +1,4 @@
-/** Why a step of membership was not done; `message` is a sentence for operators that says what to do. */
+/** Why a membership operation failed. The error's `message` tells the operator what to do. */
 export type ClusterErrorCode =
   | 'already-member'
   | 'not-member'
@@ -24,7 +24,7 @@ export class ClusterError extends Error {
   }
 }
 
-/** The words of the cluster's decider as sentences. */
+/** Operator messages for the cluster decider's refusal codes. */
 const SENTENCES: Readonly<Record<string, string>> = {
   'already-formed': 'This gateway is a member of a cluster already.',
   'not-formed': 'This gateway is not a member of a cluster: sealgate cluster init, or join.',
@@ -42,15 +42,15 @@ const SENTENCES: Readonly<Record<string, string>> = {
   'three-to-two':
     'Two voting members would be left. Either replace it by another gateway (sealgate cluster replace), or remove it with --to-pair: then one gateway votes and the other one is its standby. Remove a witness before that.',
   'only-voter':
-    'This is the only gateway that votes: without it no changes could be made. Let a third gateway in first (sealgate cluster token). Then three vote, and this one can go with --to-pair. Without a third machine: stop it for good, and type on a gateway that stays: sealgate cluster recover',
+    'This is the only gateway that votes: without it no changes could be made. Let a third gateway in first (sealgate cluster token). Then three vote, and this one can go with --to-pair. Without a third machine: stop it permanently, and run this on a remaining gateway: sealgate cluster recover',
   'external-engine':
     'This cluster uses an external etcd, so no gateway votes. Let it join with role auto or gateway.',
   'last-gateway': 'The cluster cannot go on without this gateway.',
-  'has-no-mail': 'A witness has no mail to give away. To remove it: sealgate cluster remove',
+  'has-no-mail': 'A witness has no mail to hand over. To remove it: sealgate cluster remove',
   'another-departure':
-    'Another gateway is giving away its mails to the others. Wait until it has left (sealgate cluster), or cancel that first.',
+    'Another gateway is handing its messages over to the others. Wait until it has left (sealgate cluster), or cancel that first.',
   'not-the-next-generation':
-    'The cluster has begun a new generation meanwhile. Look at it again: sealgate cluster',
+    'The cluster has begun a new generation meanwhile. Check its status: sealgate cluster',
 };
 
 export function refusedBecause(word: string): ClusterError {

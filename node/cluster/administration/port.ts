@@ -1,6 +1,6 @@
 /**
- * What operators may do with the cluster, and what joiners ask: served by the `ledger` process, which alone has the
- * engine's administrator on voters. Rejects with ClusterError; its words travel as IpcError codes.
+ * Cluster administration for operators and joining gateways. It is served by the `ledger` process, the only one with
+ * etcd administrator credentials on a voter. Calls reject with ClusterError, whose code is sent as the IpcError code.
  */
 
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
@@ -9,76 +9,76 @@ import type { Readmission, ReadmitRequest } from '#node/cluster/membership/readm
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import type { LedgerCalls } from '#node/storage/ledger/wire.ts';
 
-/** A member of the engine as the engine sees it. */
+/** An etcd member as etcd reports it. */
 export interface EtcdMember {
   readonly node: string;
   readonly state: 'voter' | 'learner' | 'starting';
-  /** Empty when it does not answer. */
+  /** Empty if the member does not respond. */
   readonly version: string;
   readonly leader: boolean;
   readonly answers: boolean;
 }
 
-/** How much of the log the engine holds. */
+/** How much of the log etcd holds. */
 export interface EtcdStorage {
-  /** Decimal positions: the last event that it does not hold any more, and the newest one. */
+  /** Decimal positions of the last trimmed event and of the newest event. */
   readonly floor: string;
   readonly head: string;
-  /** What keeps it from holding less; empty when nothing does. */
+  /** What prevents further trimming; empty if nothing does. */
   readonly heldBy: string;
-  /** Of the largest member that answers, octets. */
+  /** Database size of the largest responding member. */
   readonly bytes: number;
   readonly quotaBytes: number;
-  /** More than operators expect it to be: a quarter of the quota. */
+  /** Larger than expected: over a quarter of the quota. */
   readonly isLarge: boolean;
 }
 
 export interface ClusterDetails {
   readonly engine: readonly EtcdMember[];
-  /** Null on a gateway that does not vote, and while the engine does not answer. */
+  /** Null on a non-voting gateway, and while etcd does not respond. */
   readonly room: EtcdStorage | null;
-  /** Where an external engine is; empty when it runs inside the gateways. */
+  /** The location of an external etcd; empty if etcd runs on the gateways. */
   readonly external: string;
-  /** What is wrong now. */
+  /** Current problems. */
   readonly warnings: readonly string[];
-  /** What is well, and could be better: a version with known faults. */
+  /** Recommendations, such as to upgrade from a version with known faults. */
   readonly advice: readonly string[];
-  /** Why the own etcd does not stay up; empty: it does, or none runs here. */
+  /** Why the local etcd keeps exiting; empty if it is stable or none runs here. */
   readonly engineFault: string;
-  /** Long steps under way, one sentence each. */
+  /** Long-running steps in progress, one sentence each. */
   readonly progress: readonly string[];
-  /** The one after which all vote that shall; empty when none is under way. */
+  /** The step in progress that will complete the set of voters; empty if there is none. */
   readonly settling: string;
-  /** A new generation was asked for here, and can still be called off. */
+  /** A new generation was requested here and can still be cancelled. */
   readonly mayCallOff: boolean;
 }
 
 export interface RemoveRequest {
-  /** Node id, or the name of a member. */
+  /** A member's node id or name. */
   readonly member: string;
-  /** Three voters become one with a standby, when nobody can take the place. */
+  /** Allows three voters to shrink to one voter and a standby if no member can take over the vote. */
   readonly toPair: boolean;
   readonly force: boolean;
 }
 
 export interface RecoverRequest {
-  /** Node ids or names: off for good, as the operator has made sure. */
+  /** Node ids or names of the members that the operator confirms are permanently off. */
   readonly dead: readonly string[];
-  /** Calls off what was asked for, as long as nothing has been done that cannot be taken back. */
+  /** Cancels the request, provided that nothing irreversible has happened yet. */
   readonly cancel: boolean;
 }
 
 export interface ClusterAdministration {
-  /** Makes a cluster of one out of a gateway on its own; the ledger is opened anew afterwards. */
+  /** Turns a standalone gateway into a cluster of one. The ledger is reopened afterwards. */
   form(meta: CommandMeta): Promise<void>;
   token(role: GatewayRole | 'auto', meta: CommandMeta): Promise<NewToken>;
-  /** The token says who it is for and who asked for it. */
+  /** The token determines the role and the operator on whose behalf the member is admitted. */
   admit(request: JoinRequest): Promise<Admission>;
-  /** Takes a member out for good. A gateway that is there is not removed by others unless `force`. */
+  /** Removes a member permanently. Other gateways remove a live gateway only with `force`. */
   remove(request: RemoveRequest, meta: CommandMeta): Promise<void>;
-  /** A gateway of an older generation goes on in this one; `node` as its certificate says. */
+  /** Readmits a gateway from an older generation. `node` comes from its certificate. */
   readmit(node: string, request: ReadmitRequest): Promise<Readmission>;
-  /** Begins a new generation on this gateway, without the members that are named dead. */
+  /** Starts a new generation on this gateway, without the members named as dead. */
   recover(request: RecoverRequest, meta: CommandMeta): Promise<void>;
   details(): Promise<ClusterDetails>;
   close(): Promise<void>;

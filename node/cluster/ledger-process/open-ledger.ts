@@ -1,6 +1,6 @@
 /**
- * The log of this gateway with what belongs to it, as it is on its own or as a member of a cluster: chosen by
- * `cluster/cluster.json`, the only place that names the engines.
+ * Opens this gateway's log, either standalone or as a cluster member, depending on `cluster/cluster.json`. This is the
+ * only place that chooses between the implementations.
  */
 
 import { LevelEventLog } from '#consensus/level-event-log.ts';
@@ -13,7 +13,7 @@ import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import { singleAdministration, singleCluster } from './single-cluster.ts';
 
-/** `reopen`: what the file says has changed. */
+/** `reopen` is called when the cluster file has changed. */
 export async function openLedger(
   context: ProcessContext,
   identity: LedgerIdentity,
@@ -21,7 +21,7 @@ export async function openLedger(
 ): Promise<OpenedLedger> {
   const file = readClusterFile(context.layout);
   if (!file) return openSingle(context, identity, reopen);
-  const { openMember } = await import('#node/cluster/membership/member/open-member.ts'); // A gateway on its own needs no memory for etcd's client.
+  const { openMember } = await import('#node/cluster/membership/member/open-member.ts'); // Loaded lazily, so that a standalone gateway spends no memory on the etcd client.
   return openMember(context, identity, file, reopen);
 }
 

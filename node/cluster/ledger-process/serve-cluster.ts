@@ -1,4 +1,4 @@
-/** What the ledger answers about the cluster, and what it does for operators and joiners. */
+/** The ledger's IPC handlers for cluster status and administration. */
 
 import type { ClusterAdministration, ClusterCalls } from '#node/cluster/administration/port.ts';
 import type { IpcService } from '#node/platform/ipc/server.ts';
@@ -27,7 +27,7 @@ export function clusterCalls(
   };
 }
 
-/** The newest view each time the other side is ready for one; those in between are left out. */
+/** Pushes the newest view whenever the client is ready, skipping intermediate ones. */
 export async function pushViews(
   cluster: ClusterPort,
   push: (item: unknown) => Promise<void>,

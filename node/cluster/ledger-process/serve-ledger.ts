@@ -1,7 +1,7 @@
 /**
- * The event log and the vault for the other processes of this gateway: LedgerPort behind a Unix socket.
+ * Serves the event log and the vault to this gateway's other processes: LedgerPort over a Unix socket.
  *
- * Events go in pieces of PIECE_EVENTS or PIECE_BYTES, whichever comes first.
+ * Events are sent in chunks of PIECE_EVENTS or PIECE_BYTES, whichever is reached first.
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -21,13 +21,16 @@ import {
 } from '#node/storage/ledger/wire.ts';
 import { clusterCalls, pushViews } from './serve-cluster.ts';
 
-const LARGE_BYTES = 8 * 1024 * 1024; // Of a snapshot: two copies of it stay behind.
+const LARGE_BYTES = 8 * 1024 * 1024; // Sending a snapshot leaves two copies in memory, so a larger one triggers garbage collection.
 const SENT_MS = 1000;
-const CHECKPOINTS_MAX = 1000; // Of one answer, about 300 octets each.
+const CHECKPOINTS_MAX = 1000; // Per response, at about 300 bytes each.
 
 type Push = (chunk: SentPiece) => Promise<void>;
 
-/** Strangers can cause the question, so one is under way at a time. Who comes meanwhile shares the next: no answer is too old. */
+/**
+ * Runs one call at a time, because outsiders can trigger it. Callers that arrive meanwhile share the next call, so no
+ * result is stale.
+ */
 function shared<T>(ask: () => Promise<T>): () => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
   let next: Promise<T> | null = null;
@@ -87,7 +90,7 @@ export function ledgerService(
   };
 }
 
-/** Gathers events into pieces. */
+/** Collects events into chunks. */
 class Piece {
   events: StoredEvent[] = [];
   #bytes = 0;
@@ -97,7 +100,7 @@ class Piece {
     this.#asRecords = asRecords;
   }
 
-  /** True when the piece is full. */
+  /** Returns true when the chunk is full. */
   add(event: StoredEvent): boolean {
     this.events.push(event);
     this.#bytes += event.payload.length;
@@ -112,7 +115,7 @@ class Piece {
   }
 }
 
-/** The first events of [from, from + limit): fewer when they are large, none only at the end of the log. */
+/** The first events of [from, from + limit). Returns fewer if they are large, and none only at the end of the log. */
 async function readPiece(
   log: LocalLog,
   { from, limit, asRecords }: LedgerCalls['read'],
@@ -135,7 +138,7 @@ async function pushStream(
   if (chunk.events.length > 0) await push({ events: chunk.take(), caughtUp: true });
 }
 
-const LONG_TAIL_EVENTS = 5_000n; // So many leave a hundred megabytes that nobody would collect.
+const LONG_TAIL_EVENTS = 5_000n; // Sending this many leaves about 100 MB of garbage that an idle process would not collect.
 
 async function pushTail(
   log: LocalLog,

@@ -1,4 +1,4 @@
-/** ClusterPort of a gateway on its own: nobody can take anything over, and every chore is its own. */
+/** ClusterPort of a standalone gateway. Nothing can be taken over, and it leads every background job. */
 
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import type { ClusterAdministration } from '#node/cluster/administration/port.ts';
@@ -54,7 +54,7 @@ export function singleCluster(settings: Settings, { clusterId, node }: LedgerIde
   };
 }
 
-/** ClusterAdministration of a gateway on its own: it can become a cluster, and nothing else. */
+/** ClusterAdministration of a standalone gateway, which can only form a cluster. */
 export function singleAdministration(ports: FormPorts, reopen: () => void): ClusterAdministration {
   const notMember = async (): Promise<never> => {
     throw new ClusterError(
@@ -64,7 +64,7 @@ export function singleAdministration(ports: FormPorts, reopen: () => void): Clus
   };
   return {
     async form(meta) {
-      const { formCluster } = await import('#node/cluster/membership/member/form-cluster.ts'); // With etcd's client.
+      const { formCluster } = await import('#node/cluster/membership/member/form-cluster.ts'); // Loaded lazily, because it pulls in the etcd client.
       await formCluster(ports, meta);
       reopen();
     },

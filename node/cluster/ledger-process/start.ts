@@ -1,9 +1,9 @@
 /**
- * The `ledger` process: holds the event log and the vault, signs what it records, and serves the other processes.
+ * The `ledger` process holds the event log and the vault, signs new events and serves the other processes.
  *
- * A damaged log is served as far as it is whole and takes no appends; a disk that failed a sync takes none until the
- * process is started again. Both are in `status`, told here once in the log, and never mended silently.
- * Two processes on one data folder: the second fails, LevelDB is locked.
+ * A damaged log is served as far as it is intact and accepts no appends. After a failed sync, it accepts none until the
+ * process restarts. Both conditions appear in `status`, are logged once, and are never repaired silently. A second
+ * process on the same data directory fails on LevelDB's lock.
  */
 import type { LocalLog } from '#consensus/local-log.ts';
 import { isWitness } from '#node/cluster/membership/cluster-file.ts';
@@ -15,15 +15,17 @@ import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { openLedger } from './open-ledger.ts';
 import { ledgerService } from './serve-ledger.ts';
 
-const SCRUB_EVERY_MS = 6 * 3_600_000; // Damage is named within a shift, while the newest backup is still whole.
-const SCRUB_FIRST_MS = 10_000; // The start of the other processes goes first.
+const SCRUB_EVERY_MS = 6 * 3_600_000; // Finds damage within a shift, while the newest backup is still intact.
+const SCRUB_FIRST_MS = 10_000; // Lets the other processes start first.
 const STATUS_EVERY_MS = 1000;
-const REOPEN_AFTER_MS = 500; // What asked for it is answered first; several reasons come together.
+const REOPEN_AFTER_MS = 500; // Lets the triggering call return first, and coalesces several triggers.
 
 export const start: StartProcess = async (context) => {
   const { log, layout, settings } = context;
   if (interruptedJoin(layout)) {
-    throw new Error('a join to a cluster broke off: run sealgate cluster join again, with the same token');
+    throw new Error(
+      'joining a cluster was interrupted: run sealgate cluster join again, with the same token',
+    );
   }
   if (isWitness(layout)) {
     throw new Error('this data folder belongs to a witness, which processes no mail: sealgate witness start');
@@ -33,7 +35,7 @@ export const start: StartProcess = async (context) => {
   let stopping = false;
   let reopening: NodeJS.Timeout | null = null;
 
-  /** What the gateway is in its cluster has changed: everything anew, as after a restart; callers wait and ask again. */
+  /** Reopens everything, as after a restart, when the gateway's cluster state has changed. Callers wait and retry. */
   function reopen(): void {
     if (stopping || reopening) return;
     reopening = setTimeout(reopenNow, REOPEN_AFTER_MS);
@@ -46,14 +48,14 @@ export const start: StartProcess = async (context) => {
       .then(() => (stopping ? { stop: async () => {} } : run()));
     running.catch((error: Error) => {
       log.fatal({ error: error.message }, 'the event log cannot be opened again');
-      process.exit(1); // The supervisor starts it again.
+      process.exit(1); // The supervisor restarts the process.
     });
   }
 
   async function run(): Promise<RunningProcess> {
     const opened = await openLedger(context, identity, reopen);
     const { log: events } = opened;
-    for (const notice of events.notices) log.warn({ notice }, 'event log: found and mended at start');
+    for (const notice of events.notices) log.warn({ notice }, 'event log: repaired at startup');
     const onFault = (error: unknown, method: string): void => {
       log.error({ method, error: (error as Error).stack }, 'fault in the ledger');
     };
@@ -85,18 +87,18 @@ export const start: StartProcess = async (context) => {
   };
 };
 
-/** Says once, and again when it changes, why the log takes no appends. */
+/** Logs why appends are rejected, each time the reason changes. */
 function watchStatus(events: LocalLog, log: Log): NodeJS.Timeout {
   let lastReason = '';
   const check = (): void => {
     const { reason, damagedAt } = events.status();
     if (reason === lastReason) return;
     lastReason = reason;
-    if (reason === '') log.info('event log takes appends again');
+    if (reason === '') log.info('event log accepts appends again');
     else
       log.error(
         { reason, damagedAt: damagedAt === null ? null : String(damagedAt) },
-        'event log takes no appends',
+        'event log rejects appends',
       );
   };
   check();
@@ -112,8 +114,8 @@ function scrubRegularly(events: LocalLog, log: Log): { stop(): void } {
   const run = async (): Promise<void> => {
     try {
       const { checkedTo, damage, mended: repaired } = await events.scrub({ unhurried: true });
-      if (repaired) log.warn({ notice: repaired }, 'event log: found and mended by the scrub');
-      if (!damage) log.info({ checkedTo: String(checkedTo) }, 'event log scrubbed, all is whole');
+      if (repaired) log.warn({ notice: repaired }, 'event log: repaired by the scrub');
+      if (!damage) log.info({ checkedTo: String(checkedTo) }, 'event log scrubbed, no damage found');
     } catch (error) {
       if (!stopped) log.warn({ error: (error as Error).message }, 'scrub of the event log was interrupted');
     }

@@ -1,6 +1,6 @@
-/** Which certificates a member of the cluster has, and a set of them or of their keys. */
+/** The names of a cluster member's certificates. */
 export const NODE_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client', 'etcd-root'] as const;
 export type NodeCertificate = (typeof NODE_CERTIFICATES)[number];
 
-/** SubjectPublicKeyInfo or certificates, DER, by their names. */
+/** DER certificates or SubjectPublicKeyInfo, keyed by certificate name. */
 export type ByCertificate = Partial<Record<NodeCertificate, Uint8Array>>;

@@ -1,8 +1,8 @@
 /**
- * `cluster/cluster.json`: that this gateway is a member of a cluster, who it is there, and how the others were reached
- * last. The log says the same; this is what a start needs before the log is open, and without a quorum.
+ * `cluster/cluster.json` records this gateway's cluster membership, its identity and the last known addresses of the
+ * others. It duplicates the log, because startup needs this before the log is open and without a quorum.
  *
- * Written by `ledger` and, before there is one, by `sealgate cluster init` and `join`. Absent: a gateway on its own.
+ * Written by `ledger` and initially by `sealgate cluster init` or `join`. A standalone gateway has no such file.
  */
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -16,7 +16,7 @@ export const knownMember = z.strictObject({
   role: z.enum(['voter', 'gateway', 'standby', 'witness']),
   site: z.string(),
   peerAddress: z.string(),
-  /** `https://host:port` of its etcd for clients and for other members, whether it votes now or not. */
+  /** `https://host:port` of its etcd for clients and for other members, even while it is not a voter. */
   etcdClient: z.string(),
   etcdPeer: z.string(),
 });
@@ -35,16 +35,16 @@ const clusterFileSchema = z.strictObject({
   clusterId: z.uuid(),
   generation: z.number().int().positive(),
   node: z.string(),
-  /** `external`: an etcd of the operator's own (`cluster.external`); no gateway votes. */
+  /** `external`: an etcd run by the operator (`cluster.external`), so no gateway votes. */
   engine: z.enum(['own', 'external']).default('own'),
-  /** Whose signature the log begins with (raw Ed25519, base64url): the anchor of the key ring. */
+  /** The signer of the log's first events (raw Ed25519, base64url), which is the key ring's trust anchor. */
   founder: z.strictObject({ node: z.string(), publicKey: z.string() }),
-  /** Decimal position of the event that admitted this gateway: nothing is served before the log has reached it. */
+  /** Decimal position of the event that admitted this gateway. Nothing is served until the local log has reached it. */
   admittedAt: z.string().regex(/^\d{1,20}$/),
-  /** The engine of this generation is still to be filled with the head and the vault of this gateway. */
+  /** This generation's etcd has yet to be initialised with this gateway's head and vault. */
   forming: z.boolean(),
   members: z.array(knownMember),
-  /** An operator asked for a new generation on this gateway; done when `generation` is this one and nothing is pending. */
+  /** An operator requested a new generation here. It is complete when `generation` matches and nothing is pending. */
   recovering: z
     .strictObject({
       generation: z.number().int().positive(),
@@ -54,29 +54,29 @@ const clusterFileSchema = z.strictObject({
     })
     .nullable()
     .default(null),
-  /** The generation has begun here, and its event is still to be recorded. */
+  /** The generation has started here, but its event has not been recorded yet. */
   pending: z
     .strictObject({ from: z.string(), atMs: z.number(), authorities: nodeAuthorities })
     .nullable()
     .default(null),
-  /** An older history of this machine, set aside: whether it holds events that the log does not is still to be found. */
+  /** An older log of this machine that was set aside and has yet to be checked for events missing from the current log. */
   aside: z
     .strictObject({ folder: z.string(), node: z.string(), generation: z.number().int().positive() })
     .nullable()
     .default(null),
-  /** The data of the own engine member of the generation before, which could not be read to their end, and why not. */
+  /** The previous generation's local etcd data, if it could not be read completely, and the reason. */
   unread: z.strictObject({ folder: z.string(), reason: z.string() }).optional(),
-  /** This gateway was removed; empty while it is a member, as far as is known here. */
+  /** Set if this gateway is known to have been removed; otherwise empty. */
   removed: z.string().default(''),
 });
 
-/** What a file of a new member says. */
+/** Initial values for a new member's file. */
 export const NOTHING_PENDING = { recovering: null, pending: null, aside: null, removed: '' } as const;
 
 export type KnownMember = z.infer<typeof knownMember>;
 export type ClusterFile = z.infer<typeof clusterFileSchema>;
 
-/** Null on a gateway of its own. Throws when it is there and cannot be read: never a reason to go on alone. */
+/** Returns null on a standalone gateway. Throws if the file is unreadable, which must never be mistaken for standalone mode. */
 export function readClusterFile({ clusterFile }: Pick<Layout, 'clusterFile'>): ClusterFile | null {
   const text = readTextIfExists(clusterFile);
   if (text === null) return null;
@@ -91,7 +91,7 @@ export function writeClusterFile({ clusterFile }: Pick<Layout, 'clusterFile'>, c
   writeDurable(clusterFile, `${JSON.stringify(clusterFileSchema.parse(content), null, 2)}\n`, SHOWN_MODE);
 }
 
-/** A folder of a witness must never become one of a gateway. */
+/** A witness's data directory must never be used for a gateway. */
 export function isWitness(layout: Layout): boolean {
   const file = readClusterFile(layout);
   return file?.members.find(({ node }) => node === file.node)?.role === 'witness';

@@ -1,8 +1,8 @@
 /**
- * What a joiner and the gateway that admits it say to each other: `POST /join`, JSON both ways.
+ * The protocol between a joining gateway and the one that admits it: `POST /join`, JSON in both directions.
  *
- * The answer is a list of certificates and members; nothing in it is secret. The cluster key comes by the vault, sealed
- * to the joiner's node key.
+ * The response lists certificates and members and contains no secrets. The cluster key is delivered through the vault,
+ * sealed to the joiner's node key.
  */
 import { z } from 'zod';
 import type { ByCertificate } from './certificate-names.ts';
@@ -24,14 +24,14 @@ export const joinRequestSchema = z.strictObject({
   v: z.literal(1),
   tokenId: z.string().regex(/^[0-9a-f]{16}$/),
   secret: z.string().regex(/^[A-Za-z0-9_-]{43}$/),
-  /** A witness says so itself: it has no process for other gateways. */
+  /** A witness declares itself as one. It runs no process that other gateways connect to. */
   witness: z.boolean(),
   node: z.string().regex(/^[a-z0-9-]{3,80}$/),
   name,
   version: z.string().regex(/^\d{1,5}\.\d{1,5}\.\d{1,5}$/),
   atMs: z.number().int(),
   publicKey: base64url,
-  /** Empty for a witness, which gets no key of the cluster. */
+  /** Empty for a witness, which does not receive the cluster key. */
   nodeKey: base64url.or(z.literal('')),
   /** SubjectPublicKeyInfo, DER. */
   publicKeys: byCertificate,
@@ -42,11 +42,11 @@ export const joinRequestSchema = z.strictObject({
     .or(z.literal('')),
   etcdClient: url,
   etcdPeer: url,
-  /** What its settings say of the database. */
+  /** Whether its settings specify the managed or an external etcd. */
   engine: z.enum(['own', 'external']).default('own'),
-  /** The newest format of the log that it reads. */
+  /** The newest log format that it can read. */
   reads: z.number().int().positive().default(1),
-  /** Its settings name a security module. Left out otherwise: older versions do not know it. */
+  /** Its settings name an HSM. Omitted otherwise, because older versions do not know the field. */
   hasToken: z.literal(true).optional(),
 });
 export type JoinRequest = z.infer<typeof joinRequestSchema>;
@@ -61,10 +61,10 @@ export const joinAnswerSchema = z.strictObject({
   role: z.enum(['voter', 'gateway', 'standby', 'witness']),
   engine: z.enum(['own', 'external']).default('own'),
   authorities: nodeAuthorities,
-  /** Trusted beside those, while they are renewed. */
+  /** Additional CAs to trust during a renewal. */
   alsoTrusted: someAuthorities.default({}),
   certificates: byCertificate,
-  /** For a witness: members of the engine now, as the engine's own list says. */
+  /** For a witness: the current members according to etcd. */
   engineMembers: z
     .array(z.strictObject({ name: z.string(), peerUrl: url, learner: z.boolean() }))
     .default([]),
@@ -72,7 +72,7 @@ export const joinAnswerSchema = z.strictObject({
 });
 export type JoinAnswer = z.infer<typeof joinAnswerSchema>;
 
-/** Why a gateway is not admitted; the joiner turns it into a sentence with what to do. */
+/** Why a gateway is not admitted. The joiner turns the code into a message with advice. */
 export const JOIN_REFUSALS = [
   'wrong-token',
   'expired-token',
@@ -115,7 +115,7 @@ export interface NewToken {
   readonly expiresAtMs: number;
 }
 
-/** How a gateway that asks to be admitted is answered. */
+/** The response to a join request. */
 export type Admission =
   | { readonly kind: 'admitted'; readonly answer: JoinAnswer }
   | { readonly kind: 'refused'; readonly refusal: JoinRefusal; readonly detail: string };

@@ -1,13 +1,13 @@
-/** How other machines reach this gateway, from its settings (docs/reference/configuration.md, `cluster`). */
+/** The addresses at which other machines reach this gateway, from its settings (docs/reference/configuration.md, `cluster`). */
 import type { MemberAddresses } from '#domain/cluster/cluster-messages.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
-/** What the certificates of a member must name. */
+/** The host names that a member's certificates must contain. */
 export interface MemberHosts {
   readonly node: string;
-  /** As other gateways, and as clients and members of the engine dial it. */
+  /** The hosts that other gateways, and etcd clients and members, connect to. */
   readonly peerHost: string;
   readonly etcdHosts: readonly string[];
 }

@@ -1,4 +1,4 @@
-/** What a gateway of an older generation and one of the newer generation say to each other: `POST /generation`. */
+/** The protocol for readmitting a gateway from an older generation: `POST /generation`. */
 import { z } from 'zod';
 import type { Admission } from './join-protocol.ts';
 
@@ -15,7 +15,7 @@ export const readmitRequestSchema = z.strictObject({
 });
 export type ReadmitRequest = z.infer<typeof readmitRequestSchema>;
 
-/** `onChain`: the asker's head stands in the new generation's log. */
+/** `onChain`: the requester's head is part of the new generation's log. */
 export type Readmission =
   | (Extract<Admission, { kind: 'admitted' }> & { readonly onChain: boolean })
   | Extract<Admission, { kind: 'refused' }>;

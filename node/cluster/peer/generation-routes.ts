@@ -1,6 +1,7 @@
 /**
- * `GET generation`: which one this gateway is in, and whether the gateway `?about=` was removed; told to anybody, so that a gateway which was removed meanwhile learns
- * that it must not go on. `POST generation`: a member of an older one wants to go on in this one.
+ * `GET generation` returns this gateway's generation and whether the gateway in `?about=` was removed. It needs no
+ * authentication, so that a removed gateway can learn that it must stop. `POST generation` readmits a member from an
+ * older generation.
  */
 
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
@@ -30,7 +31,10 @@ export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'
         if (!request.success) return { status: 400 };
         const readmission = await cluster.readmit(from, request.data);
         if (readmission.kind === 'refused') return jsonReply(readmission, 503);
-        log.info({ member: from, onChain: readmission.onChain }, 'a member goes on in this generation');
+        log.info(
+          { member: from, onChain: readmission.onChain },
+          'a member was readmitted to this generation',
+        );
         return jsonReply({ answer: readmission.answer, onChain: readmission.onChain });
       },
     },

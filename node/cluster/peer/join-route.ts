@@ -1,8 +1,8 @@
 /**
- * `POST join`: a gateway that shows a token asks to be admitted. The only route that strangers reach.
+ * `POST join`: a gateway presents a token and requests admission. It needs no client certificate.
  *
- * At most JOINS_MAX requests are looked at together and each costs the ledger one look; a wrong secret is answered after
- * WRONG_MS, so that nobody tries many.
+ * At most JOINS_MAX requests are handled concurrently, each costing one ledger lookup. The response to a wrong secret
+ * is delayed by WRONG_TOKEN_DELAY_MS to slow down guessing.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';

@@ -1,7 +1,8 @@
 /**
- * `web` asks other gateways through its gateway's `peer` process.
+ * Lets `web` query other gateways through the local `peer` process.
  *
- * Errors: never rejects; null is no answer, of the other gateway or of `peer`, in the time of others-wire.ts and a little.
+ * Calls never reject. They return null if the other gateway or `peer` does not respond within the timeout from
+ * others-wire.ts plus a margin.
  */
 
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
@@ -11,10 +12,10 @@ import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-wire.ts';
 
-const MORE_MS = 500; // `peer` itself may be away.
+const MORE_MS = 500; // In case `peer` itself is down.
 
 export interface OthersClient {
-  /** `withinMs`: instead of ASK_OTHERS_MS. */
+  /** `withinMs` overrides PEER_QUERY_TIMEOUT_MS. */
   trace(node: string, query: string, withinMs?: number): Promise<string | null>;
   waiting(node: string, query: string, withinMs: number): Promise<string | null>;
   drain(node: string): Promise<DrainState | null>;

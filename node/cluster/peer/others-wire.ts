@@ -1,21 +1,21 @@
-/** What `web` of this gateway asks its `peer` process to do with the others: names and parameters in one place. */
+/** Names and parameters of the calls that local processes make to `peer` in order to reach other gateways. */
 import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';
 
-/** A question to another gateway about traces: a page that is read must not wait long for one that is gone. */
+/** Timeout for trace queries. A page must not wait long for a gateway that is down. */
 export const PEER_QUERY_TIMEOUT_MS = 3000;
 
-/** What is done there is recorded first, which takes a majority. */
+/** An action is recorded before it runs, which needs a majority. */
 export const PEER_ACTION_TIMEOUT_MS = 10_000;
 
 export interface OthersCalls {
-  /** JSON out, JSON back (node/admin/features/mail/messages/trace-query.ts); null when that gateway did not answer. */
+  /** JSON request and response (node/admin/features/mail/messages/trace-query.ts). Returns null if the gateway does not respond. */
   trace: { node: string; question: string; withinMs?: number | undefined };
-  /** The same about mails that wait there, and what is to be done with them (node/admin/features/mail/queue/queue-protocol.ts). */
+  /** The same for queries and actions on its queued messages (node/admin/features/mail/queue/queue-protocol.ts). */
   waiting: { node: string; question: string; withinMs: number };
-  /** Gives a DrainState, null when that gateway (or this one) did not answer. */
+  /** Returns a DrainState, or null if the gateway (which may be this one) does not respond. */
   drain: { node: string };
-  /** Gives the messages of that gateway that have no copy; null when it did not answer. */
+  /** Returns the gateway's messages that have no copy, or null if it does not respond. */
   uncopied: { node: string };
-  /** Of `keys`. Rejects with KeysError (node/pki/keys/forwarding-port.ts). */
+  /** Called by `keys`. Rejects with KeysError (node/pki/keys/forwarding-port.ts). */
   residentKey: ForwardRequest;
 }

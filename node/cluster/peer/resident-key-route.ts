@@ -1,8 +1,9 @@
 /**
- * Keys in hardware security modules (HSM) between gateways: `POST resident-key` has this gateway's `keys` do one operation, and
- * `askResidentKey` asks others for one.
+ * Remote operations on HSM keys. `POST resident-key` has this gateway's `keys` process perform one operation, and
+ * `requestHsmOperation` sends one to other gateways.
  *
- * Answers: 200 with what it gave, 409 with the `code` of a refusal. Neither depends on what a ciphertext holds.
+ * The response is 200 with the result, or 409 with an error `code`. The status never depends on the contents of a
+ * ciphertext.
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -15,8 +16,8 @@ import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
 
-const BODY_BYTES_MAX = 16 * 1024 * 1024; // A revocation list of 400,000 serials is signed.
-const UNDER_WAY_MAX = 256; // More than a module does in the time of an answer is refused at once.
+const BODY_BYTES_MAX = 16 * 1024 * 1024; // Enough to sign a CRL with 400,000 serial numbers.
+const UNDER_WAY_MAX = 256; // Requests beyond what an HSM can handle within the timeout are rejected immediately.
 
 export interface ResidentKeyRoute {
   readonly route: PeerRoute;
@@ -51,7 +52,7 @@ export function residentKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): Re
   };
 }
 
-/** The other gateways of the cluster, never a removed one; first those that are known to run, since a dead one costs seconds. */
+/** The other current gateways, live ones first because trying a dead one costs seconds. */
 export function gatewaysToAsk(
   view: {
     readonly self: string;
@@ -63,8 +64,8 @@ export function gatewaysToAsk(
 }
 
 /**
- * One after the other, until one has done it. `members`: all others. Rejects with KeysError: `unavailable` when none can now, else what
- * is wrong with the request.
+ * Tries the gateways in turn until one succeeds. `members` lists all other gateways. Rejects with KeysError:
+ * `unavailable` if none can do it now, otherwise the problem with the request.
  */
 export async function askResidentKey(
   client: Pick<PeerClient, 'request'>,
@@ -75,9 +76,9 @@ export async function askResidentKey(
   const request = gateways === null ? members : members.filter((node) => gateways.includes(node));
   const body = encodeFrame(operation);
   const reasons: string[] = [];
-  let lacking = 0; // Modules that cannot do it with this key: another one may.
+  let lacking = 0; // HSMs that cannot do this with the key. Another one might.
   for (const [index, node] of request.entries()) {
-    // One that hangs leaves time for the others.
+    // Split the remaining time, so that one that hangs leaves some for the others.
     const timeoutMs = Math.max(1, Math.round((untilMs - performance.now()) / (request.length - index)));
     try {
       const response = await client.request(node, { method: 'POST', path: '/resident-key', body, timeoutMs });
@@ -85,7 +86,7 @@ export async function askResidentKey(
       const { code, message } = response.status === 409 ? JSON.parse(response.body.toString('utf8')) : {};
       if (code === 'wrong-key-type') lacking += 1;
       if (code === 'malformed' || lacking === request.length) throw new KeysError(code, message);
-      reasons.push(`${node}: ${message ?? `status ${response.status}`}`); // 404: an older version.
+      reasons.push(`${node}: ${message ?? `status ${response.status}`}`); // An older version responds with 404.
     } catch (error) {
       if (error instanceof KeysError) throw error;
       reasons.push(`${node}: ${(error as Error).message}`);
@@ -95,7 +96,7 @@ export async function askResidentKey(
   throw new KeysError('unavailable', `the key is in the HSM of another gateway: ${tried}`);
 }
 
-/** Null for what is no frame. */
+/** Returns null if the bytes are not a frame. */
 function messageIn(bytes: Buffer): unknown {
   let found: unknown = null;
   try {

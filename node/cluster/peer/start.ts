@@ -1,8 +1,9 @@
 /**
- * The `peer` process: what the other gateways of the cluster may ask, over HTTP/2 with mutual TLS.
+ * The `peer` process serves the other gateways of the cluster over HTTP/2 with mutual TLS.
  *
- * Holds copies of their mails and traces and brings ours to them (node/cluster/shadow/, node/storage/trace/). Runs on members of a cluster only; the supervisor
- * starts it when `cluster/cluster.json` appears. It reads what other gateways send, after TLS has proven who they are.
+ * It stores copies of their messages and traces, and sends them ours (node/cluster/shadow/, node/storage/trace/). It
+ * runs only on cluster members: the supervisor starts it when `cluster/cluster.json` appears. It parses data from other
+ * gateways after TLS has authenticated them.
  */
 
 import { clusterClient } from '#node/cluster/administration/client.ts';
@@ -30,7 +31,7 @@ import { askResidentKey, gatewaysToAsk, residentKeyRoute } from './resident-key-
 import { requestTrace, traceRoute } from './trace-routes.ts';
 import { requestWaiting, waitingRoute } from './waiting-routes.ts';
 
-const RENEWED_POLL_MS = 2000; // As often as `ledger` looks whether its certificates are to be renewed.
+const RENEWED_POLL_MS = 2000; // The same interval at which `ledger` checks whether the certificates need renewal.
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   if (!readClusterFile(layout)) throw new Error('this gateway is not a member of a cluster');

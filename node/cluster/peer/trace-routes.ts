@@ -1,6 +1,6 @@
 /**
- * Traces between gateways: `GET trace?q=<question>` is answered by this gateway's `web`, which has the index; `peer` only
- * carries it. In the other direction `web` asks through `askTrace`.
+ * Trace queries between gateways. `peer` forwards `GET trace?q=<query>` to the local `web` process, which has the
+ * index. In the other direction, `web` calls `requestTrace`.
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -10,7 +10,7 @@ import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-wire.ts';
 
-const QUESTION_CHARS_MAX = 32 * 1024; // A hundred ids.
+const QUESTION_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.
 
 export interface TraceRoute {
   readonly route: PeerRoute;
@@ -31,7 +31,7 @@ export function traceRoute(layout: Layout): TraceRoute {
           const headers = { 'content-type': 'application/json' };
           return { status: 200, headers, body: Buffer.from(response) };
         } catch {
-          return { status: 503 }; // `web` is starting, or does not understand a later version's question.
+          return { status: 503 }; // `web` is starting, or does not understand a newer version's query.
         }
       },
     },

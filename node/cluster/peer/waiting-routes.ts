@@ -1,6 +1,6 @@
 /**
- * Waiting mails between gateways: `POST waiting` is answered by this gateway's `web`, which lists them and has operators'
- * wishes obeyed; `peer` only carries it. In the other direction `web` asks through `askWaiting`.
+ * Queue queries between gateways. `peer` forwards `POST waiting` to the local `web` process, which lists queued
+ * messages and performs operator actions on them. In the other direction, `web` calls `requestWaiting`.
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -29,7 +29,7 @@ export function waitingRoute(layout: Layout): WaitingRoute {
         try {
           return jsonReply(await web.call('waiting', { question: query }));
         } catch {
-          return { status: 503 }; // `web` is starting, or does not understand a later version's question.
+          return { status: 503 }; // `web` is starting, or does not understand a newer version's query.
         }
       },
     },

@@ -1,10 +1,11 @@
 /**
- * Makes copies of another gateway's mails own mails: noted as adopted, then moved into the spool of the mail line, under
- * the same name. What is derived from a mail is named by its spool id, so it is the same as the owner would have made.
+ * Adopts copies of another gateway's messages: records them as adopted, then moves them into the local spool under the
+ * same name. Everything derived from a message is named after its spool id, so it matches what the owner would have
+ * produced.
  *
- * Only the gateway that has the owner's spool decides (takeover.ts): another holder asks it for a grant. A crash in
- * between is harmless: noted mails still lie among the copies and are moved by the next look; a moved one is a spooled
- * mail like any other.
+ * Only the gateway that has claimed the owner's spool decides (takeover.ts); other holders request a grant from it. A
+ * crash midway is harmless: recorded messages are still among the copies and are moved at the next poll, and a moved
+ * one is an ordinary spooled message.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -23,14 +24,14 @@ import type { OwnerNotes } from './owner-notes.ts';
 import type { Progress } from './shadow-protocol.ts';
 import type { SpoolState } from './takeover.ts';
 
-const AT_ONCE = 200; // Mails between two syncs.
-const ADMIT_TRIES = 25; // Of a handover; with the pauses, half of the time that the owner waits for its answer.
+const AT_ONCE = 200; // Messages per sync.
+const ADMIT_TRIES = 25; // For a handover. With the pauses, this takes half of the owner's timeout.
 const ADMIT_PAUSE_MS = 100;
 
 export interface Grant {
-  /** The asking holder adopts these. */
+  /** The requesting holder may adopt these. */
   readonly granted: readonly string[];
-  /** These are with another gateway; the copies are void. */
+  /** Another gateway has these, so the copies are void. */
   readonly taken: readonly string[];
 }
 
@@ -39,7 +40,7 @@ export interface AdoptionPorts {
   readonly self: () => string;
   readonly store: CopyStore;
   readonly notesOf: (owner: string) => OwnerNotes;
-  /** Asks the gateway that has the owner's spool; null: no answer. */
+  /** Requests a grant from the claimant of the owner's spool. Returns null if it does not respond. */
   readonly askGrant: (
     claimant: string,
     owner: string,
@@ -49,15 +50,18 @@ export interface AdoptionPorts {
   ) => Promise<Grant | null>;
   readonly admit: (ids: readonly string[]) => Promise<Admission>;
   readonly actsOn: (id: string) => Promise<OperatorActions>;
-  /** They are own mails from now on, without a copy. Said before the line sees them, which is quick to be done with one. */
+  /**
+   * These messages now belong to this gateway and have no copy. Called before the pipeline sees them, since it may
+   * finish one quickly.
+   */
   readonly onAdopting: (messages: readonly Progress[]) => void;
   readonly log: Log;
 }
 
 export interface Adoption {
-  /** What is held of this epoch, as far as it is this gateway's to adopt. */
+  /** Adopts those copies from this epoch that this gateway is entitled to. */
   adopt(owner: string, epoch: number, state: SpoolState): Promise<void>;
-  /** These alone, of whatever epoch; gives those that are this gateway's now. */
+  /** Adopts exactly these messages, from any epoch. Returns those that now belong to this gateway. */
   take(owner: string, ids: readonly string[]): Promise<string[]>;
   close(): Promise<void>;
 }
@@ -67,7 +71,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
   let ready: Promise<FolderSync> | null = null;
   let last: Promise<unknown> = Promise.resolve();
 
-  /** One at a time: a repeated request must not move a message that is being moved. */
+  /** Serialised, because a repeated request must not move a message that is being moved. */
   function serially<T>(run: () => Promise<T>): Promise<T> {
     const result = last.then(run);
     last = result.catch(() => {});
@@ -77,7 +81,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
   const heldOf = (owner: string, epoch: number): ReadonlySet<string> =>
     store.epochsOf(owner).find((one) => one.epoch === epoch)?.ids ?? new Set();
 
-  /** Returns how many were moved; the others keep their copies. */
+  /** Returns the number moved. The others remain copies. */
   async function moveAdmitted(
     owner: string,
     epoch: number,
@@ -90,7 +94,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
     await notesOf(owner).noteAdopted(owned, claim, ports.self());
     await store.discard(owner, owned);
     const admitted = admission.ready.filter((id) => held.has(id));
-    await move(owner, epoch, admitted.sort(), claim); // Oldest first: the ids begin with the time.
+    await move(owner, epoch, admitted.sort(), claim); // Oldest first, since ids start with the time.
     return admitted.length;
   }
 
@@ -129,7 +133,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
     }
   }
 
-  /** The copies of this epoch that are this gateway's now; the others' copies are removed. */
+  /** Returns the copies from this epoch that this gateway may adopt, and discards those granted to others. */
   async function decided(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
     const held = [...heldOf(owner, epoch)];
     const notes = notesOf(owner);
@@ -148,7 +152,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
       const ids = await decided(owner, epoch, state);
       if (ids.length === 0) return;
       const messages = await serially(() => moveAdmitted(owner, epoch, ids, state.epoch));
-      if (messages > 0) log.warn({ owner, epoch, mails: messages }, 'mails of another gateway adopted');
+      if (messages > 0) log.warn({ owner, epoch, mails: messages }, 'messages of another gateway adopted');
     },
     take: (owner, ids) =>
       serially(async () => {
@@ -163,7 +167,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
             );
           }
         }
-        // Includes those of an earlier request whose answer was lost.
+        // Includes those from an earlier request whose response was lost.
         const taken = ids.filter((id) => notesOf(owner).adopterOf(id) === ports.self());
         const isMoved = store.epochsOf(owner).every((one) => !taken.some((id) => one.ids.has(id)));
         if (!isMoved) throw new Error('adopted messages cannot enter the spool yet');

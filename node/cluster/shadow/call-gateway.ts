@@ -1,6 +1,6 @@
 /**
- * Questions to another gateway about copies: JSON out, checked JSON back; null when it did not answer, whatever the reason.
- * A 409 is told to `onDeposed`: the asking gateway's spool was taken over.
+ * JSON calls to another gateway about copies. The response is validated, and any failure yields null. A 409 means that
+ * our spool was taken over, and is reported to `onDeposed`.
  */
 import type { z } from 'zod';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -34,7 +34,7 @@ export async function callGateway<T>(
   }
 }
 
-/** The same question about many ids; null when one piece of it was not answered. */
+/** Makes the same call for many ids, in batches. Returns null if any batch gets no response. */
 export async function callInBatches<T>(
   ids: readonly string[],
   askPiece: (chunk: readonly string[]) => Promise<readonly T[] | null>,

@@ -1,12 +1,15 @@
 /**
- * The files of one owner's copies under one epoch: written whole, renamed, and written over when their mail is done.
+ * The files of one owner's copies in one epoch. Each is written in full, renamed into place, and reused once its
+ * message is done. System errors are passed on unchanged.
  *
- * Making a file and removing it costs a file system more than the octets of a small mail. So a discarded copy stays for
- * a while as a spare: a draft (`<number>.tmp`), which a start removes like any other.
- * Safe:   a spare had the name of a copy. Were it written over before the end of that name is on stable storage, a power
- *         cut could bring the name back with another mail. So it is used only after a sync that began after its renaming.
- * Rest:   the sealed octets of a discarded copy stay until they are written over, REST_MS at most twice.
- * Errors: of the system, as they are.
+ * Creating and deleting a file costs more than writing a small message, so a discarded copy is kept for a while as a
+ * spare. A spare is a draft (`<number>.tmp`), which startup removes like any other.
+ *
+ * A spare used to have a copy's name. If it were overwritten before the rename is durable, a power failure could
+ * restore that name with another message's contents. It is therefore reused only after a sync that began after the
+ * rename.
+ *
+ * The sealed contents of a discarded copy stay on disk until overwritten, for at most twice SPARE_TTL_MS.
  */
 import { closeSync, constants, fstatSync, openSync, renameSync, rmSync, write } from 'node:fs';
 import { open, unlink } from 'node:fs/promises';
@@ -17,10 +20,10 @@ import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';
 
-const SPARE_BYTES_MAX = 128 * 1024; // Most mails. With SPARES_MAX of them at most 128 MB, usually some 16 MB.
-const SPARES_MAX = 1024; // What arrives in a few seconds ahead of what leaves.
+const SPARE_BYTES_MAX = 128 * 1024; // Covers most messages. SPARES_MAX of them take at most 128 MB, typically about 16 MB.
+const SPARES_MAX = 1024; // Covers a few seconds in which arrivals outpace deliveries.
 const REST_MS = 60_000;
-const WRITE_BYTES = 1024 * 1024; // Of a streaming copy: eight large mails at once need some 16 MB.
+const WRITE_BYTES = 1024 * 1024; // Write buffer for a streamed copy. Eight large messages at once need about 16 MB.
 
 const writeAt = promisify(write);
 
@@ -34,21 +37,21 @@ interface Spare {
 export class CopyFolder {
   readonly #path: string;
   #sync: Promise<FolderSync> | null = null;
-  /** Of the copies that may become spares. */
+  /** Sizes of the copies that may become spares. */
   readonly #sizes = new Map<string, number>();
   /** Oldest first. */
   #spares: Spare[] = [];
   #serial = 0;
   readonly #timer = setInterval(() => void this.#removeSpares(performance.now() - REST_MS), REST_MS).unref();
 
-  /** The folder exists, and has no drafts. */
+  /** The directory must exist and contain no drafts. */
   constructor(path: string) {
     this.#path = path;
   }
 
-  /** The path of a draft with these octets on stable storage. */
+  /** Writes the bytes durably to a draft and returns its path. */
   async draftOf(bytes: Buffer): Promise<string> {
-    // Sealed mails come in steps of size. Over a file of the same size a synced write is the octets alone.
+    // Sealed messages come in size steps. Overwriting a file of the same size syncs only data, no metadata.
     const at = this.#spares.findIndex(({ sizeBytes, isUsable }) => isUsable && sizeBytes === bytes.length);
     const [spare] = at === -1 ? [] : this.#spares.splice(at, 1);
     if (spare && (await writtenOver(spare.path, bytes))) return spare.path;
@@ -57,7 +60,7 @@ export class CopyFolder {
     return path;
   }
 
-  /** The same of octets that are too many to be held at once. */
+  /** Like `draftOf`, for data too large to hold in memory. */
   async streamedDraftOf(chunks: AsyncIterable<Buffer>): Promise<string> {
     const path = this.#newDraft();
     try {
@@ -69,13 +72,13 @@ export class CopyFolder {
     return path;
   }
 
-  /** The draft is the copy from now on; durably after the next `sync`. */
+  /** Renames the draft to the copy's name. This is durable after the next `sync`. */
   name(draft: string, id: string, sizeBytes: number): void {
     renameSync(draft, this.#pathOf(id));
     if (sizeBytes <= SPARE_BYTES_MAX) this.#sizes.set(id, sizeBytes);
   }
 
-  /** Resolves when all names of before the call are on stable storage. */
+  /** Resolves when all earlier renames are durable. */
   async sync(): Promise<void> {
     const renamed = this.#spares.slice(this.#spares.findLastIndex(({ isUsable }) => isUsable) + 1);
     this.#sync ??= FolderSync.open(this.#path);
@@ -83,7 +86,7 @@ export class CopyFolder {
     for (const spare of renamed) spare.isUsable = true;
   }
 
-  /** Not synced. */
+  /** Does not sync. */
   async remove(id: string): Promise<void> {
     const sizeBytes = this.#sizes.get(id);
     this.#sizes.delete(id);
@@ -97,7 +100,7 @@ export class CopyFolder {
     }
   }
 
-  /** Its file has left the folder. */
+  /** Call when the copy's file has been moved out of the directory. */
   forget(id: string): void {
     this.#sizes.delete(id);
   }
@@ -120,18 +123,18 @@ export class CopyFolder {
   async #removeSpares(beforeMs: number): Promise<void> {
     const old = this.#spares.filter(({ sinceMs }) => sinceMs < beforeMs);
     this.#spares = this.#spares.slice(old.length);
-    for (const { path } of old) await unlink(path).catch(() => {}); // What stays is removed at the next start.
+    for (const { path } of old) await unlink(path).catch(() => {}); // Leftovers are removed at the next start.
   }
 }
 
-/** False, and the file is gone, when it is not a plain spare of that size any more, or took a part only. */
+/** Overwrites a spare. Deletes it and returns false if it is no longer a plain file of that size, or the write was short. */
 async function writtenOver(path: string, bytes: Buffer): Promise<boolean> {
   let fd: number | null = null;
   let isWritten = false;
   try {
     fd = openSync(path, constants.O_WRONLY | constants.O_DSYNC);
     const { size, nlink } = fstatSync(fd);
-    // With a second link someone keeps that mail.
+    // A second hard link means that the message is still in use elsewhere.
     if (nlink === 1 && size === bytes.length) {
       isWritten = (await writeAt(fd, bytes, 0, size, 0)).bytesWritten === size;
     }

@@ -1,12 +1,13 @@
 /**
- * Makes the copy of a mail: gets it onto the disk of another gateway, its holder.
+ * Copies a message to the disk of another gateway, its holder.
  *
- * Shape:  id, size, octets (asked for again at each attempt) → the node that has it on stable storage; null when none
- *         took it in time; `deposed` when this gateway's spool was taken over meanwhile, so that a copy made before may be
- *         adopted by its holder. A gateway that may have it without having said so is told to discard it.
- * Time:   one holder has HOLDER_MS, all together COPY_MS, both longer for a large mail (timing.ts). Where a copy is
- *         only preferred, a holder that has been silent for COPY_MS is not waited for until it responds again.
- * Errors: never rejects but with what `body` throws. `deposed` is told when a holder says that the epoch is over.
+ * The body is requested again for each attempt. The result is the node that has stored it durably, null if none did in
+ * time, or `deposed` if our spool was taken over meanwhile, in which case the holder may adopt a copy made earlier. A
+ * gateway that may have the copy without having confirmed it is asked to discard it.
+ *
+ * Each holder gets HOLDER_MS and all together COPY_MS, both extended for large messages (timing.ts). If a copy is only
+ * preferred, a holder that has been silent for COPY_MS is skipped until it responds again. The call rejects only if
+ * `body` throws. `onDeposed` is called when a holder reports that the epoch is over.
  */
 import type { Readable } from 'node:stream';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -16,23 +17,26 @@ import { holdersFor } from './holder-choice.ts';
 import { claimedAnswerSchema, STILL_HERE } from './shadow-protocol.ts';
 import { COPY_BYTES_PER_MS, COPY_MS, HOLDER_MS, REJECTED_MS, REST_MS } from './timing.ts';
 
-const PAUSE_MS = 100; // Between two rounds through the holders.
+const PAUSE_MS = 100; // Pause between rounds through the holders.
 const POSTPONED_MAX = 100_000;
 const MS = 1_000_000n;
 
 export interface CopyMakerPorts {
   readonly client: Pick<PeerClient, 'request'>;
   readonly view: () => ClusterView | null;
-  /** Own epoch; null while it is not known or is being renewed. */
+  /** Our epoch; null while it is unknown or being renewed. */
   readonly epoch: () => number | null;
   readonly nowNs: () => bigint;
-  /** Whether a copy there is safe now. */
+  /** Whether it is currently safe to place a copy on this node. */
   readonly mayHold: (node: string) => boolean;
-  /** The copy may be there and is not wanted. */
+  /** Discards an unwanted copy that the node may have. */
   readonly discard: (node: string, spoolId: string) => void;
-  /** It was asked to, and has not answered yet. */
+  /** True while a discard of this copy is unacknowledged. */
   readonly isDiscarding: (node: string, spoolId: string) => boolean;
-  /** It has discards to answer. They are repeated until it does, so this also tells when a silent holder is back. */
+  /**
+   * True while the node has unacknowledged discards. They are retried until it responds, so this also shows when a
+   * silent holder is back.
+   */
   readonly owesAnswer: (node: string) => boolean;
   readonly onDeposed: (epoch: number, owner: string) => void;
 }
@@ -40,8 +44,8 @@ export interface CopyMakerPorts {
 export type CopyResult = { readonly holder: string | null } | 'deposed';
 
 /**
- * `require` and `prefer`: a sender waits, and holders are tried until the time is over; with `prefer` only while one of them
- * may still take the copy. `repair`: the message was accepted earlier, and each responsive holder is tried once.
+ * `require` and `prefer`: a sender is waiting, and holders are tried until the timeout (with `prefer`, only while one
+ * may still accept the copy). `repair`: the message was accepted earlier, and each responsive holder is tried once.
  */
 type CopyPurpose = 'require' | 'prefer' | 'repair';
 
@@ -52,7 +56,7 @@ export interface CopyMaker {
     body: () => Uint8Array | Readable,
     purpose: CopyPurpose,
   ): Promise<CopyResult>;
-  /** True when there is anyone to ask now. */
+  /** True if any holder is currently available. */
   canCopy(): boolean;
 }
 
@@ -97,7 +101,7 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
         const state = claimedAnswerSchema.safeParse(JSON.parse(response.body.toString('utf8')));
         if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
       }
-      return response.status === 500 ? 'failed' : 'rejected'; // A fault there can come after the copy.
+      return response.status === 500 ? 'failed' : 'rejected'; // An internal error may occur after the copy was stored.
     } catch (error) {
       if (!isPeerError(error)) throw error;
       return 'silent';
@@ -116,17 +120,17 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
       const forSizeMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
       const endNs = after(COPY_MS + forSizeMs);
       const leftMs = (): number => Number((endNs - nowNs()) / MS);
-      const request = new Set<string>();
+      const tried = new Set<string>();
       while (leftMs() > 0) {
         const holders = candidates(purpose).filter((one) => !isPostponed(one, spoolId));
-        const node = holders.find((one) => !request.has(one) && !ports.isDiscarding(one, spoolId));
+        const node = holders.find((one) => !tried.has(one) && !ports.isDiscarding(one, spoolId));
         if (node === undefined) {
           if (purpose === 'repair' || (purpose === 'prefer' && holders.length === 0)) break;
-          request.clear();
+          tried.clear();
           await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
           continue;
         }
-        request.add(node);
+        tried.add(node);
         const beganNs = nowNs();
         const timeoutMs = Math.min(HOLDER_MS + forSizeMs, leftMs());
         const end = await put({ node, spoolId, sizeBytes, timeoutMs, isOwned: purpose === 'repair' }, body);
@@ -150,7 +154,7 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
   };
 }
 
-/** By its name: any error of a transport that says what happened by a word. */
+/** Matches by name, so that any transport's PeerError qualifies. */
 function isPeerError(error: unknown): boolean {
   return error instanceof Error && error.name === 'PeerError';
 }

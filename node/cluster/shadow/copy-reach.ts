@@ -1,6 +1,7 @@
 /**
- * Whether any other gateway is there to take a copy now. With a quorum the leases say so; without one they are of the
- * past, so the gateways are asked, a few seconds apart: whoever sends us mail wants to know before they try.
+ * Tracks whether any other gateway can currently take a copy, which senders need to know before they transfer a
+ * message. With a quorum the leases show this. Without one they are stale, so the gateways are probed every few
+ * seconds.
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -11,7 +12,7 @@ const ASK_EVERY_MS = 2000;
 const ASK_MS = 3000;
 
 export interface CopyReach {
-  /** Now and then. Cheap. */
+  /** Cheap. Call it periodically. */
   look(): void;
   readonly nobody: boolean;
 }

@@ -1,10 +1,10 @@
 /**
- * Brings copies to a holder. Small ones that come while a request is under way go together in the next: a request costs
- * both gateways more than the octets of a small mail, and the holder syncs its folder once for all of them.
+ * Sends copies to a holder. Small copies that arrive while a request is in flight are batched into the next, because a
+ * request costs both gateways more than a small message's data, and the holder syncs its directory once per batch.
  *
- * Shape:  one copy → the answer that `PUT shadow/<spoolId>` has for it (shadow-protocol.ts), however it went.
- * Time:   a copy waits for nothing when no request is under way, otherwise for GATHER_MS at most.
- * Errors: those of the client, for all that went together.
+ * Batched or not, each copy gets the response that `PUT shadow/<spoolId>` would give (shadow-protocol.ts). A copy is
+ * sent immediately if no request is in flight, and otherwise waits at most GATHER_MS. A client error rejects every copy
+ * in the batch.
  */
 import type { Readable } from 'node:stream';
 import type { PeerClient, PeerResponse } from '#node/cluster/peer/link/peer-client.ts';
@@ -38,7 +38,7 @@ interface Waiting {
   resolve(response: CopyResponse | Promise<CopyResponse>): void;
 }
 
-/** To one holder under one epoch. */
+/** The queue for one holder and epoch. */
 interface Line {
   waiting: Waiting[];
   waitingBytes: number;
@@ -46,7 +46,7 @@ interface Line {
   cancel: (() => void) | null;
 }
 
-const OLDER_MS = 60_000; // A holder of a release that takes copies one by one is asked so for this long.
+const OLDER_MS = 60_000; // How long to send copies singly to a holder whose version does not support batches.
 
 export function copyRequests(
   client: Pick<PeerClient, 'request'>,
@@ -71,7 +71,7 @@ export function copyRequests(
     return client.request(node, { method: 'PUT', path: `/shadow/${spoolId}`, headers, body, timeoutMs });
   }
 
-  /** In their order. */
+  /** Returns the responses in the order of the group. */
   async function together(group: readonly Waiting[]): Promise<(CopyResponse | Promise<CopyResponse>)[]> {
     const { node, epoch } = group[0]!.copy;
     const body = Buffer.concat(group.map(({ bytes }) => bytes));
@@ -89,7 +89,7 @@ export function copyRequests(
     }
     if (response.status !== 204) return group.map(() => response);
     const statuses = (response.headers[STATUSES_HEADER] ?? '').split(',').map(Number);
-    // 500 is a fault there: the copy may be held or not.
+    // 500 is an internal error on the holder, which may or may not have stored the copy.
     return group.map((_, n) => ({ status: statuses[n] || 500, body: response.body }));
   }
 
@@ -113,7 +113,7 @@ export function copyRequests(
       const timer = setTimeout(send, GATHER_MS, key, line);
       line.cancel = () => clearTimeout(timer);
     } else {
-      const immediate = setImmediate(send, key, line); // Behind what this turn still brings.
+      const immediate = setImmediate(send, key, line); // Also collects the copies added during this turn of the event loop.
       line.cancel = () => clearImmediate(immediate);
     }
   }

@@ -1,8 +1,8 @@
 /**
- * What the owners of mails may ask of the holder of their copies (shadow-protocol.ts).
+ * The holder's routes for requests from message owners (shadow-protocol.ts).
  *
- * The asking gateway is the one its certificate names; it reaches its own copies only. What it asks under an epoch that
- * is over is refused with 409 and who has taken over.
+ * The requester is identified by its certificate and can access only its own copies. A request under an outdated epoch
+ * is rejected with 409, naming the gateway that took over.
  */
 import type { Readable } from 'node:stream';
 import type { z } from 'zod';
@@ -46,11 +46,11 @@ export interface CopyRoutesPorts {
   readonly takeover: Takeover;
   readonly promises: Promises;
   readonly adoption: Pick<Adoption, 'take'>;
-  /** The message is in this gateway's own spool, or it is still open whether it is. */
+  /** The message is in the local spool, or may turn out to be. */
   readonly isHere: (id: string) => boolean;
   /** This gateway owns the message and has not finished it. */
   readonly owns: (id: string) => boolean;
-  /** Another gateway was restored from a backup, so it has lost copies of this one's messages. */
+  /** Called when another gateway was restored from a backup and has therefore lost copies of our messages. */
   readonly onRestored: () => void;
 }
 
@@ -90,7 +90,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(holding)).join(',') } };
   }
 
-  /** The status of one copy. */
+  /** Stores one copy and returns its HTTP status. */
   async function hold(
     owner: string,
     epoch: number,
@@ -108,12 +108,12 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     return 204;
   }
 
-  /** Owners that are back and have asked what was adopted, with their epoch then: nothing more is granted of theirs. */
+  /** Owners that have returned and asked what was adopted, with their epoch at that time. No more of their messages are granted. */
   const askedUnder = new Map<string, number>();
 
   /**
-   * An owner that comes back asks: what is here below its new epoch is adopted, if not yet then soon. Noted before it is
-   * said, since the owner drops those mails.
+   * Handles a returning owner's query. Every copy here from before its new epoch counts as adopted, even if it has not
+   * been moved yet. That is recorded before responding, because the owner drops those messages.
    */
   async function adoptedOf(
     owner: string,
@@ -132,7 +132,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     return jsonReply({ ids: adopted, claimants: notes.claimantsSince(since), granted });
   }
 
-  /** 503: this gateway has not the say about these mails, or not any more. */
+  /** Responds with 503 unless this gateway currently decides about these messages. */
   async function grantTo(
     holder: string,
     { of, epoch, ids }: z.infer<typeof grantSchema>,
@@ -152,16 +152,19 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     return jsonReply({ granted, taken: ids.filter((id) => !given.has(id)) });
   }
 
-  /** 503 until the takeover has dealt with all copies of these messages here. */
+  /** Responds with 503 until the takeover has processed all local copies of these messages. */
   async function takenOver({ of, since, ids }: z.infer<typeof takenOverSchema>): Promise<PeerReply> {
     const isHeld = (id: string): boolean => store.epochsOf(of).some((one) => one.ids.has(id));
     if (ids.some(isHeld)) return { status: 503 };
-    // The gateway that took a message over first may have been removed since, with its notes.
+    // The gateway that first took a message over may since have been removed, along with its notes.
     const taken = ids.filter((id) => notesOf(of).adopterOf(id, since) !== null || ports.owns(id));
     return jsonReply({ taken });
   }
 
-  /** The owner is back under this epoch and at rest: what it was not told to be adopted here is its own, or done. */
+  /**
+   * Discards earlier copies once the owner has settled under this epoch. Any message not reported to it as adopted is
+   * its own or done.
+   */
   async function dropVoid(owner: string, epoch: number): Promise<void> {
     const notes = notesOf(owner);
     for (const one of store.epochsOf(owner)) {
@@ -180,7 +183,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
         const refused = refusal(request.from, epoch);
         if (refused !== null) return refused;
         const notes = notesOf(request.from);
-        // Asked for before a takeover, and told behind it: what this gateway has adopted is not the owner's any more.
+        // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
         const its = ids.filter((id) => notes.adopterOf(id) !== ports.self());
         await store.discard(request.from, its);
         notes.forgetProgress(its);
@@ -244,7 +247,7 @@ function numberIn({ headers }: PeerRequest, name: string): number | null {
   return typeof text === 'string' && /^\d{1,15}$/.test(text) ? Number(text) : null;
 }
 
-/** Where each lies in the body; null when the header is not a list of copies within the limits. */
+/** The offsets of the copies in the body; null if the header is malformed or exceeds the limits. */
 function copiesIn({ headers }: PeerRequest): { id: string; start: number; end: number }[] | null {
   const copies = [];
   let start = 0;

@@ -1,10 +1,12 @@
 /**
- * Copies of mails that other gateways accepted, on this gateway's disk: `shadow/<owner>/<epoch>/<spoolId>.sgf`.
+ * Stores copies of messages that other gateways accepted: `shadow/<owner>/<epoch>/<spoolId>.sgf`.
  *
- * The epoch is the one the owner had when it asked for the copy, not the one in the mail's name: when the owner's spool
- * is at a later epoch, everything below an earlier one is to be adopted. Copies are sealed; nobody here can read them.
- * Durability: `put` resolves when octets and name are on stable storage; one folder sync serves all who wait.
- * Errors: `put` rejects with CopyError `cut-off` (not as many octets as told) or `full`, else with that of the system.
+ * The epoch is the owner's at the time of the copy request, not the one in the message's name. Once the owner's spool
+ * is at a later epoch, all copies from earlier ones are due for adoption. Copies are sealed, so this process cannot
+ * read them.
+ *
+ * `put` resolves when the data and the name are durable, and one directory sync serves all waiting calls. It rejects
+ * with CopyError `cut-off` (the size differs from the declared one) or `full`, or with a system error.
  */
 
 import { mkdirSync, readdirSync, renameSync, rmSync, statfsSync } from 'node:fs';
@@ -16,7 +18,7 @@ import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/storage/spool/spool-id.ts';
 import { CopyFolder } from './copy-folder.ts';
 
-/** Up to here a copy is gathered and written at once; a larger one streams. */
+/** A copy up to this size is buffered and written at once. Larger ones are streamed. */
 const GATHER_BYTES_MAX = 512 * 1024;
 const FREE_CHECK_MS = 500;
 const OWNER = /^[a-z0-9-]{1,80}$/;
@@ -43,19 +45,19 @@ export class CopyStore {
   readonly #owners = new Map<string, Map<number, Set<string>>>();
   /** By `<owner>/<epoch>`. */
   readonly #folders = new Map<string, CopyFolder>();
-  /** Copies that are being written; a discard may come before their end, after a sender that did not wait for it. */
+  /** Copies being written. A discard can arrive before the write ends, if the owner stopped waiting for it. */
   readonly #arriving = new Set<{ readonly owner: string; readonly id: string; isVoid: boolean }>();
   #freeBytes = 0;
   #freeCheckedMs = Number.NEGATIVE_INFINITY;
 
-  /** Removes what an earlier run left unfinished: nobody was told that it is held. */
+  /** Removes unfinished copies from an earlier run, which were never acknowledged. */
   constructor(root: string, freeBytesMin: number) {
     this.#root = root;
     this.#freeBytesMin = freeBytesMin;
     mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
     for (const entry of readdirSync(root, { withFileTypes: true })) {
       const owner = entry.name;
-      if (!entry.isDirectory() || !OWNER.test(owner)) continue; // Files of this gateway lie there, too.
+      if (!entry.isDirectory() || !OWNER.test(owner)) continue; // The directory also contains this gateway's own state files.
       for (const name of readdirSync(join(root, owner))) {
         if (!/^\d+$/.test(name)) continue;
         for (const file of readdirSync(join(root, owner, name))) {
@@ -100,7 +102,7 @@ export class CopyStore {
     return count;
   }
 
-  /** `body`: its octets as they come, or all of them when they are there (null: they never will be). */
+  /** `body` is a stream, or a promise of the complete data (null if it will never arrive). */
   async put(owner: string, epoch: number, id: string, body: CopyBody, sizeBytes: number): Promise<void> {
     this.#checkRoom(sizeBytes);
     const folder = this.#folderFor(owner, epoch);
@@ -109,7 +111,7 @@ export class CopyStore {
     let draft: string | null = null;
     try {
       draft = await draftIn(folder, body, sizeBytes);
-      if (arrival.isVoid) throw new CopyError('cut-off', 'discarded before its end');
+      if (arrival.isVoid) throw new CopyError('cut-off', 'discarded while it was being written');
       folder.name(draft, id, sizeBytes);
     } catch (error) {
       if (draft !== null) rmSync(draft, { force: true });
@@ -142,7 +144,7 @@ export class CopyStore {
     return folder;
   }
 
-  /** Of whatever epoch. Not synced: one that comes back after a power cut is asked for again. */
+  /** Discards copies from any epoch. Not synced: a copy that reappears after a power failure is discarded again. */
   async discard(owner: string, ids: readonly string[]): Promise<void> {
     for (const arrival of this.#arriving) {
       if (arrival.owner === owner && ids.includes(arrival.id)) arrival.isVoid = true;
@@ -153,14 +155,14 @@ export class CopyStore {
     }
   }
 
-  /** The copy, if it is here, is a mail of this gateway from now on, at `target`. The caller syncs the folder of that. */
+  /** Moves the copy, if present, to `target`, where it becomes a local message. The caller syncs the target directory. */
   moveOut(owner: string, epoch: number, id: string, target: string): void {
     if (!this.#idsOf(owner, epoch).delete(id)) return;
     this.#folders.get(`${owner}/${epoch}`)?.forget(id);
     renameSync(this.pathOf(owner, epoch, id), target);
   }
 
-  /** Of what was moved out, the old names are gone for good: its files are written over one day. */
+  /** Makes the removal of the moved copies' old names durable, because their files will eventually be overwritten. */
   syncMoves(owner: string, epoch: number): Promise<void> {
     return this.#folderFor(owner, epoch).sync();
   }
@@ -175,7 +177,7 @@ async function draftIn(folder: CopyFolder, body: CopyBody, sizeBytes: number): P
   if (isComing && sizeBytes > GATHER_BYTES_MAX) return folder.streamedDraftOf(exactly(body, sizeBytes));
   const bytes = await (isComing ? wholeBody(body, sizeBytes) : body);
   if (bytes?.length !== sizeBytes)
-    throw new CopyError('cut-off', `not the ${sizeBytes} octets that were told`);
+    throw new CopyError('cut-off', `did not receive the declared ${sizeBytes} bytes`);
   return folder.draftOf(bytes);
 }
 
@@ -185,5 +187,5 @@ async function* exactly(body: AsyncIterable<Buffer>, sizeBytes: number): AsyncGe
     bytes += chunk.length;
     yield chunk;
   }
-  if (bytes !== sizeBytes) throw new CopyError('cut-off', `${bytes} of ${sizeBytes} octets`);
+  if (bytes !== sizeBytes) throw new CopyError('cut-off', `${bytes} of ${sizeBytes} bytes`);
 }

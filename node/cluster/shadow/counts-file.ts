@@ -1,4 +1,4 @@
-/** How many mails have a second copy, for the status page: `shadow/counts.json`, written by `peer` when it changes. */
+/** `shadow/counts.json`: counts of message copies for the status page. `peer` rewrites it when they change. */
 
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
@@ -7,20 +7,20 @@ import { FILE_MODE } from '#node/platform/files/modes.ts';
 const count = z.number().int().nonnegative();
 
 const countsSchema = z.object({
-  /** Own mails under way with a copy, and without one; by the names that the API and the metrics have for them. */
+  /** Undelivered local messages with and without a copy, named as in the API and the metrics. */
   mirrored: count,
   unmirrored: count,
-  /** Copies of other gateways' mails here. */
+  /** Copies held for other gateways. */
   held: count,
-  /** Mails taken over from gateways that were gone, since the start of `peer`. */
+  /** Messages adopted from failed gateways since `peer` started. */
   adopted: count,
-  /** Mails that left although another gateway may send them, too, since then. */
+  /** Messages sent since `peer` started that another gateway may send too. */
   possibleDoubles: count,
-  /** The spool was taken over while this gateway was away, and it is not settled yet what is its own. */
+  /** The spool was taken over while this gateway was offline, and ownership of its messages is not settled yet. */
   returning: z.boolean(),
-  /** It accepts no mail and gives away what it has, before it leaves the cluster. */
+  /** The gateway accepts no mail and is handing over its messages before it leaves the cluster. */
   leaving: z.boolean().default(false),
-  /** A second copy is demanded, and nobody is there to take one, or the gateway was removed: senders are asked to try again later. */
+  /** Incoming mail is deferred, because a copy is required and no holder is available, or because the gateway was removed. */
   refusing: z.boolean().default(false),
 });
 
@@ -31,7 +31,7 @@ export function writeCounts(path: string, counts: ShadowCounts): void {
   renameSync(`${path}.new`, path);
 }
 
-/** null: none were told (yet). */
+/** Returns null if no counts have been written yet. */
 export function readCounts(path: string): ShadowCounts | null {
   try {
     return countsSchema.parse(JSON.parse(readFileSync(path, 'utf8')));

@@ -1,34 +1,35 @@
 /**
- * Whether a queued mail may begin to leave now: the gate of `send`.
+ * The gate in `send` that decides whether a delivery may start now.
  *
- * Open until the time that `peer` last told (fence-file.ts). Beyond it, and for mails of before a takeover, `peer` is
- * asked for each mail. When the fence has been closed for the time of grace, counted only while this process runs and
- * looks, mails leave all the same and are counted: late is worse than twice. A mail of before a takeover has no grace.
- * On a gateway of its own there is no file, and the gate is open.
+ * It is open until the time that `peer` last published (fence-file.ts). After that, and for messages from before a
+ * takeover, `peer` is consulted for each message. Once the fence has been closed for the grace period, counted only
+ * while this process is running, messages are sent anyway and counted, because a delay is worse than a duplicate.
+ * Messages from before a takeover get no grace period. A standalone gateway has no fence file, and its gate is always
+ * open.
  */
 import type { Log } from '#node/platform/runtime/log.ts';
 import { bootId, type Extension, readFence, type WrittenFence } from './fence-file.ts';
 import type { Verdict } from './local-wire.ts';
 import type { ProgressClient } from './progress-client.ts';
 
-const POLL_MS = 500; // An open fence is looked at so often: it names its own end, which nothing makes come earlier.
+const POLL_MS = 500; // Poll interval for an open fence. It states its own expiry, which nothing can bring forward.
 const CLOSED_POLL_MS = 100;
-const STEP_MS_MAX = 1000; // A process that was stopped for a minute has not waited for a minute.
+const STEP_MS_MAX = 1000; // Caps each step, so that time spent suspended does not count as waiting.
 const ASKED_AGAIN_MS = 1000;
-const GO_MS = 2000; // Then the mail can have been taken over. Less than the margin before the end of a lease.
+const GO_MS = 2000; // How long a `go` verdict is valid, since the message may then have been taken over. Less than the lease margin.
 const ASK_IDS_MAX = 5000;
 
 export interface DeliveryFence {
   /**
-   * `wait`: not now; asked again by and by. `drop`: another gateway has it. `doubtful`: go, and count it: another gateway
-   * may send it, too. Cheap.
+   * `wait`: not yet; the verdict is refreshed in the background. `drop`: another gateway has the message. `doubtful`:
+   * send it but count it, because another gateway may send it too. Cheap.
    */
   verdict(spoolId: string): Verdict | 'doubtful';
-  /** The message comes back to this gateway: an earlier `drop` is void. */
+  /** Clears an earlier `drop` for a message that returns to this gateway. */
   forget(spoolId: string): void;
-  /** A doubtful one leaves. */
+  /** Call when a doubtful message is sent. */
   countDoubtful(): void;
-  /** Now and then; true when something may have changed to the better. */
+  /** Call periodically. Returns true if waiting messages may now be deliverable. */
   tick(): boolean;
 }
 
@@ -77,7 +78,8 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
       failing = false;
       if (fence !== null && !extending) void extend();
     } catch (error) {
-      if (!failing) log.error({ error: (error as Error).message }, 'fence cannot be read, mails wait');
+      if (!failing)
+        log.error({ error: (error as Error).message }, 'the fence cannot be read; deliveries are paused');
       failing = true;
     }
   }
@@ -101,7 +103,7 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     asking = false;
   }
 
-  check(); // The first extension is there before the first mail.
+  check(); // Fetch the first extension before the first message.
   return {
     verdict(spoolId) {
       check();

@@ -1,8 +1,8 @@
 /**
- * What is done already of a mail that this gateway has adopted: a small file beside the spool, for the mail line.
+ * `spool/done/<spoolId>.json` tells the pipeline what has already been done for an adopted message.
  *
- * `spool/done/<spoolId>.json`. Recipients in it need nothing more and are left out before the rules are asked; queued
- * copies in it have left and are not queued again. A lost file costs doubles, never a mail, so it is not synced.
+ * The recipients listed are finished and are dropped before the rules run. The queue entries listed have been sent and
+ * are not queued again. Losing the file causes duplicates but never a lost message, so it is not synced.
  */
 
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ export interface Done {
   readonly recipients: ReadonlySet<string>;
   /** Queue ids. */
   readonly left: ReadonlySet<string>;
-  /** The addresses that the message still waited for; empty when that is not known. */
+  /** The addresses that were still pending; empty if unknown. */
   readonly waiting: readonly string[];
   /** Recipients for whom an operator has bounced it. */
   readonly bounced: ReadonlySet<string>;
@@ -42,7 +42,7 @@ export function writeDone(
   renameSync(`${path}.new`, path);
 }
 
-/** null: nothing is done, as with nearly every mail. A damaged file says nothing. */
+/** Returns null if nothing was done, as for nearly every message, or if the file is damaged. */
 export function readDone(layout: Layout, spoolId: string): Done | null {
   const path = pathOf(layout, spoolId);
   if (!existsSync(path)) return null;

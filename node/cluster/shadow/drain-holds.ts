@@ -1,6 +1,6 @@
 /**
- * Queued mails that a drain has put on hold, so that no attempt is under way while they are handed over. On disk, since
- * those go on when this gateway stays, also after a restart; what an operator has stopped does not.
+ * Queue entries that a drain has put on hold, so that no delivery is in progress during their handover. They are
+ * persisted because, unlike an operator's holds, they must be released if the gateway stays, even after a restart.
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { z } from 'zod';
@@ -14,7 +14,7 @@ export class DrainHolds {
   readonly #layout: Layout;
   readonly #path: string;
   readonly #queueIds: Set<string>;
-  /** Asked for since the start of this process: a command can be lost with a crash, and is given again. */
+  /** Holds requested since this process started. A command can be lost in a crash, so it is repeated after a restart. */
   readonly #asked = new Set<string>();
 
   constructor(layout: Layout, path: string) {
@@ -41,14 +41,14 @@ export class DrainHolds {
     }
   }
 
-  /** Those go on here. Of one that has left meanwhile the command does nothing. */
+  /** Resumes delivery of these entries here. The command has no effect on one that has already left. */
   release(isWanted: (queueId: string) => boolean): void {
     const free = [...this.#queueIds].filter(isWanted);
     for (const id of free) this.#command('release', id);
     this.forget(isWanted);
   }
 
-  /** Another gateway has these. If they come back, they are put on hold anew. */
+  /** Forgets entries that another gateway has taken. If they return, they are put on hold again. */
   forget(isWanted: (queueId: string) => boolean): void {
     const free = [...this.#queueIds].filter(isWanted);
     for (const id of free) {

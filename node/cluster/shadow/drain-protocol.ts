@@ -1,14 +1,12 @@
-/**
- * What a gateway answers that is asked how far it is with giving away its mails (drain.ts): `GET drain`.
- */
+/** `GET drain`: a gateway's progress in handing over its messages (drain.ts). */
 import { z } from 'zod';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Drain } from './drain.ts';
 
-/** Asks a gateway how far it is with giving away its mails; null: no answer. */
-const ANSWER_MS = 3000; // It counts files.
+const ANSWER_MS = 3000; // The gateway has to count files.
 
+/** Fetches a gateway's drain state. Returns null if it does not respond. */
 export async function requestDrain(
   client: Pick<PeerClient, 'request'>,
   node: string,
@@ -29,25 +27,25 @@ export async function requestDrain(
 const count = z.number().int().nonnegative();
 
 export const drainStateSchema = z.object({
-  /** It accepts no mail and gives away what it has. */
+  /** The gateway accepts no mail and is handing over its messages. */
   draining: z.boolean(),
-  /** Mails of which something is left here, in all and by where: a mail can be in two places. */
+  /** Messages remaining here, in total and by location. A message can be in two locations. */
   left: count,
   inLine: count,
   queued: count,
   held: count,
-  /** Mails that others have taken since the drain began. */
+  /** Messages that other gateways have taken since the drain began. */
   handedOver: count,
-  /** Why what is left does not go on now, a sentence; empty while it does. */
+  /** A sentence explaining why the drain is blocked; empty while it is progressing. */
   waitsFor: z.string(),
 });
 
 export type DrainState = z.infer<typeof drainStateSchema>;
 
-/** Nothing is left, and nothing comes in. */
+/** No messages are left, and none are accepted. */
 export const isDrained = ({ draining, left }: DrainState): boolean => draining && left === 0;
 
-/** What other gateways, and the own log, ask of one that is to leave: how far it is with its mails (drain-protocol.ts). */
+/** Serves the drain state to other gateways and to the local ledger. */
 export function drainRoute(drain: Pick<Drain, 'state'>): PeerRoute {
   return { method: 'GET', prefix: 'drain', handle: async () => jsonReply(await drain.state()) };
 }

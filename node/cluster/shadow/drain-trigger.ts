@@ -1,13 +1,14 @@
 /**
- * Begins and ends the drain (drain.ts) as the log says: this gateway was told to give away its mails, or to stay.
+ * Starts and ends the drain (drain.ts) according to the departure recorded in the log.
  *
- * Without a majority it can neither leave nor be told to stay. After PATIENCE_MS it accepts mail again, and goes on giving
- * it away when there is a majority. Who was removed meanwhile is told nothing any more, and stays as it was.
+ * Without a majority the departure can be neither completed nor cancelled. After STUCK_AFTER_MS the gateway therefore
+ * accepts mail again, and resumes draining when the majority returns. A gateway that has been removed meanwhile stays
+ * as it is.
  */
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { Drain } from './drain.ts';
 
-const STUCK_AFTER_MS = 60_000; // An election, and etcd restarted for other certificates, take seconds.
+const STUCK_AFTER_MS = 60_000; // An election, or an etcd restart for new certificates, takes only seconds.
 
 export class DrainTrigger {
   readonly #drain: Pick<Drain, 'begin' | 'end'>;
@@ -19,7 +20,7 @@ export class DrainTrigger {
     this.#nowMs = nowMs;
   }
 
-  /** Now and then, since time counts, too. */
+  /** Call periodically as well as on changes, because of the timeout. */
   look({
     self,
     members,

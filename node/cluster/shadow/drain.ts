@@ -1,13 +1,16 @@
 /**
- * This gateway gives away all that it has accepted, before it leaves the cluster.
+ * Hands over all of this gateway's messages before it leaves the cluster.
  *
- *   no new mail ─▶ the line ends what it has ─▶ a first attempt for each queued mail ─▶ what is left, deferred and held,
- *   becomes a mail of the gateway that has its copy ─▶ nothing left here
+ *   stop accepting ─▶ pipeline finishes ─▶ first attempt for each queued message ─▶ deferred and quarantined
+ *   messages go to the holders of their copies ─▶ nothing left here
  *
- * A mail is handed over only when nobody here works on it: its queued copies are put on hold by `send`, which does so when
- * no attempt is under way. It has to lie so at two looks, since `send` tells a moment later what has left. The holder is told first how far the mail is; then it makes the copy its own and says so, and
- * what is here goes. Which mails were asked to be taken is on disk before they are: a restart asks again, and the answer
- * is the same. Ended before its end, everything left goes on here.
+ * A message is handed over only while nothing here is working on it. `send` puts its queue entries on hold once no
+ * attempt is in progress, and it must stay that way for two polls, because `send` reports deliveries with a slight
+ * delay. The holder first receives the message's progress, then adopts the copy and confirms, and only then is the
+ * local message removed.
+ *
+ * The ids are persisted before the handover is requested, so that a restart repeats the request and gets the same
+ * result. If the drain is cancelled, the remaining messages are processed here.
  */
 
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -29,12 +32,12 @@ import { cannotBeCopied } from './uncopied.ts';
 import { addressesOnHold, quarantinedParts, waitingMessages } from './waiting-messages.ts';
 
 const POLL_MS = 500;
-const SETTLE_MS = 1000; // `receive` looks at its policy several times within it (spool-policy.ts).
-/** Queued mails have so long for a first attempt: what a next server takes at once needs no other gateway. */
+const SETTLE_MS = 1000; // `receive` rereads its policy several times within this period (spool-policy.ts).
+/** Time allowed for a first delivery attempt. A message that the next hop accepts immediately needs no handover. */
 const FIRST_ATTEMPT_MS = 5000;
-const HEIRS_MS = 30_000; // For the takeover of a removed holder.
-const AT_ONCE = 500; // Mails of one request: the holder moves each file and syncs some times.
-/** A mail that `protect` or `send` has begun then stays where it is, and cannot be handed over. */
+const HEIRS_MS = 30_000; // How long to wait for the takeover of a removed holder.
+const AT_ONCE = 500; // Messages per request. The holder moves each file and syncs several times.
+/** At this run level, a message that `protect` or `send` has started stays where it is and cannot be handed over. */
 const STOPPED = 'its run level is "stopped": set it to "draining", under System or by sealgate system level';
 
 const handingSchema = z.object({ v: z.literal(1), holder: z.string(), ids: z.array(z.string()) });
@@ -44,23 +47,23 @@ export interface DrainPorts {
   readonly layout: Layout;
   readonly registry: MessageRegistry;
   readonly news: Pick<HolderNotifier, 'progress' | 'flush'>;
-  /** Those that the holder has as its own now; null: not answered. */
+  /** Returns the messages that the holder has adopted, or null if it does not respond. */
   readonly askTake: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
-  /** Those that other gateways own after the removal of `holder`; null: not all can tell yet. */
+  /** Returns the messages that other gateways own after the removal of `holder`, or null if not all of them know yet. */
   readonly askHeirs: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
-  /** Another gateway has them for good: nothing of them is done here any more. */
+  /** Drops messages that now belong to another gateway. */
   readonly letGo: (ids: readonly string[]) => Promise<void>;
-  /** Looks for mails that are done though nobody has told so. */
+  /** Triggers a search for messages that finished without a notification. */
   readonly compareSoon: () => void;
-  /** Mails that may be delivered by another gateway, too. */
+  /** Counts messages that another gateway may deliver too. */
   readonly onDoubtful: (count: number) => void;
-  /** The message cannot be copied, so it has to leave from here. */
+  /** The message cannot be copied, so it must be delivered from here. */
   readonly lacksOriginal: (id: string) => boolean;
-  /** Another gateway takes copies now. */
+  /** Whether another gateway currently accepts copies. */
   readonly canCopy: () => boolean;
-  /** No copies are made by setting: what cannot leave by itself stays. */
+  /** Copies are disabled in the settings, so messages that cannot be delivered stay here. */
   readonly copiesOff: () => boolean;
-  /** Before anything is known everybody is. */
+  /** True for every node until the membership is known. */
   readonly isMember: (node: string) => boolean;
   readonly nameOf: (node: string) => string;
   readonly onChange: () => void;
@@ -78,7 +81,7 @@ export class Drain {
   #holderRemovedMs: number | null = null;
   #handedOver = 0;
   #waitsFor = '';
-  /** At the last look. */
+  /** Messages that were idle at the last poll. */
   #resting = new Set<string>();
   readonly #holds: DrainHolds;
   readonly #runLevel: ReturnType<typeof followRunLevel>;
@@ -97,7 +100,7 @@ export class Drain {
     return this.#draining;
   }
 
-  /** Asked to be taken by another gateway, which has not said that it has. */
+  /** The message's handover has been requested but not yet confirmed. */
   isHanding(id: string): boolean {
     return this.#handing?.ids.includes(id) ?? false;
   }
@@ -115,27 +118,27 @@ export class Drain {
     this.#sinceMs = performance.now();
     this.#handedOver = 0;
     this.#resting.clear();
-    this.#ports.log.warn('gives away its mails: none is accepted from now on');
+    this.#ports.log.warn('draining: handing over messages and accepting no new mail');
     this.#ports.onChange();
   }
 
-  /** What is left goes on here, but for what another gateway may have taken. */
+  /** Resumes local processing, except for messages that another gateway may have taken. */
   end(): void {
     if (!this.#draining) return;
     rmSync(this.#marker, { force: true });
     this.#draining = false;
     this.#waitsFor = '';
-    this.#ports.log.warn('accepts mails again');
+    this.#ports.log.warn('accepting mail again');
     this.#ports.onChange();
   }
 
-  /** What is counted soon after the beginning waits until no mail is accepted for sure. */
+  /** Right after the drain starts, waits until no more mail can be accepted before counting. */
   async state(): Promise<DrainState> {
     const unsettledMs = this.#sinceMs + SETTLE_MS - performance.now();
     if (this.#draining && unsettledMs > 0) await wait(unsettledMs);
     const places = await messageLocations(this.#ports.layout);
     const { line, queued, held } = places;
-    // A holder that has not been told that a mail is done delivers it again when this gateway stops.
+    // A holder that has not been notified that a message is done would deliver it again when this gateway stops.
     const copied = [...this.#ports.registry.entries()].flatMap(([id, { holder }]) => (holder ? [id] : []));
     return {
       draining: this.#draining,
@@ -149,7 +152,7 @@ export class Drain {
     };
   }
 
-  /** Now and then. Rejects with errors of the file system. */
+  /** Call periodically. Rejects with file system errors. */
   async tick(): Promise<void> {
     if (performance.now() - this.#lookedMs < POLL_MS) return;
     if (this.#handing !== null) await this.#settle(this.#handing);
@@ -188,7 +191,7 @@ export class Drain {
       : `no other gateway takes ${bare} mails`;
   }
 
-  /** What was tried before waits for hours; what was not has a moment. */
+  /** Deferred entries are put on hold immediately, since their retry may be hours away. New ones get time for a first attempt. */
   #putOnHold(): void {
     const { deferred, fresh } = listQueue(this.#ports.layout);
     const hadTime = performance.now() - this.#sinceMs > FIRST_ATTEMPT_MS;
@@ -223,7 +226,7 @@ export class Drain {
     this.#waitsFor = `${this.#ports.nameOf(holder)} has copies of mails and does not answer`;
   }
 
-  /** The removed holder may have taken the messages and passed them on. Null: ask again. */
+  /** The removed holder may have taken the messages and passed them on. Returns null to retry. */
   async #takenFromRemoved({ holder, ids }: Handing): Promise<readonly string[] | null> {
     this.#holderRemovedMs ??= performance.now();
     const taken = await this.#ports.askHeirs(holder, ids);
@@ -242,23 +245,23 @@ export class Drain {
     if (response === null && taken.length < ids.length) {
       log.warn(
         { holder, mails: ids.length - taken.length },
-        'a gateway that has left may have taken mails: they may arrive twice',
+        'a gateway that has left may have taken messages: they may arrive twice',
       );
       onDoubtful(ids.length - taken.length);
     }
     await letGo(taken);
     const isTaken = new Set(taken);
     this.#holds.forget((queueId) => isTaken.has(spoolIdIn(queueId) ?? ''));
-    // It has no copy of these (any more): another one is made.
+    // The holder has no copy of these, so a new one must be made.
     for (const id of ids) if (!isTaken.has(id) && registry.get(id)) registry.note(id, null);
     rmSync(this.#handingFile, { force: true });
     this.#handing = null;
     this.#handedOver += taken.length;
-    log.info({ holder, mails: taken.length }, 'mails were handed over');
+    log.info({ holder, mails: taken.length }, 'messages were handed over');
   }
 }
 
-/** Something of them is held, here or in the queue, and nothing is in the line or may be under way. */
+/** Messages that are quarantined or on hold, with no part in the pipeline or possibly being delivered. */
 function restingMails(layout: Layout, { line, queued, held }: MessageLocations): Set<string> {
   const { deferred, fresh } = listQueue(layout);
   const mailsOf = (queueIds: readonly string[]): Set<string> =>

@@ -1,7 +1,7 @@
 /**
- * Removes what this gateway has of mails that others took over: originals, held parts, queued copies.
+ * Removes the local originals, quarantined parts and queue entries of messages that other gateways took over.
  *
- * Queued copies are removed by `send` itself, which alone knows what is under way: it gets a command for each.
+ * Queue entries are removed by a command to `send`, because only it knows which are being delivered.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

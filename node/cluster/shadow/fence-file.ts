@@ -1,11 +1,12 @@
 /**
- * Until when `send` may begin deliveries without asking, told by `peer` in a small file.
+ * The fence file, in which `peer` publishes until when `send` may start deliveries without consulting it.
  *
- * Times are of this machine's monotonic clock (`process.hrtime.bigint()`), which begins anew at each boot: the file
- * names the boot it was written in, and of another boot it says nothing but that one has to ask.
+ * Times use this machine's monotonic clock (`process.hrtime.bigint()`), which restarts at each boot. The file therefore
+ * records the boot id, and a file from another boot counts as a closed fence.
  *
- * A renewed lease only moves the time on, every few seconds. That is not written: `send` asks for it (`Extension`), and the answer
- * counts for one edition of the file. Every other change is a new edition, and so ends what was told before.
+ * A lease renewal only extends the time, every few seconds, and is not written. `send` fetches it as an `Extension`,
+ * which is valid for one edition of the file. Any other change creates a new edition and so invalidates earlier
+ * extensions.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -13,7 +14,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
 
-/** Of the kernel: a new value at each boot. */
+/** The kernel generates a new value at each boot. */
 export const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id';
 
 const fenceSchema = z.object({
@@ -21,7 +22,7 @@ const fenceSchema = z.object({
   bootId: z.string(),
   edition: z.string().default(''),
   openUntilNs: z.string().regex(/^\d{1,20}$/),
-  /** Mails whose names do not begin with it are asked for, whatever the time; empty: none are. */
+  /** Messages whose ids lack this prefix always need a verdict from `peer`. Empty if none do. */
   askUnless: z.string(),
   graceMs: z.number().int().nonnegative(),
 });
@@ -29,7 +30,7 @@ const fenceSchema = z.object({
 export interface FenceState {
   readonly openUntilNs: bigint;
   readonly askUnless: string;
-  /** After so long without an answer mails go out all the same: late is worse than twice. */
+  /** After this long without a verdict, messages are sent anyway, because a delay is worse than a duplicate. */
   readonly graceMs: number;
 }
 
@@ -37,13 +38,13 @@ export interface WrittenFence extends FenceState {
   readonly edition: string;
 }
 
-/** While the file is of this edition, the fence is open until then. */
+/** Keeps the fence open until this time, as long as the file has this edition. */
 export type Extension = Pick<WrittenFence, 'edition' | 'openUntilNs'>;
 
 export interface FencePublisher {
-  /** Throws when the file cannot be written; nothing is extended from then on until it is. */
+  /** Throws if the file cannot be written. No extensions are given until a write succeeds. */
   publish(fence: FenceState): void;
-  /** Null: nothing is written. */
+  /** Returns null if no fence has been written. */
   extension(): Extension | null;
 }
 
@@ -83,7 +84,7 @@ function writeFence(
   renameSync(`${path}.new`, path);
 }
 
-/** null: there is none, so the gateway is on its own. Throws when it is damaged or cannot be read. */
+/** Returns null if there is no file, as on a standalone gateway. Throws if it is damaged or unreadable. */
 export function readFence(path: string, boot: () => string): WrittenFence | null {
   let text: string;
   try {

@@ -1,9 +1,10 @@
 /**
- * Tells holders which mails of this gateway became theirs while it was away.
+ * Notifies holders of the messages that were granted to them while this gateway was offline.
  *
- * The gateway that had the spool granted them those mails and has said so here, where they were dropped. A holder may not
- * have heard it: the answer was lost, or it stood still. Its copies would be void, and the mails lost. So it hears it from
- * here, too, before it is asked what it holds. On disk until it has answered.
+ * The claimant granted those messages and reported that here, where they were dropped. A holder may have missed the
+ * grant because the response was lost or it was stalled. Its copies would then become void and the messages would be
+ * lost, so this gateway repeats the grant before querying what the holder has. Grants are persisted until the holder
+ * acknowledges them.
  */
 import { z } from 'zod';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -34,12 +35,12 @@ export class GrantNotifier {
     if (isNew) this.#save();
   }
 
-  /** True when that holder knows all. `ask` is true when it has answered. */
+  /** Returns true once the holder has acknowledged all its grants. `send` resolves to true on an acknowledgement. */
   async tell(node: string, ask: (ids: readonly string[]) => Promise<boolean>): Promise<boolean> {
     const ids = this.#pending.get(node);
     if (ids === undefined) return true;
     if (!(await ask([...ids]))) return false;
-    if (this.#pending.get(node) !== ids) return this.tell(node, ask); // More was noted meanwhile.
+    if (this.#pending.get(node) !== ids) return this.tell(node, ask); // More grants were recorded meanwhile.
     this.#pending.delete(node);
     this.#save();
     return true;

@@ -1,8 +1,8 @@
 /**
- * Prepares the data folder of a removed gateway that joins again under a new node id.
+ * Prepares the data directory of a removed gateway that rejoins under a new node id.
  *
- * Its messages stay where they are. They neither leave nor get a copy until every other gateway has said which of them it
- * took over (own-spool.ts). Running this twice changes nothing, because a join can be repeated after a crash.
+ * Its messages stay in place. They are neither delivered nor copied until every other gateway has reported which of
+ * them it took over (own-spool.ts). This is idempotent, because a join can be repeated after a crash.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,9 +1,9 @@
 /**
- * Which gateways to ask to hold a copy, best first. Pure.
+ * Ranks the gateways that could hold a copy, best first. Pure.
  *
- * Another site goes first. Among equals the order is that of a hash of both names, so that each gateway has one steady
- * holder, and the many owners of a cluster have different ones. Who failed lately, or is about to leave with the
- * copy, comes last, not never.
+ * Gateways at another site come first. Ties are broken by a hash of both node ids, so that each gateway has one stable
+ * holder and different owners have different ones. A gateway that failed recently or is about to leave comes last, but
+ * is not excluded.
  */
 import { hash } from 'node:crypto';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -26,7 +26,10 @@ export function holdersFor(view: ClusterView, isResting: (node: string) => boole
     .map(({ node }) => node);
 }
 
-/** `auto`: with three gateways one may die and mail still is copied; in a pair that would stop all mail. */
+/**
+ * `auto` requires a copy from three gateways up, where one can fail and copies are still possible. In a pair, that
+ * would stop all mail.
+ */
 export function shadowModeOf(
   setting: 'auto' | 'require' | 'prefer' | 'off',
   view: ClusterView,

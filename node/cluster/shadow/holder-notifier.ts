@@ -1,16 +1,17 @@
 /**
- * Tells the holders of copies what is done: discards and progress, at once, one request at a time each; what comes while one
- * is under way goes with the next. A gateway that dies leaves its holders no further behind than one trip, which is what a
- * takeover may deliver twice.
+ * Sends discards and progress to the holders of copies immediately, with one request in flight per holder. Updates that
+ * arrive meanwhile go in the next request. If this gateway fails, its holders are at most one round trip behind, which
+ * bounds what a takeover may deliver twice.
  *
- * What cannot be told is told again a while; after that the comparison of every minute finds it (reconcile.ts).
+ * Failed notifications are retried for a while. After that, the comparison that runs every minute catches them
+ * (reconcile.ts).
  */
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Progress } from './shadow-protocol.ts';
 import { claimedAnswerSchema, IDS_MAX } from './shadow-protocol.ts';
 import { ASK_MS, RETRY_MS } from './timing.ts';
 
-const WAITING_MAX = 100_000; // Of one holder that does not answer; more is left to the comparison.
+const WAITING_MAX = 100_000; // Limit per unresponsive holder. Any more are left to the comparison.
 
 export interface HolderNotifierPorts {
   readonly client: Pick<PeerClient, 'request'>;
@@ -23,7 +24,7 @@ interface Waiting {
   readonly progress: Map<string, Progress>;
   sending: boolean;
   planned: boolean;
-  /** False after a failure: then it is tried every RETRY_MS only. */
+  /** False after a failure, when it is retried only every RETRY_MS. */
   answers: boolean;
 }
 
@@ -32,15 +33,15 @@ const IDLE = { sending: false, planned: false, answers: true };
 export interface HolderNotifier {
   discard(node: string, spoolId: string): void;
   progress(node: string, progress: Progress): void;
-  /** This holder has not answered yet that it has discarded it: a new copy there could be taken for the old one. */
+  /** The holder has not yet acknowledged the discard, so a new copy there could be mistaken for the old one. */
   isDiscarding(node: string, spoolId: string): boolean;
-  /** This holder has not answered some discard yet. */
+  /** The holder has unacknowledged discards. */
   owesAnswer(node: string): boolean;
-  /** Some holder has not answered that yet. */
+  /** Some holder has not yet acknowledged this message's discard. */
   hasPending(spoolId: string): boolean;
-  /** Those that may hold copies which are not wanted, since they could not be told yet. */
+  /** Holders with unacknowledged discards, which may still have unwanted copies. */
   pendingHolders(): string[];
-  /** Resolves when nothing waits for this holder, or it could not be told. */
+  /** Sends everything pending for this holder. Resolves to false if that did not succeed. */
   flush(node: string): Promise<boolean>;
   stop(): void;
 }
@@ -59,7 +60,7 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
     return created;
   }
 
-  /** Behind what this turn still brings. */
+  /** Flushes after this turn of the event loop, to batch its updates. */
   function flushSoon(node: string): void {
     const waiting = waitingOf(node);
     if (waiting.planned || waiting.sending || !waiting.answers) return;
@@ -103,7 +104,7 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
     return true;
   }
 
-  /** True when it was taken, or can never be. */
+  /** Returns true if the holder accepted the request or never will. */
   async function post(node: string, what: 'discard' | 'progress', body: object): Promise<boolean> {
     const epoch = ports.epoch();
     if (epoch === null) return false;
@@ -119,7 +120,7 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
       if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
       return true;
     } catch {
-      return false; // Out of reach; told again.
+      return false; // Unreachable. It will be retried.
     }
   }
 

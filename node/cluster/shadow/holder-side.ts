@@ -1,6 +1,4 @@
-/**
- * This gateway as the holder of copies: keeps them, answers their owners, takes over when an owner is gone.
- */
+/** This gateway as a holder: stores copies, serves their owners, and takes over when an owner fails. */
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { type AdoptionPorts, adoption } from './adoption.ts';
 import { callGateway, callInBatches } from './call-gateway.ts';
@@ -21,7 +19,7 @@ export interface HolderSide {
   stop(): Promise<void>;
 }
 
-/** What the holder's side needs of the owner's. */
+/** What the holder side needs from the owner side. */
 type OfOwner = Pick<AdoptionPorts, 'admit' | 'onAdopting'> &
   Pick<CopyRoutesPorts, 'isHere' | 'owns' | 'onRestored'>;
 

@@ -1,10 +1,11 @@
 /**
- * Ends the sealed originals that `protect` has kept for another copy: their files become spares of the spool
- * (node/storage/spool/spare-files.ts), as those of a gateway on its own do.
+ * Releases the sealed originals that `protect` kept for making further copies. Their files become spool spares
+ * (node/storage/spool/spare-files.ts), as on a standalone gateway.
  *
- * Safe:   were a file written over before the end of its name is on stable storage, a power cut could bring the name
- *         back with another mail. So it stays in `kept` as `<number>.tmp` until that folder was synced.
- * Errors: `end` throws those of the system. What fails later is logged, and the file is removed at the next start.
+ * If a file were overwritten before the removal of its name is durable, a power failure could restore that name with
+ * another message's contents. It therefore stays in `kept` as `<number>.tmp` until that directory is synced.
+ *
+ * `end` throws system errors. Later failures are logged, and the file is removed at the next start.
  */
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,11 +15,14 @@ import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
 import { keepSpares } from '#node/storage/spool/spare-files.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 
-const GATHER_MS = 250; // One sync for all that end meanwhile; nobody waits for it.
+const GATHER_MS = 250; // One sync covers all files released in this period. Nothing waits for it.
 const ENDED = /^\d+\.tmp$/;
 
 export interface KeptOriginals {
-  /** Its name is gone at once, if it was there. `mayBeRead`: someone may have the file open, so it is not written over. */
+  /**
+   * Removes the original's name immediately, if it exists. `mayBeRead` means that the file may be open, so it must not
+   * be reused.
+   */
   end(spoolId: string, mayBeRead: boolean): void;
   stop(): Promise<void>;
 }
@@ -38,7 +42,7 @@ export function keptOriginals({ spoolKept, spoolSpare }: Layout, log: Log): Kept
       await syncNamesIn(spoolKept);
       for (const path of paths) await spares.end(path);
     } catch (error) {
-      log.warn({ error: (error as Error).message }, 'files of mails that are done were not removed');
+      log.warn({ error: (error as Error).message }, 'files of finished messages were not removed');
     }
   }
 

@@ -1,8 +1,9 @@
 /**
- * Clears the way for messages that this gateway adopts after it had them before.
+ * Cleans up before this gateway adopts a message that it has had before.
  *
- * `send` remembers the queue ids that it has removed and drops a file that comes again under such an id. An adopted message
- * gets the same queue ids, so it may enter the pipeline only when its old queue files are gone and `send` has forgotten them.
+ * `send` remembers the queue ids it has removed, and drops any file that reappears under one. An adopted message gets
+ * the same queue ids, so it may enter the pipeline only after its old queue files are gone and `send` has forgotten
+ * them.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
@@ -16,7 +17,7 @@ const REPEAT_MS = 5000; // A command can be lost in a crash.
 /** Messages in neither list are not ready yet. */
 export interface Admission {
   readonly ready: readonly string[];
-  /** This gateway owns these already, so their copies are obsolete. */
+  /** This gateway already owns these, so their copies are obsolete. */
   readonly owned: readonly string[];
 }
 

@@ -1,9 +1,9 @@
 /**
- * Which mails this gateway still has something of on its disk, by the names of files alone.
+ * Lists the messages that still have files on this gateway, using file names only.
  *
- * A mail moves from `incoming` to `ready`, from there to the queue or to `hold`, from `hold` back to `ready`. The folders
- * are read in the order of its way, so one that moves meanwhile is seen before or after; who wants to be sure that a
- * mail is done looks twice.
+ * A message moves from `incoming` to `ready`, then to the queue or `hold`, and from `hold` back to `ready`. The
+ * directories are read in that order, so a message that moves meanwhile is seen in one or the other. To be sure that a
+ * message is done, list twice.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { opendir } from 'node:fs/promises';
@@ -12,13 +12,13 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdIn } from '#node/storage/spool/spool-id.ts';
 
 export interface LocalMessages {
-  /** Mails of which something is left to be done. */
+  /** Messages that are not finished. */
   readonly live: Set<string>;
-  /** The sealed originals that are kept for another copy. */
+  /** Messages whose sealed original is kept for making further copies. */
   readonly kept: ReadonlySet<string>;
 }
 
-/** Where a mail comes in: by SMTP, from the portal, from webmail. */
+/** The directories where messages arrive: from SMTP, the portal and webmail. */
 const entrancesOf = ({
   spoolIncoming,
   portalBackendIncoming: deskIncoming,
@@ -41,7 +41,7 @@ export async function localMessages(layout: Layout): Promise<LocalMessages> {
   return { live, kept: new Set(await idsIn(layout.spoolKept)) };
 }
 
-/** Where the mails are: in the line or before it, in the queue, held. A mail can be in the queue and held. */
+/** Messages by location: in or before the pipeline, queued, or quarantined. One can be both queued and quarantined. */
 export interface MessageLocations {
   readonly line: ReadonlySet<string>;
   readonly queued: ReadonlySet<string>;
@@ -51,7 +51,8 @@ export interface MessageLocations {
 export async function messageLocations(layout: Layout): Promise<MessageLocations> {
   const idsOf = async (...folders: string[]): Promise<Set<string>> =>
     new Set((await Promise.all(folders.map(idsIn))).flat());
-  // In the order of the way: one that moves on meanwhile is seen twice, not never. From hold it goes back to the line.
+  // Read in the order in which messages move, so that a moving one is seen twice and never missed. From `hold` it
+  // returns to the pipeline.
   const held = await idsOf(layout.spoolHold);
   const line = await idsOf(...entrancesOf(layout), layout.spoolReady);
   const queued = await idsOf(layout.queueIncoming, layout.queueReady);
@@ -64,7 +65,7 @@ async function idsIn(folder: string): Promise<string[]> {
   try {
     for await (const { name } of await opendir(folder, { bufferSize: 256 })) {
       const id = spoolIdIn(name);
-      if (id !== null && !name.endsWith('.attempt')) ids.push(id); // A mark of the dispatcher, not a mail.
+      if (id !== null && !name.endsWith('.attempt')) ids.push(id); // An `.attempt` file is the dispatcher's marker, not a message.
     }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -82,7 +83,7 @@ export function namesIn(folder: string): string[] {
   return existsSync(folder) ? readdirSync(folder) : [];
 }
 
-/** The sealed mail as it was accepted; null when it is not there (any more). */
+/** The path of the sealed message as it was accepted, or null if it is not here. */
 export function originalOf(layout: Layout, spoolId: string): string | null {
   const name = `${spoolId}${SPOOL_FILE_SUFFIX}`;
   const places = [layout.spoolReady, layout.spoolKept].map((folder) => join(folder, name));

@@ -1,22 +1,25 @@
 /**
- * What the processes of one gateway say to its `peer` process about copies: names, parameters and answers in one place.
+ * The calls about copies that a gateway's processes make to its `peer` process.
  *
- * Two sockets, because who may read the token of one may call all of it: `receive` can only ask for a copy, `send` and
- * `protect` only tell what became of mails and ask whether one may leave.
+ * There are two sockets, because a socket's token grants access to all its calls. `receive` can only request a copy.
+ * `send` and `protect` can only report progress and check whether a message may be sent.
  */
 
-/** For `receive`, and for the desk of the portal. */
+/** For `receive` and the portal back end. */
 export interface ShadowCalls {
-  /** Resolves when another gateway has the mail on stable storage. `bytes` null: its `<spoolId>.tmp` is complete. */
+  /**
+   * Resolves when another gateway has stored the message durably. If `bytes` is null, it is read from the complete
+   * `<spoolId>.tmp`.
+   */
   copy: { spoolId: string; sizeBytes: number; bytes: Uint8Array | null };
 }
 
 export interface CopyAnswer {
-  /** `deposed`: another gateway may have the mail as its own now, so the sender must not be told 250 by this one. */
+  /** `deposed`: another gateway may now own the message, so this one must not reply 250. */
   readonly outcome: 'copied' | 'none' | 'deposed';
 }
 
-/** One recipient of a mail, after the line: the queued copies that serve it; `open` when they alone do not settle it. */
+/** A recipient after the pipeline, with the queue entries that serve it. `open` means that these alone do not finish it. */
 export interface DecidedRecipient {
   readonly recipient: string;
   readonly copies: readonly { readonly queueId: string; readonly deliverTo: string }[];
@@ -24,7 +27,7 @@ export interface DecidedRecipient {
 }
 
 export type ProgressNotification =
-  /** `protect`: the mail is through the line; `queued` are all copies and reports made of it. */
+  /** From `protect`: the pipeline has finished. `queued` lists all queue entries and reports made from the message. */
   | {
       readonly type: 'decided';
       readonly spoolId: string;
@@ -32,34 +35,34 @@ export type ProgressNotification =
       readonly queued: readonly string[];
       readonly held: boolean;
     }
-  /** `send`: a next hop has the mail for these. */
+  /** From `send`: a next hop has accepted the message for these recipients. */
   | {
       readonly type: 'delivered';
       readonly spoolId: string;
       readonly queueId: string;
       readonly to: readonly string[];
     }
-  /** `send`: a report about the mail is queued. `bounced`: its recipients, when an operator has ordered it. */
+  /** From `send`: a report about the message was queued. `bounced` lists the recipients if an operator bounced it. */
   | {
       readonly type: 'reported';
       readonly spoolId: string;
       readonly queueId: string;
       readonly bounced?: readonly string[];
     }
-  /** `send`: nothing is left of this queued mail. */
+  /** From `send`: this queue entry is gone. */
   | { readonly type: 'gone'; readonly spoolId: string; readonly queueId: string };
 
 /** For `send` and `protect`. */
 export interface ProgressCalls {
   news: { news: readonly ProgressNotification[] };
-  /** Mails that went out although it was not sure that no other gateway sends them. */
+  /** Counts messages that were sent although another gateway may send them too. */
   doubtful: { count: number };
   verdicts: { ids: readonly string[] };
-  /** Of the fence (fence-file.ts). */
+  /** Fetches the fence extension (fence-file.ts). */
   extension: null;
 }
 
-/** `drop`: another gateway has it; `wait`: not known yet. */
+/** `drop`: another gateway has the message. `wait`: not known yet. */
 export type Verdict = 'go' | 'wait' | 'drop';
 
 export interface VerdictsAnswer {
@@ -67,4 +70,4 @@ export interface VerdictsAnswer {
   readonly verdicts: readonly Verdict[];
 }
 
-export const NOTIFICATIONS_MAX = 2000; // Of one call.
+export const NOTIFICATIONS_MAX = 2000; // Per call.

@@ -1,4 +1,4 @@
-/** Tells once of each gateway that has been without its lease for HOLDER_LOST_MS, or is no member any more, and of each arrival. */
+/** Reports, once each, a gateway that has had no lease for HOLDER_LOST_MS or has been removed, and a gateway that comes up. */
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { HOLDER_LOST_MS } from './timing.ts';
 
@@ -25,7 +25,7 @@ export function lostHolders(
 
   return {
     look(view) {
-      // Without the quorum nobody's lease is known: what was seen last is no reason to copy everything again.
+      // Without a quorum the leases are unknown, and a stale view is no reason to copy everything again.
       if (view === null || !view.quorum) return;
       const alive = new Set(view.members.filter((member) => member.alive).map(({ node }) => node));
       for (const node of alive) {

@@ -1,9 +1,9 @@
 /**
- * The mails of this gateway that are not done: who holds the copy of each, and how far it is. In memory, pure.
+ * In-memory registry of this gateway's unfinished messages, with the holder and progress of each. Pure.
  *
- * What a mail became is told by `protect` (the queued copies and reports) and `send` (what left). A mail is done when the
- * line has decided, nothing is held, and all that was queued has left. What was told while this process was away is not
- * known here: the look at the disk (reconcile.ts) finds such mails done a minute later.
+ * `protect` reports the queue entries and reports made from a message, and `send` reports what was delivered. A message
+ * is done when the pipeline has decided, nothing is quarantined and all its queue entries have left. Notifications sent
+ * while this process was down are lost; the disk scan (reconcile.ts) finds such messages a minute later.
  */
 import type { DecidedRecipient, ProgressNotification } from './local-wire.ts';
 import {
@@ -21,23 +21,23 @@ import type { Progress } from './shadow-protocol.ts';
 const FAILURE_REPORT = /^(.+)\.(?:f\d+\.\d+|x\d*|b\d+)$/;
 
 export interface MessageEntry {
-  /** null: this gateway has the only copy. */
+  /** Null if this gateway has the only copy. */
   holder: string | null;
-  /** When that became so, monotonic nanoseconds. */
+  /** When the holder was last set, in monotonic nanoseconds. */
   sinceNs: bigint;
-  /** null while the line has not decided. */
+  /** Null until the pipeline has decided. */
   recipients: readonly DecidedRecipient[] | null;
   readonly queued: Set<string>;
-  /** Those of `queued` that `send` has added: reports, and what follows a delivery. */
+  /** The entries of `queued` that `send` added: reports and follow-ups to a delivery. */
   readonly reported: Set<string>;
   readonly left: Set<string>;
   /** `<queueId> <address>` */
   readonly delivered: Set<string>;
-  /** Something of it was put aside: only the disk can tell when all is done. */
+  /** Part of it was quarantined, so only the disk can show when it is done. */
   held: boolean;
-  /** What previous owners and the disk say about it. */
+  /** Progress known from previous owners and from the disk. */
   known: Progress | null;
-  /** What the holder knows, counted: progress only grows. */
+  /** The number of progress items sent to the holder. A count suffices because progress only grows. */
   sentCount: number;
 }
 
@@ -71,7 +71,7 @@ export class MessageRegistry {
     return { mirrored: copied, unmirrored: this.#mails.size - copied };
   }
 
-  /** A mail of this gateway, and who holds its copy now. */
+  /** Registers a message, or updates the holder of its copy. */
   note(id: string, holder: string | null): void {
     const known = this.#mails.get(id);
     if (known) {
@@ -110,7 +110,7 @@ export class MessageRegistry {
     message.known = known;
   }
 
-  /** The message needs nothing more for any other address. */
+  /** Records that only these addresses are still pending. */
   waitsFor(spoolId: string, addresses: readonly string[]): void {
     this.learn({ spoolId, recipients: [], left: waitingMarkers(addresses) });
   }
@@ -128,13 +128,13 @@ export class MessageRegistry {
     this.#mails.delete(id);
   }
 
-  /** What follows: nothing, some more is done of it, or all is. */
+  /** Applies a notification and returns its effect on the message. */
   apply(notification: ProgressNotification): 'nothing' | 'progress' | 'done' {
     const message = this.#mails.get(notification.spoolId);
     if (!message) return 'nothing';
     switch (notification.type) {
       case 'decided':
-        // The second time it is for a part that was released: the first decision stands for the others.
+        // A second decision concerns a released part. The first still applies to the other recipients.
         message.recipients = mergedRecipients(message.recipients, notification.recipients);
         for (const queueId of notification.queued) message.queued.add(queueId);
         message.held ||= notification.held;
@@ -159,7 +159,7 @@ export class MessageRegistry {
     return isDone(message) ? 'done' : 'progress';
   }
 
-  /** What its holder should know; null when it knows it. */
+  /** The progress to send to the holder; null if the holder is up to date. */
   progressOf(id: string): Progress | null {
     const message = this.#mails.get(id);
     if (!message) return null;
@@ -197,7 +197,10 @@ function isDone({ recipients, held, queued, left }: MessageEntry): boolean {
   return true;
 }
 
-/** Delivered in every copy, or deleted by a rule or an operator. A bounced one needs its report to have left. */
+/**
+ * True if all of the recipient's entries were delivered, or deleted by a rule or an operator. A bounce counts only once
+ * its report has left.
+ */
 function needsNothing(
   message: MessageEntry,
   { copies, open }: DecidedRecipient,

@@ -1,6 +1,7 @@
 /**
- * What operators have deleted, bounced or released of a message. The event log records that before it is confirmed, so the gateway that
- * adopts a copy knows it even when the owner failed before it could tell the holder.
+ * Reads which parts of a message operators have deleted, bounced or released. These actions are recorded in the event
+ * log before they are confirmed, so a gateway that adopts a copy knows them even if the owner failed before notifying
+ * the holder.
  */
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';

@@ -1,14 +1,13 @@
 /**
- * This gateway as the owner of its spool: under which epoch, until when it may deliver, and what it does after another
- * gateway has taken over.
+ * This gateway as the owner of its spool: its epoch, until when it may deliver, and how it returns after a takeover.
  *
- * - Deliveries of copied mail may begin until shortly before the own lease ends, or while every holder has promised not
- *   to take over. `send` is told the time (fence-file.ts) and asks beyond it.
- * - An epoch that has moved means that mails on this disk may be others' now. Nothing old leaves then until each gateway
- *   that had the spool has said which ones were adopted: those are dropped here, the rest goes on under a new epoch.
- *   A claimant that stays silent is waited for; when it is gone, too, for the time of grace (late is worse than twice).
- * - A gateway that was removed delivers nothing. When it has joined again, its old messages wait until every other gateway
- *   has said which of them it took over (hand-back.ts).
+ * - Copied messages may be delivered until shortly before our lease expires, or while every holder has promised not to
+ *   take over. `send` is given that time (fence-file.ts) and needs a verdict after it.
+ * - A changed epoch means that messages on this disk may belong to others. No old message is sent until every claimant
+ *   has reported which ones were adopted. Those are dropped here, and the rest continue under a new epoch. We wait for
+ *   a silent claimant; if it has failed too, only for the grace period (a delay is worse than a duplicate).
+ * - A removed gateway delivers nothing. After it rejoins, its old messages wait until every other gateway has reported
+ *   which of them it took over (hand-back.ts).
  */
 
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -21,7 +20,7 @@ import { PromiseRequests, type PromiseRequestsPorts } from './promise-requests.t
 
 const MS = 1_000_000n;
 const DROPPED_KEPT_MS = 3_600_000;
-const NO_PREFIX = '!'; // No mail is named so: all are asked for.
+const NO_PREFIX = '!'; // No spool id has this prefix, so every message needs a verdict.
 const STEP_MS_MAX = 1000;
 const ASK_FORMER_MS = 1000;
 const FOREVER_NS = (1n << 63n) - 1n;
@@ -29,9 +28,9 @@ const FOREVER_NS = (1n << 63n) - 1n;
 export interface OwnSpoolPorts extends PromiseRequestsPorts {
   readonly cluster: Pick<ClusterPort, 'renewSpool'>;
   readonly registry: MessageRegistry;
-  /** True once the registry was compared with all others since the start of this process and the last return. */
+  /** True once the registry has been compared with all other gateways since startup and since the last return. */
   readonly registryComplete: () => boolean;
-  /** A gateway that is out of reach may have a copy, though none is counted. */
+  /** An unreachable gateway may have a copy although none is registered. */
   readonly mayBeHeld: (id: string) => boolean;
   readonly nowMs: () => number;
   readonly leaseTtlMs: number;
@@ -39,29 +38,29 @@ export interface OwnSpoolPorts extends PromiseRequestsPorts {
   readonly load: () => OwnState | null;
   readonly save: (state: OwnState) => void;
   readonly publishFence: (fence: FenceState) => void;
-  /** Which of these the claimant has adopted or granted, and who had the spool before it; null: not answered. */
+  /** Returns which of these the claimant has adopted or granted, and the claimants before it. Null if it does not respond. */
   readonly askAdopted: (
     node: string,
     since: number,
     epoch: number,
     ids: readonly string[],
   ) => Promise<{ readonly ids: readonly string[]; readonly claimants: readonly string[] } | null>;
-  /** Which of these messages of the removed gateway `of` others took over. Null while any gateway cannot tell. */
+  /** Returns which of these messages of the removed gateway `of` were taken over. Null until every gateway can respond. */
   readonly askTakenOver: (
     of: string,
     since: number,
     ids: readonly string[],
   ) => Promise<readonly string[] | null>;
-  /** All mails this gateway has anything of. */
+  /** All messages with any file on this gateway. */
   readonly mailsOnDisk: () => Promise<string[]>;
-  /** Others have them: removes what is left of them here. */
+  /** Removes the local files of messages that other gateways now own. */
   readonly dropMails: (ids: readonly string[]) => Promise<void>;
-  /** True when the spool of that gateway is with another one, perhaps this: it can deliver nothing more. */
+  /** Returns true once that gateway's spool is claimed by another (possibly this one), so that it can deliver nothing more. */
   readonly takeOver: (node: string) => Promise<boolean>;
-  /** These mails go on here, whatever that gateway had of them: it is told so when it is back. */
+  /** Keeps these messages here even if that gateway adopted them. It learns this when it returns. */
   readonly keepFrom: (node: string, ids: readonly string[]) => Promise<void>;
   readonly onDoubtful: (count: number) => void;
-  /** Everything on disk is known to be this gateway's own; copies of before are void as soon as the others know it. */
+  /** Called when everything on disk is known to be ours. Earlier copies become void once the holders learn that. */
   readonly onReturned: () => void;
   readonly copiesOff: () => boolean;
   readonly onEpoch: () => void;
@@ -90,14 +89,14 @@ export class OwnSpool {
     this.#former = new Set(this.#state?.former?.flatMap(({ ids }) => ids));
   }
 
-  /** For requests to holders; null while this gateway is not the owner of its spool, or does not know. */
+  /** The epoch for requests to holders; null unless this gateway is known to own its spool. */
   epoch(): number | null {
     if (this.#state === null) return null;
     const { epoch, returning } = this.#state;
     return returning === null || returning.renewed ? epoch : null;
   }
 
-  /** For names of new mails. */
+  /** The epoch for naming new messages. */
   namingEpoch(): number {
     return this.#state?.epoch ?? 0;
   }
@@ -110,7 +109,7 @@ export class OwnSpool {
     return this.#former.size > 0;
   }
 
-  /** Another gateway has the message for good. */
+  /** Another gateway has taken the message permanently. */
   isDropped(id: string): boolean {
     return this.#dropped.has(id);
   }
@@ -122,7 +121,7 @@ export class OwnSpool {
     return returning !== null && !(returning.renewed && id.startsWith(this.#prefix(epoch)));
   }
 
-  /** A question that is still open could be answered with "adopted", and would then drop the message a second time. */
+  /** True if an outstanding query could report the message as adopted, which would drop it a second time. */
   mayBeDroppedAgain(id: string): boolean {
     return this.#former.has(id) || (this.isReturning && this.#dropped.has(id));
   }
@@ -141,7 +140,7 @@ export class OwnSpool {
       this.#save({ v: 1, epoch: own.spoolEpoch, returning, dropped: [] });
     } else if (own.spoolOwner !== view.self) this.onDeposed(own.spoolEpoch, own.spoolOwner);
     else if (own.spoolEpoch > this.#state.epoch && !this.#returning) {
-      // Renewed by us in an earlier run that ended before it was written down.
+      // We renewed it in an earlier run that ended before saving the new epoch.
       this.#becomeReturning([], true);
       this.#save({ ...this.#state, epoch: own.spoolEpoch });
     }
@@ -149,7 +148,7 @@ export class OwnSpool {
     this.publish();
   }
 
-  /** Another gateway has taken over: told by the engine or by a holder. */
+  /** Called when etcd or a holder reports that another gateway has taken over. */
   onDeposed(epoch: number, owner: string): void {
     if (this.#state === null || epoch <= this.#state.epoch) return;
     if (this.#state.returning !== null && !this.#state.returning.renewed) {
@@ -175,11 +174,11 @@ export class OwnSpool {
     this.#ports.onEpoch();
   }
 
-  /** Now and then, some times a second. Never rejects. */
+  /** Call several times a second. Never rejects. */
   async tick(): Promise<void> {
     const stepMs = Number((this.#ports.nowNs() - this.#tickedNs) / MS);
     this.#tickedNs = this.#ports.nowNs();
-    // Time in which this process could have heard something.
+    // Count only the time in which this process could have received a response.
     this.#waitedMs = this.isReturning ? this.#waitedMs + Math.min(stepMs, STEP_MS_MAX) : 0;
     try {
       await this.#askPromises();
@@ -222,7 +221,7 @@ export class OwnSpool {
     this.#published = text;
   }
 
-  /** The process stops: what others claim from now on would not be seen. */
+  /** Closes the fence, because claims made after this process stops would go unnoticed. */
   close(): void {
     this.#leaseUntilNs = 0n;
     this.#promises.drop();
@@ -233,22 +232,22 @@ export class OwnSpool {
     if (this.#dropped.has(id)) return 'drop';
     if (this.#view?.superseded || this.isInDoubt(id)) return 'wait';
     if (this.#ports.nowNs() < this.fence().openUntilNs) return 'go';
-    // Before all have said what they hold, a mail without a known holder may have one.
+    // Until all gateways have reported what they hold, a message without a known holder may still have one.
     const { registryComplete, registry, mayBeHeld } = this.#ports;
     return registryComplete() && registry.get(id)?.holder === null && !mayBeHeld(id) ? 'go' : 'wait';
   }
 
-  /** Only when the lease was not renewed in time: a promise also keeps the holders from helping. */
+  /** Requests promises only if the lease was not renewed in time, because a promise also keeps the holders from taking over. */
   async #askPromises(): Promise<void> {
     const { registryComplete, nowNs, leaseTtlMs } = this.#ports;
     const epoch = this.epoch();
     const inTrouble = this.#leaseUntilNs - nowNs() < (BigInt(leaseTtlMs) * MS) / 2n;
-    if (!inTrouble) this.#promises.drop(); // Nobody has to be careful with us any more.
+    if (!inTrouble) this.#promises.drop(); // The lease is healthy, so promises are no longer needed.
     if (epoch === null || this.isReturning || !inTrouble || !registryComplete()) return;
     await this.#promises.ask(epoch);
   }
 
-  /** While this gateway lives on promises, nobody gets copies who has not promised. Asked before a copy and after it. */
+  /** While we rely on promises, only holders that have promised may get copies. Checked before and after each copy. */
   mayHold(node: string): boolean {
     return this.#promises.mayHold(node);
   }
@@ -271,7 +270,7 @@ export class OwnSpool {
     }
   }
 
-  /** Another gateway has these for good: noted first, then nothing of them is left here. */
+  /** Gives up messages that another gateway has taken permanently: records them first, then removes their files. */
   async letGo(ids: readonly string[]): Promise<void> {
     const atMs = this.#ports.nowMs();
     if (this.#state === null) return;
@@ -282,13 +281,13 @@ export class OwnSpool {
     for (const id of ids) this.#ports.registry.forget(id);
   }
 
-  /** Removes what is left of dropped messages: the pipeline may have been at work on them, or a crash came in between. */
+  /** Removes remnants of dropped messages, left if the pipeline was working on them or after a crash. */
   async dropAgain(ids: readonly string[]): Promise<void> {
     const dropped = ids.filter((id) => this.#dropped.has(id));
     if (dropped.length > 0) await this.#ports.dropMails(dropped);
   }
 
-  /** These messages are about to become this gateway's own again. Durable when it returns. */
+  /** Clears the dropped mark from messages that are about to become ours again. Durable when it returns. */
   reclaim(ids: readonly string[]): void {
     const again = new Set(ids.filter((id) => this.#dropped.has(id)));
     if (this.#state === null || again.size === 0) return;
@@ -315,19 +314,19 @@ export class OwnSpool {
     this.#former.clear();
   }
 
-  /** The engine knows this gateway as the owner again. */
+  /** Reclaims the spool in etcd under a new epoch. Returns true once that is done. */
   async #renewed(): Promise<boolean> {
     if (this.#state?.returning?.renewed) return true;
     if (!this.#view?.quorum) return false;
     const { renewed, epoch } = await this.#ports.cluster.renewSpool(this.#view.spoolEpoch);
     if (!renewed || !this.#state?.returning || this.#view.spoolEpoch > epoch) return false;
-    // Copies of an earlier epoch are the holders' now; under this one nothing is copied yet.
+    // Copies from earlier epochs now belong to their holders, and nothing has been copied under this one yet.
     for (const id of this.#ports.registry.ids()) this.#ports.registry.note(id, null);
     this.#save({ ...this.#state, epoch, returning: { ...this.#state.returning, renewed: true } });
     return true;
   }
 
-  /** null: somebody whose word is needed is silent; nothing old leaves until then. */
+  /** Returns null while a claimant whose response is needed stays silent. No old message is sent until then. */
   async #adoptedByOthers(): Promise<Set<string> | null> {
     const { epoch, returning } = this.#state ?? {};
     if (epoch === undefined || !returning) return null;

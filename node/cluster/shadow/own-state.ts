@@ -1,9 +1,9 @@
 /**
- * What this gateway remembers of its own spool in the cluster, over restarts: `shadow/own.json`.
+ * `shadow/own.json`: the persistent state of this gateway's spool in the cluster.
  *
- * `epoch` is the last one under which it knew itself the owner. `returning` stands from the moment it learns that its
- * spool was taken over until every mail on its disk is known to be its own or another's. `dropped` are mails that
- * others took over and that may still be in the line here; they are kept for an hour, the line's longest time is minutes.
+ * `epoch` is the last epoch in which it knew that it was the owner. `returning` is set from when it learns of a
+ * takeover until the ownership of every message on its disk is settled. `dropped` lists messages that others took over
+ * and that may still be in the pipeline here. They are kept for an hour, while the pipeline takes minutes at most.
  */
 import { z } from 'zod';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -14,11 +14,11 @@ const stateSchema = z.object({
   epoch: z.number().int().nonnegative(),
   returning: z
     .object({
-      /** The last epoch before the first of the takeovers that are not settled. */
+      /** The last epoch before the first unsettled takeover. */
       since: z.number().int().nonnegative(),
-      /** Gateways that are known to have had the spool since. */
+      /** Gateways known to have claimed the spool since then. */
       claimants: z.array(z.string()),
-      /** The engine knows this gateway as the owner again, under `epoch`. */
+      /** etcd records this gateway as the owner again, under `epoch`. */
       renewed: z.boolean(),
     })
     .nullable(),
@@ -31,7 +31,7 @@ const stateSchema = z.object({
 
 export type OwnState = z.infer<typeof stateSchema>;
 
-/** null: this gateway has never had a spool in a cluster. Throws when the file is damaged. */
+/** Returns null if this gateway has never had a spool in a cluster. Throws if the file is damaged. */
 export function readOwnState(path: string): OwnState | null {
   const text = readTextIfExists(path);
   return text === null ? null : stateSchema.parse(JSON.parse(text));

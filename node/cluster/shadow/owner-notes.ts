@@ -1,10 +1,10 @@
 /**
- * What is noted about the mails of another gateway whose copies are here: how far each is done, and who adopted it.
+ * A holder's notes on another gateway's messages: their progress and who adopted them.
  *
- * Files of lines in the owner's folder, durable before anyone is answered:
- * - `progress.jsonl`, so that whoever adopts a mail leaves out who has it already;
- * - `adopted.jsonl`: adoptions by this gateway, those it granted to other holders while it had the owner's spool, and
- *   whose claim it followed. From it an owner that returns learns what is not its own any more.
+ * They are stored as line files in the owner's directory and are durable before any response:
+ * - `progress.jsonl`, so that an adopter skips recipients who already have the message;
+ * - `adopted.jsonl`: this gateway's adoptions, its grants to other holders while it was the claimant, and the claimants
+ *   before it. From this a returning owner learns which messages it no longer owns.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -15,14 +15,14 @@ import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import { mergedProgress, trustedProgress } from './progress.ts';
 import { type Progress, progressSchema } from './shadow-protocol.ts';
 
-const STALE_LINES_MAX = 10_000; // Then the file is written anew; some megabytes.
+const STALE_LINES_MAX = 10_000; // The file is compacted beyond this, at a few megabytes.
 
 const adoptionSchema = z.union([
-  /** `to` has adopted the mail, under the claim that made the owner's spool `epoch`. */
+  /** `to` adopted the message under the claim that raised the owner's spool to `epoch`. */
   z.object({ id: z.string(), epoch: z.number(), to: z.string() }),
-  /** Before this claim the spool was with `before`, which had died in its turn. */
+  /** Before this claim the spool was held by `before`, which failed too. */
   z.object({ claim: z.number(), before: z.string() }),
-  /** The message is the owner's again, whoever had adopted it. */
+  /** The message belongs to the owner again, whoever had adopted it. */
   z.object({ back: z.string() }),
 ]);
 
@@ -68,16 +68,16 @@ export class OwnerNotes {
     await this.#progressFile.append(...merged);
   }
 
-  /** These mails are done. */
+  /** Drops the progress of finished messages. */
   forgetProgress(ids: readonly string[]): void {
     for (const id of ids) this.#progress.delete(id);
     if (this.#lines - this.#progress.size <= STALE_LINES_MAX) return;
     this.#lines = this.#progress.size;
     this.#tidying = this.#progressFile.rewrite([...this.#progress.values()]);
-    this.#tidying.catch(() => {}); // Told to who adds next.
+    this.#tidying.catch(() => {}); // The error surfaces in the next `addProgress`.
   }
 
-  /** Who adopted it under an epoch later than `since`, as far as this gateway decided it. */
+  /** The gateway that adopted the message in an epoch after `since`, as far as this gateway decided it. */
   adopterOf(id: string, since = -1): string | null {
     const noted = this.#adopted.get(id);
     return noted && noted.epoch > since ? noted.to : null;
@@ -100,8 +100,9 @@ export class OwnerNotes {
   }
 
   /**
-   * Whoever adopted a mail first, has it. Known here at once, so that nobody else is granted it meanwhile; on disk, with
-   * all that was noted before, when it resolves. Adoptions up to epoch `since` are obsolete: the owner had the message after them.
+   * The first adopter of a message keeps it. The note takes effect immediately, so that nobody else is granted the
+   * message, and is durable with all earlier notes once resolved. Adoptions up to epoch `since` are obsolete, because
+   * the owner had the message after them.
    */
   async noteAdopted(ids: readonly string[], epoch: number, to: string, since = -1): Promise<void> {
     const fresh = ids.filter((id) => this.adopterOf(id, since) === null);
@@ -118,12 +119,12 @@ export class OwnerNotes {
   }
 
   async noteClaim(epoch: number, before: string): Promise<void> {
-    if (this.#before.get(epoch) === before) return; // Tried again.
+    if (this.#before.get(epoch) === before) return; // A retry.
     await this.#adoptedFile.append({ claim: epoch, before });
     this.#before.set(epoch, before);
   }
 
-  /** Whose claims, made after `since`, went before the own ones. */
+  /** The claimants that preceded our own claims, after epoch `since`. */
   claimantsSince(since: number): string[] {
     return [...this.#before].flatMap(([epoch, before]) => (epoch > since + 1 ? [before] : []));
   }

@@ -1,6 +1,4 @@
-/**
- * This gateway as the owner of its spool: copies of its mails elsewhere, and what it may deliver.
- */
+/** This gateway as the owner of its spool: keeps copies of its messages on other gateways and controls what it may deliver. */
 import { join } from 'node:path';
 import type { z } from 'zod';
 import { callGateway, callInBatches } from './call-gateway.ts';
@@ -38,14 +36,14 @@ export interface OwnerSide {
   readonly fence: FencePublisher;
   readonly drain: Drain;
   readonly restored: RestoredSpool;
-  /** Whether 250 waits for a copy; before anything is known it does. */
+  /** Whether the 250 reply waits for a copy. It does until the cluster state is known. */
   readonly mode: () => 'require' | 'prefer' | 'off';
   readonly accepting: () => boolean;
-  /** Tells `receive` and `protect` how mails are named and copied. */
+  /** Publishes to `receive` and `protect` how messages are named and copied. */
   readonly publishPolicy: () => void;
 }
 
-/** What the owner's side needs of the holder's. */
+/** What the owner side needs from the holder side. */
 export type OfHolder = Pick<OwnSpoolPorts, 'takeOver' | 'keepFrom' | 'onDoubtful'>;
 
 export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
@@ -71,7 +69,8 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   const grants = new GrantNotifier(join(layout.shadow, 'grants.json'));
   const heldBy = async (node: string): Promise<string[] | null> => {
     const now = epoch();
-    // The question makes void what nobody has adopted: not before it is settled here who has what, and known there.
+    // This query voids all copies that nobody adopted, so it must wait until ownership is settled here and known to the
+    // holder.
     if (now === null || ownSpool.isReturning || !restored.isSettled(node)) return null;
     const notify = async (ids: readonly string[]): Promise<boolean> =>
       (await askAdopted(ports, node, 0, now, ids)) !== null;
@@ -181,7 +180,7 @@ async function askTake(
   );
 }
 
-/** Null until every other gateway has answered. */
+/** Returns null until every other gateway has responded. */
 async function askTakenOver(
   { client, view }: SidePorts,
   of: string,
@@ -208,7 +207,7 @@ async function askTakenOver(
   return answers.includes(null) ? null : [...new Set(answers.flatMap((taken) => taken ?? []))];
 }
 
-/** What became of own mails while this gateway was away; null: not answered. */
+/** Queries which of our messages were adopted while this gateway was offline. Returns null without a response. */
 async function askAdopted(
   { client }: SidePorts,
   node: string,
@@ -251,11 +250,11 @@ function ownSpoolOf(
     registry: parts.registry,
     registryComplete: () => parts.reconcile.complete,
     mayBeHeld: (id) => parts.reconcile.mayBeHeld(id),
-    pendingHolders: () => parts.news.pendingHolders().filter(parts.isMember), // Who has left can claim nothing.
+    pendingHolders: () => parts.news.pendingHolders().filter(parts.isMember), // A removed gateway cannot claim anything.
     nowNs,
     nowMs: Date.now,
     leaseTtlMs,
-    // A third of a short lease, or nothing would be left of it between two renewals.
+    // At most a third of the TTL, or a short lease would leave no open time between renewals.
     marginMs: Math.min(FENCE_MARGIN_MS, Math.floor(leaseTtlMs / 3)),
     graceMs: settings.spool.selfFenceGraceMs,
     load: () => readOwnState(statePath),

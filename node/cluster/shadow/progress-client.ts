@@ -1,8 +1,9 @@
 /**
- * `protect` and `send` tell their gateway's `peer` process what became of mails, and ask whether one may leave.
+ * The client with which `protect` and `send` report progress to the local `peer` process and check whether a message
+ * may be sent.
  *
- * News are gathered for GATHER_MS and told once. What cannot be told is lost: the comparison of every minute finds it.
- * On a gateway of its own, which has no `spool/shadow.json`, nothing is gathered and nobody is called.
+ * Notifications are batched for GATHER_MS and sent once. Any that fail are dropped, and the comparison that runs every
+ * minute catches up. On a standalone gateway, which has no `spool/shadow.json`, nothing is queued or sent.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
@@ -16,17 +17,17 @@ import {
   type VerdictsAnswer,
 } from './local-wire.ts';
 
-const GATHER_MS = 20; // What is told later than a kill is delivered twice; told one by one it costs more than the mails.
-const WAITING_MAX = 50_000; // Of a process that does not answer.
+const GATHER_MS = 20; // Messages still unreported at a crash are delivered twice, but reporting each one singly would cost more than delivering it.
+const WAITING_MAX = 50_000; // Queue limit while `peer` does not respond.
 
 export interface ProgressClient {
   tell(notification: ProgressNotification): void;
   tellDoubtful(count: number): void;
-  /** null: not answered. */
+  /** Returns null without a response. */
   verdicts(ids: readonly string[]): Promise<readonly Verdict[] | null>;
-  /** null: not answered, or there is none. */
+  /** Returns null without a response, or if there is no extension. */
   extension(): Promise<Extension | null>;
-  /** Tells what is left. */
+  /** Sends the remaining notifications. */
   close(): Promise<void>;
 }
 

@@ -1,6 +1,4 @@
-/**
- * Takes in what `receive`, `protect` and `send` of this gateway tell, over two sockets (local-wire.ts).
- */
+/** Serves the calls from this gateway's `receive`, `protect` and `send` processes on two sockets (local-wire.ts). */
 import { createReadStream, type ReadStream } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -16,7 +14,7 @@ import type { MessageRegistry } from './message-registry.ts';
 import type { OwnSpool } from './own-spool.ts';
 import type { Reconcile } from './reconcile.ts';
 
-const READ_BYTES = 64 * 1024; // Read ahead of the line no more than it takes: eight large mails at once stay small.
+const READ_BYTES = 64 * 1024; // A small read-ahead keeps memory use low with eight large messages at once.
 
 export interface ProgressServerPorts {
   readonly layout: Layout;
@@ -26,7 +24,7 @@ export interface ProgressServerPorts {
   readonly fence: Pick<FencePublisher, 'extension'>;
   readonly reconcile: Reconcile;
   readonly drain: Pick<Drain, 'isHanding'>;
-  /** Whether 250 waits for a copy. */
+  /** Whether the 250 reply waits for a copy. */
   readonly isRequired: () => boolean;
   /** Whether the gateway accepts mail; null until the state of the cluster is known. */
   readonly accepting: () => boolean | null;
@@ -51,7 +49,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Progres
     const end = await copies
       .copy(spoolId, sizeBytes, body, isRequired ? 'require' : 'prefer')
       .catch((error: Error) => {
-        log.warn({ spoolId, error: error.message }, 'mail could not be copied');
+        log.warn({ spoolId, error: error.message }, 'message could not be copied');
         return { holder: null };
       });
     if (end === 'deposed' || ports.isSuperseded()) return { outcome: 'deposed' };
@@ -68,7 +66,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Progres
       } else if (end === 'progress') changed.add(one.spoolId);
       if (one.type === 'gone' && registry.get(one.spoolId)?.held) reconcile.compareSoon();
     }
-    // Once for what was told together: most mails are done before anyone has to know how far they are.
+    // Send progress once per batch, since most messages finish before the holder needs it.
     for (const id of changed) reconcile.tellProgress(id);
     changed.clear();
   }
@@ -99,7 +97,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Progres
   };
 }
 
-/** The complete file of a mail that is coming in. */
+/** The complete file of a message that is being accepted. */
 function incomingOf(layout: Layout, spoolId: string): string {
   return arrivingFile(layout, spoolId) ?? join(layout.spoolIncoming, `${spoolId}.tmp`);
 }

@@ -1,20 +1,20 @@
 /**
- * How far a message has got, as its owner reports it to the holder of its copy. Pure.
+ * A message's progress, as its owner reports it to the holder of its copy. Pure.
  *
- * Besides queue ids, `left` carries markers. Gateways of earlier releases reject unknown fields, but store and ignore these.
- * No queue id contains a space.
+ * Besides queue ids, `left` carries markers, because earlier releases reject unknown fields but store and ignore these.
+ * Markers contain a space, which no queue id does.
  */
 import type { Progress } from './shadow-protocol.ts';
 
-/** With an address that the message still waits for. */
+/** Followed by an address that is still pending. */
 const WAITING = 'waiting ';
-/** With an address for which an operator has bounced it. */
+/** Followed by an address for which an operator has bounced the message. */
 const BOUNCED = 'bounced ';
-/** With the addresses whose queue entries are on hold, one per line. */
+/** Followed by the addresses whose queue entries are on hold, one per line. */
 const ON_HOLD = 'on-hold ';
-/** With the parts that rules have quarantined, as JSON. */
+/** Followed by the parts that rules have quarantined, as JSON. */
 const QUARANTINED = 'quarantined ';
-/** With an address and, after a line break, the rule that an operator has let the message skip for it. */
+/** Followed by an address, a line break, and the rule that an operator has let the message skip for it. */
 const RELEASED = 'released ';
 /** Earlier releases report all recipients of a queue entry as done with its first one. Their reports lack this marker. */
 export const PER_RECIPIENT = 'per recipient';
@@ -50,7 +50,7 @@ export const skippedRules = (left: ReadonlySet<string>, addresses: readonly stri
     addresses.every((address) => left.has(releasedMarker(address, rule))),
   );
 
-/** Empty when the owner could not tell. */
+/** Empty if the owner did not know. */
 export const waitingIn = (left: readonly string[]): string[] => valuesOf(left, WAITING);
 
 export const bouncedIn = (left: readonly string[]): string[] => valuesOf(left, BOUNCED);
@@ -58,11 +58,14 @@ export const bouncedIn = (left: readonly string[]): string[] => valuesOf(left, B
 export const onHoldIn = (left: Iterable<string>): Set<string> =>
   new Set(valuesOf(left, ON_HOLD).flatMap((lines) => (lines === '' ? [] : lines.split('\n'))));
 
-/** Of a report by an earlier release, only the queue entries that have left count: a duplicate is better than a loss. */
+/** In a report from an earlier release, only the finished queue entries are trusted, because a duplicate is better than a loss. */
 export const trustedProgress = (progress: Progress): Progress =>
   progress.left.includes(PER_RECIPIENT) ? progress : { ...progress, recipients: [] };
 
-/** An owner forgets progress when it restarts, so a report adds to the previous one. Of waiting and held addresses, the newest count. */
+/**
+ * An owner forgets progress when it restarts, so each report adds to the previous one. Waiting, on-hold and quarantine
+ * markers are replaced instead.
+ */
 export function mergedProgress(before: Progress | null | undefined, next: Progress): Progress {
   if (!before) return next;
   const waiting = new Set(waitingIn(next.left));

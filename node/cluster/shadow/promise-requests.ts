@@ -1,6 +1,6 @@
 /**
- * The promises of all holders of copies not to take over for a while: what a gateway lives on whose
- * lease was not renewed in time.
+ * Collects promises from all holders not to take over for a while. They let a gateway keep delivering when its lease
+ * was not renewed in time.
  */
 import type { MessageRegistry } from './message-registry.ts';
 import { PROMISE_EVERY_MS, PROMISE_MS } from './timing.ts';
@@ -9,11 +9,11 @@ const MS = 1_000_000n;
 
 export interface PromiseRequestsPorts {
   readonly registry: Pick<MessageRegistry, 'entries'>;
-  /** Gateways that may hold copies nobody knows of. */
+  /** Gateways that may hold unregistered copies. */
   readonly pendingHolders: () => readonly string[];
   readonly nowNs: () => bigint;
   readonly marginMs: number;
-  /** null: not answered. */
+  /** Returns null without a response. */
   readonly askPromise: (node: string, epoch: number, forMs: number) => Promise<boolean | null>;
 }
 
@@ -27,7 +27,7 @@ export class PromiseRequests {
     this.#ports = ports;
   }
 
-  /** Until when all holders have promised; 0 when they have not. */
+  /** Until when all holders have promised; 0 if they have not. */
   get untilNs(): bigint {
     return this.#untilNs;
   }
@@ -36,7 +36,7 @@ export class PromiseRequests {
     this.#untilNs = 0n;
   }
 
-  /** Not more often than every PROMISE_EVERY_MS. */
+  /** Runs at most once every PROMISE_EVERY_MS. */
   async ask(epoch: number): Promise<void> {
     const { registry, nowNs, marginMs, pendingHolders, askPromise } = this.#ports;
     const nowAtNs = nowNs();
@@ -45,7 +45,8 @@ export class PromiseRequests {
     const holders = new Set(pendingHolders());
     for (const [, { holder }] of registry.entries()) if (holder !== null) holders.add(holder);
     const answers = await Promise.all([...holders].map((node) => askPromise(node, epoch, PROMISE_MS)));
-    // A mail copied meanwhile may be with someone who was not asked; from now on it may not (mayHold).
+    // A message copied meanwhile may be with a holder that was not asked. Once the promises apply, `mayHold` prevents
+    // that.
     for (const [, { holder }] of registry.entries()) if (holder !== null && !holders.has(holder)) return;
     if (holders.size === 0 || answers.some((promised) => promised !== true)) return;
     const untilNs = nowAtNs + BigInt(PROMISE_MS - marginMs) * MS;

@@ -1,9 +1,9 @@
 /**
- * Promises not to take over a gateway's spool for a while (Patroni's failsafe mode).
+ * Promises not to take over a gateway's spool for a while (like Patroni's failsafe mode).
  *
- * A gateway cut off from the engine keeps delivering while every holder of its copies has promised. A promise is on disk
- * before it is given, by this machine's monotonic clock, so that a restarted process keeps it; after a reboot it is
- * over only when the longest one would be.
+ * A gateway that is cut off from etcd keeps delivering as long as every holder of its copies has promised. A promise is
+ * persisted before it is given, in this machine's monotonic time, so that it survives a process restart. After a reboot
+ * it is assumed to last as long as the longest possible promise.
  */
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -21,7 +21,7 @@ export interface Promises {
 export interface PromisesOptions {
   folderOf(owner: string): string;
   readonly bootId: string;
-  /** Of a monotonic clock that begins at boot. */
+  /** A monotonic clock that starts at boot. */
   readonly nowNs: () => bigint;
 }
 
@@ -51,7 +51,8 @@ function readPromise(folder: string, bootId: string): bigint {
   const text = readTextIfExists(pathIn(folder));
   if (text === null) return 0n;
   const promise = promiseIn(text);
-  // The clock of another boot says nothing, nor does a damaged file; it began at zero, and no promise is longer than this.
+  // A time from another boot or a damaged file is meaningless. The clock started at zero, and no promise lasts longer
+  // than this.
   if (promise?.bootId !== bootId) return BigInt(PROMISE_MS_MAX) * 1_000_000n;
   return BigInt(promise.untilNs);
 }

@@ -1,11 +1,13 @@
 /**
- * Compares, once a minute and soon after changes, what this gateway has on its disk with what the others hold of it, and mends the difference.
+ * Compares this gateway's disk with the copies that the others hold, and repairs any difference. It runs once a minute
+ * and soon after changes.
  *
- * - A mail that is done (nothing on disk but its kept original, in two looks) loses its original and its copies.
- * - A copy that is held of a mail that is not here, in two comparisons, is discarded; so is one copy too many of a mail.
- * - A mail without a living holder is copied again, from its original; so are mails accepted while nobody took a copy.
- * - The holder of a quarantined or deferred message learns whom it still waits for.
- * Whatever was told in between and got lost is found here, and after a start of this process the registry is filled.
+ * - A finished message (only its kept original on disk, in two scans) loses its original and its copies.
+ * - A copy whose message is absent here in two comparisons is discarded, as is any surplus copy.
+ * - A message without a live holder, or accepted while none was available, is copied again from its original.
+ * - The holder of a quarantined or deferred message learns which recipients are still pending.
+ *
+ * This also makes up for lost notifications and fills the registry after a restart.
  */
 import { createReadStream, openSync, statSync } from 'node:fs';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -22,8 +24,8 @@ import type { OwnSpool } from './own-spool.ts';
 import { RECONCILE_AGAIN_MS, RECONCILE_MS, RECONCILE_MS_MIN } from './timing.ts';
 import { addressesOnHold, quarantinedParts, waitingMessages } from './waiting-messages.ts';
 
-const COPIES_AT_ONCE = 4; // Beside the mails that come in.
-const PAUSE_NS_PER_MAIL = 200_000n; // Between comparisons: some twenty times what reading a message's state takes.
+const COPIES_AT_ONCE = 4; // In addition to the copies of incoming messages.
+const PAUSE_NS_PER_MAIL = 200_000n; // Pause between comparisons, per message: about twenty times the cost of reading its state.
 const UNCOPIED_MS = 2000; // A message that has just moved gets its copy within this time.
 const MS = 1_000_000n;
 
@@ -36,7 +38,7 @@ export interface ReconcilePorts {
   readonly ownSpool: () => Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain'>;
   readonly drain: () => Pick<Drain, 'isHanding' | 'isHolding'>;
   readonly view: () => ClusterView | null;
-  /** Ids a node holds under the own epoch; null: not answered. */
+  /** The ids that a node holds under our epoch; null if it does not respond. */
   readonly heldBy: (node: string) => Promise<string[] | null>;
   readonly nowNs: () => bigint;
   readonly log: Log;
@@ -54,7 +56,7 @@ export class Reconcile {
   #stamp = '';
   #isWanted = false;
   #earliestNs = 0n;
-  /** Mails whose holder was gone, and which: it is told when there is another one, or when the mail is done. */
+  /** Messages whose holder was lost, with that holder. It gets a discard once there is a new holder or the message is done. */
   readonly #away = new Map<string, string>();
   #complete = false;
   #dueNs = 0n;
@@ -65,12 +67,12 @@ export class Reconcile {
     this.#ports = ports;
   }
 
-  /** True once every other gateway has said what it holds under the own epoch, and dropped what it held below. */
+  /** True once every other gateway has reported what it holds under our epoch and dropped its earlier copies. */
   get complete(): boolean {
     return this.#complete;
   }
 
-  /** What the others hold is not known (any more); the next comparison is due. */
+  /** Forgets what the others hold, and makes the next comparison due. */
   begin(): void {
     this.#away.clear();
     this.#complete = false;
@@ -82,7 +84,7 @@ export class Reconcile {
     this.#isWanted = true;
   }
 
-  /** Compares when it is time to. Never rejects. */
+  /** Never rejects. */
   async compareWhenDue(): Promise<void> {
     const { layout, nowNs, log } = this.#ports;
     // Operators delete quarantined messages and put queued ones on hold without a notification.
@@ -107,7 +109,7 @@ export class Reconcile {
     }
   }
 
-  /** The whole comparison. Rejects with errors of the file system. */
+  /** Runs a full comparison. Rejects with file system errors. */
   async compare(): Promise<void> {
     const { registry, view } = this.#ports;
     const beganNs = this.#ports.nowNs();
@@ -188,7 +190,7 @@ export class Reconcile {
     return this.#withoutOriginal.has(id);
   }
 
-  /** Noted before the comparison began: news that came meanwhile are younger than the look at the disk. */
+  /** True if registered before the comparison began. A later entry is newer than the disk scan. */
   #isOld(id: string, beganNs: bigint): boolean {
     return (this.#ports.registry.get(id)?.sinceNs ?? beganNs) < beganNs;
   }
@@ -203,7 +205,7 @@ export class Reconcile {
     for (const id of held) {
       const message = registry.get(id);
       if (!message) {
-        // Perhaps it is being accepted now.
+        // The message may be in the process of being accepted.
         const sinceNs = this.#strangers.get(`${node} ${id}`) ?? askedNs;
         if (askedNs - sinceNs >= BigInt(RECONCILE_AGAIN_MS) * MS) notification.discard(node, id);
         else strangers.set(`${node} ${id}`, sinceNs);
@@ -215,7 +217,7 @@ export class Reconcile {
     }
   }
 
-  /** Nothing is left to be done of a mail. */
+  /** Cleans up after a finished message. */
   done(id: string): void {
     const { registry, news: notification, kept } = this.#ports;
     const holder = registry.get(id)?.holder;
@@ -231,7 +233,7 @@ export class Reconcile {
     this.tellProgress(id);
   }
 
-  /** Another gateway has these now. A holder that was away must not deliver them, too. */
+  /** Another gateway now owns these, so a lost holder must not deliver them too. */
   handedOver(ids: readonly string[]): void {
     for (const id of ids) this.#discardAway(id, null);
   }
@@ -242,12 +244,12 @@ export class Reconcile {
     if (node !== undefined && node !== holder) this.#ports.news.discard(node, id);
   }
 
-  /** Its holder was gone, or has not answered that it has discarded it. */
+  /** True if its holder was lost or has not acknowledged the discard. */
   mayBeHeld(id: string): boolean {
     return this.#away.has(id) || this.#ports.news.hasPending(id);
   }
 
-  /** A holder that is gone holds nothing; when it is back it has copies that nobody wants any more. */
+  /** Treats a lost holder as holding nothing. When it returns, its copies are unwanted. */
   holderLost(node: string): void {
     let lost = 0;
     for (const [id, { holder }] of this.#ports.registry.entries()) {
@@ -259,7 +261,7 @@ export class Reconcile {
     if (lost > 0) this.#ports.log.warn({ node, mails: lost }, 'holder of copies is gone, copying again');
   }
 
-  /** Copies what has no holder, while there is anyone to take it. Never rejects. */
+  /** Copies the messages without a holder, as long as one is available. Never rejects. */
   async copyAgain(): Promise<void> {
     if (this.#copying || !this.#ports.copies.canCopy()) return;
     this.#copying = true;
@@ -273,7 +275,7 @@ export class Reconcile {
       });
       await Promise.all(workers);
     } catch (error) {
-      this.#ports.log.warn({ error: (error as Error).message }, 'mails without a copy: not copied yet');
+      this.#ports.log.warn({ error: (error as Error).message }, 'messages without a copy: not copied yet');
     } finally {
       this.#copying = false;
     }
@@ -290,7 +292,7 @@ export class Reconcile {
     }
     const size = statSync(path, { throwIfNoEntry: false })?.size;
     if (size === undefined) return;
-    // Opened at once: the pipeline renames the file when it has finished with it.
+    // Open it immediately, because the pipeline renames the file when it has finished.
     const body = (): ReturnType<typeof createReadStream> =>
       createReadStream(path, { fd: openSync(path, 'r'), highWaterMark: 256 * 1024 });
     const end = await this.#ports.copies
@@ -299,10 +301,10 @@ export class Reconcile {
         if (error.code === 'ENOENT') return { holder: null };
         throw error;
       });
-    // After a takeover the return sees to it whose the mail is.
+    // After a takeover, the return procedure settles who owns the message.
     if (end === 'deposed' || end.holder === null) return;
     const message = this.#ports.registry.get(id);
     if (message) this.#copied(id, end.holder);
-    else this.#ports.news.discard(end.holder, id); // Done meanwhile.
+    else this.#ports.news.discard(end.holder, id); // It finished meanwhile.
   }
 }

@@ -1,7 +1,8 @@
 /**
- * A gateway that was restored from a backup lacks the messages that it got after the backup. Their copies look like those of
- * finished messages, and the comparison would discard them. So each other gateway first takes over the copies of messages
- * that the backup lacks. Until it has, it is not compared with and gets no new copies: all that it holds predates the restore.
+ * A gateway restored from a backup lacks the messages it accepted after the backup. Their copies look like those of
+ * finished messages, so the comparison would discard them. Each other gateway therefore first takes over the copies
+ * that the backup lacks. Until then it is left out of comparisons and gets no new copies, so everything it holds
+ * predates the restore.
  *
  * `shadow/restored.json` is written by the restore, and removed when all members are settled.
  */

@@ -1,7 +1,7 @@
 /**
- * What a cluster changes in accepting a mail: its name, and a second copy on another gateway before 250.
+ * How a cluster changes the acceptance of a message: its name, and a copy on another gateway before the 250 reply.
  *
- * On a gateway of its own nothing of it costs more than a look at the clock.
+ * On a standalone gateway this costs no more than reading the clock.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
@@ -13,26 +13,26 @@ import type { CopyAnswer, ShadowCalls } from './local-wire.ts';
 import { spoolPolicyFrom } from './spool-policy.ts';
 import { COPY_BYTES_PER_MS, COPY_MS } from './timing.ts';
 
-/** A gateway of its own is always in its first epoch. */
+/** A standalone gateway is always in its first epoch. */
 const EPOCH = 1;
 
 export interface SecondCopy {
-  /** What new mails are named by. */
+  /** The node and epoch used in the ids of new messages. */
   naming(): { readonly node: string; readonly epoch: number };
-  /** False while the gateway leaves the cluster, and after it was removed. */
+  /** False while the gateway is leaving the cluster, and after it was removed. */
   accepting(): boolean;
-  /** After a start: `accepting` is up to date, and a message would get its copy if one is required. */
+  /** Startup check: `accepting` is up to date, and a message would get its copy if one is required. */
   isReady(): Promise<boolean>;
-  /** False while a mail would be refused for want of a second copy. */
+  /** False while messages would be deferred for lack of a second copy. */
   possible(): Promise<boolean>;
-  /** For `SpoolWriter.commit`; rejects with a SpoolError `not-copied`. Null: one copy is enough. */
+  /** The hook for `SpoolWriter.commit`, which rejects with SpoolError `not-copied`. Null if no copy is needed. */
   whileSpooling(spoolId: string): WhileSpooling | null;
   close(): void;
 }
 
-/** A session that began before goes on to send mails: they would be left behind. */
+/** An SMTP session that began before the drain can still send messages, which would be left behind. */
 const leaving: WhileSpooling = async () => {
-  throw new SpoolError('not-copied', 'this gateway gives away its mails');
+  throw new SpoolError('not-copied', 'this gateway is handing over its messages');
 };
 
 export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
@@ -66,14 +66,15 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
 }
 
 /**
- * `receive` (and the desk, for answers of partners) asks its gateway's `peer` process for a copy of a mail that is being accepted.
+ * The client with which `receive` (and the portal back end, for replies) has the local `peer` process copy a message
+ * that is being accepted.
  *
- * Shape:  id and sealed octets (null: its `<spoolId>.tmp` is complete) → whether another gateway has it durably.
- * Errors: never rejects: a process that is not there has made no copy, nor has one that takes longer than a copy may.
+ * `copy` takes the sealed bytes, or null if `<spoolId>.tmp` is complete, and reports whether another gateway has stored
+ * them durably. It never rejects: if `peer` is down or times out, the outcome is `none`.
  */
 export interface CopyClient {
   copy(spoolId: string, sizeBytes: number, bytes: Uint8Array | null): Promise<CopyAnswer['outcome']>;
-  /** Whether another gateway is there to take one. */
+  /** Whether another gateway is available to hold a copy. */
   possible(): Promise<boolean>;
   /** Null while `peer` does not know the state of the cluster. */
   accepting(): Promise<boolean | null>;

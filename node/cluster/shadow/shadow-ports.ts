@@ -1,4 +1,4 @@
-/** What the replicated spool reaches the world through; both of its sides share it. */
+/** Dependencies of the replicated spool, shared by its owner and holder sides. */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -17,9 +17,9 @@ export interface ShadowPorts {
 }
 
 export interface SidePorts extends ShadowPorts {
-  /** The newest one; null before the first. */
+  /** The latest view; null before the first. */
   readonly view: () => ClusterView | null;
-  /** Monotonic clock of this machine, which begins at boot. */
+  /** This machine's monotonic clock, which starts at boot. */
   readonly nowNs: () => bigint;
   readonly bootId: string;
 }

@@ -1,43 +1,44 @@
 /**
- * What gateways say to each other about copies of accepted mails: requests below `/shadow/`, their bodies and limits.
+ * The protocol between gateways for copies of accepted messages: requests under `/shadow/`, their bodies and limits.
+ * The requester owns the messages it names, unless `of` names the owner. A copy is identified by its spool id.
  *
- * Shape:  the asking gateway is always the owner of the mails it names; a copy is told by its mail's spool id.
- *   PUT  shadow/<spoolId>       the sealed mail; headers EPOCH_HEADER and SIZE_HEADER. 204 when it is on stable storage.
- *                               With OWNED_HEADER the owner vouches that the message is its own, whoever adopted it before
- *   POST shadow/copies          small sealed mails, one behind the other; headers EPOCH_HEADER and COPIES_HEADER. 204 with
- *                               STATUSES_HEADER when each has its answer. Older gateways answer 404
- *   POST shadow/discard         {epoch, ids}: these mails are done
- *   POST shadow/progress        {epoch, progress}: what is done of mails that are not
- *   POST shadow/held            {epoch}: which ids are held under this epoch; earlier ones not adopted are void
- *   POST shadow/held/all        {epoch}: which are held under any epoch; nothing becomes void. Older gateways ignore `all`
- *   POST shadow/not-claimed     {epoch, forMs}: promise not to take the spool over for so long
+ *   PUT  shadow/<spoolId>       the sealed message; headers EPOCH_HEADER and SIZE_HEADER. 204 once it is durable. With
+ *                               OWNED_HEADER the owner asserts that it owns the message, whoever adopted it before
+ *   POST shadow/copies          small sealed messages, concatenated; headers EPOCH_HEADER and COPIES_HEADER. 204 with
+ *                               STATUSES_HEADER once each has a status. Older gateways respond with 404
+ *   POST shadow/discard         {epoch, ids}: these messages are done
+ *   POST shadow/progress        {epoch, progress}: the progress of unfinished messages
+ *   POST shadow/held            {epoch}: list the ids held under this epoch; earlier copies not adopted become void
+ *   POST shadow/held/all        {epoch}: list the ids held under any epoch; voids nothing. Older gateways ignore `all`
+ *   POST shadow/not-claimed     {epoch, forMs}: promise not to take over the spool for this long
  *   POST shadow/adopted         {since, epoch, ids}: my spool was taken over after epoch `since`, and I am back under
- *                               `epoch`: which of these did you adopt, or grant to another holder?
- *   POST shadow/grant/<epoch>   {of, epoch, ids}: you have the spool of that gateway since `epoch`: may I adopt these? The
- *                               path has the epoch of the copies; older gateways omit and ignore it
- *   POST shadow/taken-over      {of, since, ids}: I was the removed gateway `of`: which of these were taken over? 503 while
- *                               copies of them are still to be adopted
- *   POST shadow/take            {epoch, ids}: take these into your own line now (a gateway that leaves)
- * Errors: 409 with CLAIMED when the epoch is over: another gateway has taken over the spool. 507: no room. STILL_HERE:
- *         the asked gateway has this message in its own spool. Older gateways answer so for any message that they once had.
+ *                               `epoch`. Which of these did you adopt, or grant to another holder?
+ *   POST shadow/grant/<epoch>   {of, epoch, ids}: you claimed the spool of `of` at `epoch`. May I adopt these? The
+ *                               path has the epoch of the copies, which older gateways omit and ignore
+ *   POST shadow/taken-over      {of, since, ids}: I was the removed gateway `of`. Which of these were taken over?
+ *                               503 while copies of them are still to be adopted
+ *   POST shadow/take            {epoch, ids}: adopt these now (sent by a gateway that is leaving)
+ *
+ * Errors: 409 with the current claim if another gateway has taken over the spool; 507 if there is no space; STILL_HERE
+ * if the holder has this message in its own spool. Older gateways return STILL_HERE for any message they once had.
  */
 import { z } from 'zod';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 
 export const EPOCH_HEADER = 'x-sealgate-epoch';
 export const SIZE_HEADER = 'x-sealgate-size';
-/** `<spoolId> <size>,…` In a header, so that the holder knows what is arriving before any discard of it can come. */
+/** `<spoolId> <size>,…` Sent as a header so that the holder knows what is arriving before any discard for it can. */
 export const COPIES_HEADER = 'x-sealgate-copies';
-/** `<status>,…` What a PUT of each would have answered. */
+/** `<status>,…` The status that a PUT of each copy would have returned. */
 export const STATUSES_HEADER = 'x-sealgate-statuses';
 export const OWNED_HEADER = 'x-sealgate-owned';
 export const STILL_HERE = 410;
 
-/** Of copies that go together: their header stays below 8 KB, their octets are held in memory. */
+/** Batch limits. They keep the header below 8 KB and the body small enough to buffer. */
 export const COPIES_MAX = 50;
 export const COPIES_BYTES_MAX = 512 * 1024;
 
-/** Of one request: 10,000 ids of some 70 octets. */
+/** Per request, at about 70 bytes per id. */
 export const IDS_MAX = 10_000;
 export const BODY_BYTES_MAX = 8 * 1024 * 1024;
 
@@ -45,7 +46,7 @@ const epoch = z.number().int().nonnegative();
 const spoolId = z.string().refine(isSpoolId, 'not a spool id');
 const ids = z.array(spoolId).max(IDS_MAX);
 
-/** Recipients of the mail that need nothing more, and names of queued copies that have left (progress.ts). */
+/** The message's finished recipients, and the ids of its queue entries that have left (progress.ts). */
 export const progressSchema = z.strictObject({
   spoolId,
   recipients: z.array(z.string()),
@@ -65,12 +66,12 @@ export const takeSchema = z.strictObject({ epoch, ids });
 
 export const heldAnswerSchema = z.object({ ids: z.array(spoolId) });
 export const notClaimedAnswerSchema = z.object({ promised: z.boolean() });
-/** Mails that are `node`'s now. */
+/** Messages that now belong to `node`. */
 export const grantedSchema = z.object({ node, ids: z.array(spoolId) });
 export type Granted = z.infer<typeof grantedSchema>;
 /**
- * `claimants` had the spool before the answering one and may have adopted more. `granted` are those of `ids` that went to
- * other holders; older gateways do not name them.
+ * `claimants` had the spool before the responding gateway and may have adopted more. `granted` lists those of `ids`
+ * that went to other holders; older gateways omit it.
  */
 export const adoptedAnswerSchema = z.object({
   ids: z.array(spoolId),

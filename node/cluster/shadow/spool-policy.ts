@@ -1,35 +1,35 @@
 /**
- * How mails are accepted in a cluster, as `peer` tells the processes without a way to it: a small file.
+ * The file in which `peer` publishes how messages are accepted in a cluster, for processes that cannot call it.
  *
- * Without the file the gateway is on its own: nothing is copied, mails are named by the setting `node` and epoch 1.
- * Looked at again at most every CHECK_MS. A file that cannot be read is no answer: the last one stands. After a power cut
- * it can be empty; then nothing is accepted until `peer` has told anew.
+ * Without the file the gateway is standalone: nothing is copied, and messages are named after the `node` setting and
+ * epoch 1. The file is reread at most every CHECK_MS. If it is unreadable, the last policy stays in force. After a
+ * power failure it can be empty, and nothing is then accepted until `peer` has rewritten it.
  */
 
 import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
 
-const CHECK_MS = 250; // A mail named by an epoch that is over is still found: names are unique, epochs only sort them.
+const CHECK_MS = 250; // A message named with an outdated epoch is still found, since ids are unique and epochs only order them.
 
 const policySchema = z.object({
   v: z.literal(1),
-  /** Node id and epoch that new mails are named by. */
+  /** The node id and epoch used in the ids of new messages. */
   node: z.string(),
   epoch: z.number().int().nonnegative(),
-  /** Whether 250 waits for a second copy (`require`), tries for one (`prefer`), or asks for none. */
+  /** Whether the 250 reply needs a second copy (`require`), tries for one (`prefer`), or does without. */
   shadow: z.enum(['require', 'prefer', 'off']),
-  /** False while the gateway leaves the cluster, and after it was removed. */
+  /** False while the gateway is leaving the cluster, and after it was removed. */
   accepting: z.boolean(),
 });
 
 export type SpoolPolicy = z.infer<typeof policySchema>;
 
-/** There is a cluster, and no more is known. */
+/** The safe default when the file exists but has never been readable. */
 const UNKNOWN: SpoolPolicy = { v: 1, node: '', epoch: 0, shadow: 'require', accepting: false };
 
 export interface SpoolPolicySource {
-  /** null: not in a cluster. */
+  /** Null outside a cluster. */
   current(): SpoolPolicy | null;
 }
 
@@ -68,7 +68,7 @@ export function spoolPolicyFrom(path: string, onError: (error: Error) => void): 
   };
 }
 
-/** `null` takes the file away: the gateway is on its own again. */
+/** A null policy deletes the file, which makes the gateway standalone again. */
 export function writeSpoolPolicy(path: string, policy: SpoolPolicy | null): void {
   if (policy === null) {
     rmSync(path, { force: true });

@@ -1,8 +1,9 @@
 /**
- * The replicated spool within the process `peer`: copies of accepted mails on other gateways, and theirs here.
+ * Starts the replicated spool in the `peer` process: copies of our accepted messages on other gateways, and of theirs
+ * here.
  *
- * What it tells: `spool/shadow.json` to `receive` and `protect`, `spool/fence.json` to `send`, counts to who asks. What it
- * is told: news over two sockets (progress-server.ts), requests of other gateways by its routes.
+ * It publishes `spool/shadow.json` for `receive` and `protect`, `spool/fence.json` for `send`, and the counts. It
+ * receives local notifications on two sockets (progress-server.ts) and requests from other gateways on its routes.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -118,7 +119,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     await ownSpool.tick();
     if (view !== null) drainTrigger.look(view);
     await drain.tick().catch((error: Error) => {
-      log.error({ error: error.message }, 'mails were not handed over');
+      log.error({ error: error.message }, 'messages were not handed over');
     });
     lost.look(view);
     reach.look();
@@ -129,7 +130,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     publishCounts();
   };
   const stopTicks = poll(TICK_MS, tick, (error) =>
-    log.error({ error: error.message }, 'copies of mails were not looked after'),
+    log.error({ error: error.message }, 'maintenance of message copies failed'),
   );
 
   return {

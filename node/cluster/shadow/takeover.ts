@@ -1,12 +1,10 @@
 /**
- * Takes over the mails of gateways that are gone: claims their spool in the engine, then has the
- * copies adopted that are held here.
+ * Takes over the messages of failed gateways: claims their spool in etcd, then adopts the copies held here.
  *
- * A claim is a compare-and-set of the spool's epoch while the owner's lease is absent, never while a promise to the owner
- * stands (promises.ts). Whoever has the claim is the one authority on the owner's mails until the owner is back: it
- * adopts its own copies and grants other holders theirs, so that the owner has to ask nobody else. A claimant that dies
- * in its turn is followed by another claim.
- * An owner that is back decides about copies that nobody adopted: they are void.
+ * A claim is a compare-and-set of the spool's epoch while the owner has no lease, and is never made while a promise to
+ * the owner is in force (promises.ts). The claimant alone decides about the owner's messages until the owner returns.
+ * It adopts its own copies and grants other holders theirs, so the owner has to query nobody else. If the claimant
+ * fails too, another gateway claims the spool. When the owner returns, copies that nobody adopted become void.
  */
 
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -24,11 +22,11 @@ export interface TakeoverPorts {
   readonly store: Pick<CopyStore, 'owners' | 'epochsOf'>;
   readonly promises: Promises;
   /**
-   * Brings copies below the stand's epoch into the own line, as far as they are this gateway's. Rejects when it could
-   * not; asked again then.
+   * Adopts the copies from an epoch before the state's, as far as this gateway is entitled to them. If it rejects, it
+   * is retried.
    */
   readonly adopt: (owner: string, epoch: number, state: SpoolState) => Promise<void>;
-  /** The own claim, which is tried next, follows that of a gateway that died in its turn; durable when it resolves. */
+  /** Records that the claim we are about to make follows that of a gateway that failed too. Durable once resolved. */
   readonly onFollowed: (owner: string, epoch: number, before: string) => Promise<void>;
   readonly log: Log;
 }
@@ -36,7 +34,7 @@ export interface TakeoverPorts {
 export class Takeover {
   readonly #ports: TakeoverPorts;
   readonly #busy = new Map<string, 'claiming' | 'adopting'>();
-  /** What stands after own claims, until the view says it too. */
+  /** The results of our own claims, until the view reflects them. */
   readonly #claimed = new Map<string, SpoolState>();
   #view: ClusterView | null = null;
 
@@ -44,7 +42,7 @@ export class Takeover {
     this.#ports = ports;
   }
 
-  /** The newest that is known of a gateway's spool; null when nothing is. */
+  /** The newest known state of a gateway's spool; null if unknown. */
   standOf(owner: string): SpoolState | null {
     const member = this.#gateway(owner);
     const published = member ? { epoch: member.spoolEpoch, owner: member.spoolOwner } : null;
@@ -53,19 +51,19 @@ export class Takeover {
     return published.epoch >= claimed.epoch ? published : claimed;
   }
 
-  /** What refuses a request of a spool's owner under `epoch`: another stand; null when it is the owner's. */
+  /** The state that invalidates an owner's request under `epoch`; null if the request is valid. */
   refusalOf(owner: string, epoch: number): SpoolState | null {
     const state = this.standOf(owner);
     if (state === null) return null;
     return state.epoch > epoch || (state.epoch === epoch && state.owner !== owner) ? state : null;
   }
 
-  /** May not be promised to leave it alone: it is being taken over now. */
+  /** True while the spool is being claimed, when no promise may be given to its owner. */
   isClaiming(owner: string): boolean {
     return this.#busy.get(owner) === 'claiming';
   }
 
-  /** Looks at every owner whose copies are here. */
+  /** Checks every owner that has copies here. */
   async look(view: ClusterView | null): Promise<void> {
     this.#view = view ?? this.#view;
     await Promise.all(this.#ports.store.owners().map((owner) => this.#lookAt(owner)));
@@ -78,7 +76,7 @@ export class Takeover {
     try {
       await this.#claim(owner);
       const state = this.standOf(owner);
-      // Who has promised leaves also to others what they have claimed: the owner may be delivering it.
+      // A promise also rules out adopting under another gateway's claim, since the owner may still be delivering.
       if (state === null || (state.owner !== owner && !this.#ports.promises.mayClaim(owner))) return;
       this.#busy.set(owner, 'adopting');
       for (const { epoch } of epochs) {
@@ -91,7 +89,10 @@ export class Takeover {
     }
   }
 
-  /** For an owner that waits for the word of this gateway, which is gone: true when its spool is with another one. */
+  /**
+   * Claims the spool of a failed gateway whose response our returning spool is waiting for. Returns true once another
+   * gateway has it.
+   */
   async takeOver(node: string): Promise<boolean> {
     if (!this.#busy.has(node)) {
       try {
@@ -104,7 +105,7 @@ export class Takeover {
     return state !== null && state.owner !== node;
   }
 
-  /** Also one that was removed: what it had accepted is still to be delivered. */
+  /** Includes removed gateways, whose accepted messages must still be delivered. */
   #gateway(node: string): ClusterView['former'][number] | undefined {
     const { members = [], former = [] } = this.#view ?? {};
     return [...members, ...former].find((one) => one.node === node);
@@ -121,7 +122,7 @@ export class Takeover {
     const mayBeClaimed = this.#isGone(owner) && this.#isGone(state.owner);
     if (!mayBeClaimed || !this.#ports.promises.mayClaim(owner)) return;
     this.#busy.set(owner, 'claiming');
-    // Noted first: the engine forgets who had it, and its answer may be lost.
+    // Record it first, because etcd forgets the previous claimant and its response may be lost.
     if (state.owner !== owner) await this.#ports.onFollowed(owner, state.epoch + 1, state.owner);
     const stands = await this.#ports.cluster.claimSpool(owner, state.epoch);
     if (stands.epoch <= state.epoch) return;

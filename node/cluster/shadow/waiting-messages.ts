@@ -1,9 +1,10 @@
 /**
- * Whom each quarantined or deferred message still waits for, read from the disk. Unlike the registry, this survives restarts
- * and takeovers, and it reflects what operators have deleted.
+ * Reads from disk which recipients of each quarantined or deferred message are still pending. Unlike the registry, this
+ * survives restarts and takeovers, and reflects what operators have deleted.
  *
- * A missing address would be a lost delivery after a takeover. So a message is left out when any part of it is in the
- * pipeline, has not been tried yet, or is a report or notice, and the folders are read in the order in which parts move.
+ * A missing address would mean a lost delivery after a takeover. A message is therefore omitted if any part of it is in
+ * the pipeline, has not been tried yet, or is a report or notice, and the directories are read in the order in which
+ * parts move.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';

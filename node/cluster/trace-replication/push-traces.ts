@@ -1,9 +1,9 @@
 /**
- * Brings the lines of this gateway's trace journals to another gateway, so that they can be read when this one is lost.
+ * Replicates this gateway's trace journals to another gateway, so that they can still be read if this one is lost.
  *
- * The gateway that is asked first for copies of mails (holder-choice.ts) gets them, every PUSH_MS, a piece at a time. It
- * says how far its copy is complete, also after a time without each other or a restart; another one that takes its place
- * gets everything that is kept here. What cannot be brought now is brought later: it lies in the journals.
+ * The preferred holder of message copies (holder-choice.ts) receives new lines in chunks every PUSH_MS. It reports how
+ * far its copy is complete, so replication resumes after an outage or a restart. A new holder receives everything that
+ * is retained here. Lines that cannot be sent now stay in the journals and are sent later.
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -13,11 +13,11 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 
-const PUSH_MS = 1000; // What a lost gateway's copy lacks.
-const PIECE_MS = 10_000; // A megabyte over a slow line.
+const PUSH_MS = 1000; // Bounds what the copy lacks if this gateway is lost.
+const PIECE_MS = 10_000; // Allows for a megabyte over a slow link.
 
 export interface PushTracesPorts {
-  /** Folder of the journals. */
+  /** The directory of the journals. */
   readonly folder: string;
   readonly client: Pick<PeerClient, 'request'>;
   readonly view: () => ClusterView | null;
@@ -25,12 +25,12 @@ export interface PushTracesPorts {
 }
 
 export interface PushTraces {
-  /** Brings what is new. Never rejects. */
+  /** Sends the new lines. Never rejects. */
   push(): Promise<void>;
   stop(): Promise<void>;
 }
 
-/** What the holder has: up to here; null: nothing yet; undefined: it was not asked yet. */
+/** How far the holder's copy reaches: null if it has nothing, undefined if it has not been queried yet. */
 type Place = TailCheckpoint | null | undefined;
 
 export function pushTraces(ports: PushTracesPorts): PushTraces {
@@ -56,7 +56,7 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
     });
     if (status === 204) return at;
     if (status === 409) return read((JSON.parse(body.toString('utf8')) as { at: string | null }).at);
-    throw new Error(`traces are not taken: status ${status}`);
+    throw new Error(`traces were rejected: status ${status}`);
   }
 
   async function bring(holder: string, journal: JournalName): Promise<void> {
@@ -73,7 +73,7 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
       const before = places.get(key);
       const after = await put(holder, journal, { from: before, at: checkpoint, lines });
       places.set(key, after);
-      // It has lost or gained something in between: looked at anew.
+      // The holder's position has changed unexpectedly, so start again from there.
       if (after !== checkpoint) return;
     }
   }

@@ -1,11 +1,11 @@
 /**
- * Copies of other gateways' trace journals on this one: `trace-copies/<node>/<journal>.jsonl`, of the same shape and bounded
- * as the journals themselves are. `PUT trace/<node>/<journal>?from=&at=` brings the next lines.
+ * Stores copies of other gateways' trace journals in `trace-copies/<node>/<journal>.jsonl`, with the same format and
+ * size limits as the originals. `PUT trace/<node>/<journal>?from=&at=` appends lines.
  *
- * `from` is the place in the owner's journal up to which the copy must be complete, `at` the place behind the new lines
- * (`<inode>.<offset>`, words for the owner alone). 204: they are here. 409 `{at}`: the copy is complete up to there (null:
- * nothing is known), the owner goes on from it. A crash can repeat lines, which does no harm to who reads them.
- * A copy of a gateway that is gone is removed when its last line is older than what is kept of a trace.
+ * `from` is the position in the owner's journal that the copy must have reached, and `at` is the position after the new
+ * lines (`<inode>.<offset>`, opaque to the holder). The response is 204 once they are stored, or 409 with `{at}`, the
+ * position from which the owner should continue (null if unknown). A crash can duplicate lines, which readers tolerate.
+ * The copy of a departed gateway is removed when its last line is older than the trace retention period.
  */
 
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -22,14 +22,14 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { type RotatedFile, rotatedFile } from '#node/platform/files/rotated-file.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 
-const PIECE_BYTES_MAX = 8 * 1024 * 1024; // A piece of a megabyte, and a line of a mail to thousands.
+const PIECE_BYTES_MAX = 8 * 1024 * 1024; // Fits a 1 MB chunk plus the line for a message with thousands of recipients.
 const KEPT_MS = KEPT_DAYS_MAX * 86_400_000;
 const PRUNE_EVERY_MS = 3_600_000;
 const PLACE = /^\d{1,20}\.\d{1,16}$/;
 
 interface OneCopy {
   readonly file: RotatedFile;
-  /** null: nothing is known. */
+  /** Null if unknown. */
   at: string | null;
 }
 
@@ -97,7 +97,7 @@ function placeIn(path: string): string | null {
     const text = readFileSync(path, 'utf8');
     return PLACE.test(text) ? text : null;
   } catch {
-    return null; // The first time.
+    return null; // There is no file before the first chunk.
   }
 }
 

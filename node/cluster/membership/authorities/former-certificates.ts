@@ -1,7 +1,7 @@
 /**
- * What this gateway was certified by the CAs of gateways that are retired: `cluster/former/<CA>.crt`. It is shown to who
- * trusts nothing newer, so that one that was removed while it was away learns from us, and from nobody else, that it
- * was. Nobody is let in by it: what a retired CA has issued to a client counts nowhere.
+ * This gateway's certificates from retired gateway CAs: `cluster/former/<CA>.crt`. They are presented to peers that
+ * trust nothing newer, so that a gateway removed while offline can learn of its removal from an authenticated source.
+ * They grant no access: client certificates from a retired CA are never accepted.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -18,7 +18,7 @@ const END = '.crt';
 
 const folderOf = (cluster: string): string => join(cluster, 'former');
 
-/** Before another one takes its place: keeps the certificate of this gateway when its CA is not `issuer`. */
+/** Call before replacing this gateway's certificate. Saves it if its CA is not `issuer`. */
 export function keepFormer(cluster: string, issuer: X509Certificate): void {
   const pem = readTextIfExists(certificateFile(cluster, 'gateway'));
   const trusted = readTextIfExists(authorityFile(cluster, 'gateway')) ?? '';
@@ -28,7 +28,7 @@ export function keepFormer(cluster: string, issuer: X509Certificate): void {
   writeDurable(join(folderOf(cluster), `${nameOfAuthority(former)}${END}`), pem + former.toString());
 }
 
-/** By the server name that asks for it: certificate and its CA, PEM. */
+/** The certificate and its CA in PEM, keyed by the TLS server name that selects them. */
 export function formerCertificates({ cluster }: Pick<Layout, 'cluster'>): ReadonlyMap<string, string> {
   const folder = folderOf(cluster);
   const trusted = authoritiesIn(readTextIfExists(authorityFile(cluster, 'gateway')) ?? '').map(

@@ -1,7 +1,4 @@
-/**
- * Issues what a member of the cluster needs: certificates for other gateways and for the engine, signed by the cluster's
- * own authorities inside the `keys` process.
- */
+/** Issues a member's certificates for gateway and etcd connections. The cluster's internal CAs sign them in the `keys` process. */
 import { administratorOf } from '#consensus/etcd/gateway-access.ts';
 import type { NodeAuthorities, NodeAuthority } from '#domain/cluster/authority-renewal.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -20,8 +17,8 @@ import {
 } from '#node/formats/crypto/x509/issue-node-certificate.ts';
 import type { KeysPort, NodeAuthorityName } from '#node/pki/keys/port.ts';
 
-const AUTHORITY_DAYS = 3652; // Ten years; renewed with a generation or by command.
-const CERTIFICATE_DAYS = 730; // Renewed by the gateway itself two months before.
+const AUTHORITY_DAYS = 3652; // Ten years. Renewed with a new generation or on command.
+const CERTIFICATE_DAYS = 730; // The gateway renews them itself two months before they expire.
 
 export type AuthorityKeys = Pick<KeysPort, 'nodeAuthorityKey' | 'signAsNodeAuthority'>;
 
@@ -58,7 +55,7 @@ export async function makeAuthorities(
   };
 }
 
-/** Who signs it, by what name the engine knows its holder, and what it is good for. */
+/** For each certificate: its CA, the name by which etcd identifies its holder, and its key usages. */
 const PROFILES: Readonly<
   Record<
     NodeCertificate,
@@ -70,7 +67,7 @@ const PROFILES: Readonly<
   >
 > = {
   gateway: { authority: 'gateway', commonName: () => null, usages: ['server', 'client'] },
-  // The engine's server connects to itself with its own certificate, too.
+  // The etcd server also uses its certificate as a client, to connect to itself.
   'etcd-server': { authority: 'client', commonName: () => null, usages: ['server', 'client'] },
   'etcd-peer': { authority: 'peer', commonName: () => null, usages: ['server', 'client'] },
   'etcd-client': { authority: 'client', commonName: (node) => node, usages: ['client'] },
@@ -79,7 +76,7 @@ const PROFILES: Readonly<
 
 export const authorityOf = (name: NodeCertificate): NodeAuthorityName => PROFILES[name].authority;
 
-/** A certificate for each public key given. */
+/** Issues one certificate for each public key given. */
 export async function issueCertificates(
   keys: AuthorityKeys,
   authorities: NodeAuthorities,

@@ -1,8 +1,7 @@
 /**
- * The certificates of this gateway in `cluster/`, PEM: for other gateways (`gateway`), and for the engine as server
- * (`etcd-server`), among its members (`etcd-peer`), as client (`etcd-client`) and, on voters, as its administrator
- * (`etcd-root`). Beside them the CAs that are trusted, of each of three kinds one, or two while they are renewed; never a
- * private key of a CA.
+ * This gateway's PEM certificates in `cluster/`: `gateway` for connections between gateways, and `etcd-server`,
+ * `etcd-peer`, `etcd-client` and (on voters) the administrator's `etcd-root` for etcd. The directory also holds the
+ * trusted CA of each of the three kinds, or two during a renewal. It never holds a CA's private key.
  */
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
@@ -29,7 +28,7 @@ export const authorityFile = (folder: string, name: NodeAuthorityName): string =
 
 export const pemOf = (der: Uint8Array): string => new X509Certificate(Buffer.from(der)).toString();
 
-/** The public keys for these certificates; private ones are made where there are none yet. */
+/** Returns the public keys for these certificates, generating any missing private keys. */
 export function ensureNodeKeys(folder: string, names: readonly NodeCertificate[]): ByCertificate {
   const keys: ByCertificate = {};
   for (const name of names) {
@@ -52,7 +51,7 @@ export function writeCertificates(folder: string, certificates: ByCertificate): 
   }
 }
 
-/** `also`: trusted beside those whose certificates are issued. True when there was another one before. */
+/** `also` lists CAs to trust in addition to the issuing ones. Returns true if a file changed. */
 export function writeAuthorities(
   folder: string,
   authorities: NodeAuthorities,
@@ -70,7 +69,7 @@ export function writeAuthorities(
   return changed;
 }
 
-/** When the first of them ends, milliseconds; null when one is missing. */
+/** The earliest expiry time of the certificates; null if one is missing. */
 export function certificatesExpireAtMs(folder: string, names: readonly NodeCertificate[]): number | null {
   const ends = names.map((name) => {
     const pem = readTextIfExists(certificateFile(folder, name));
@@ -79,7 +78,10 @@ export function certificatesExpireAtMs(folder: string, names: readonly NodeCerti
   return ends.some((end) => end === null) ? null : Math.min(...(ends as number[]));
 }
 
-/** For the connections between gateways, the CA in the chain, by which a joiner knows us. Throws when a file is missing. */
+/**
+ * TLS material for connections between gateways. The chain includes the CA, by which a joining gateway recognises us.
+ * Throws if a file is missing.
+ */
 export function gatewayTls({ cluster }: Pick<Layout, 'cluster'>): PeerTls {
   const ca = needed(authorityFile(cluster, 'gateway'));
   const own = needed(certificateFile(cluster, 'gateway'));
@@ -91,7 +93,7 @@ export function gatewayTls({ cluster }: Pick<Layout, 'cluster'>): PeerTls {
   };
 }
 
-/** For a connection to the engine, as this gateway or as its administrator. */
+/** TLS material for connecting to etcd, as this gateway or as its administrator. */
 export function etcdTls({ cluster }: Pick<Layout, 'cluster'>, as: 'etcd-client' | 'etcd-root'): PeerTls {
   return {
     cert: needed(certificateFile(cluster, as)),

@@ -1,6 +1,6 @@
 /**
- * Keeps this gateway's certificates as its role and addresses ask for them: issued by its own `keys` process, since
- * every gateway has the cluster key; anew two months before the first of them ends, or when the CAs have changed.
+ * Keeps this gateway's certificates in line with its role and addresses. Its own `keys` process issues them, since
+ * every gateway has the cluster key. They are renewed two months before the first expires, or when the CAs change.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -30,7 +30,7 @@ export interface CertificatePorts {
   readonly keys: AuthorityKeys;
 }
 
-/** True when others were written, or other CAs are trusted. */
+/** Returns true if the certificates or the trusted CAs changed. */
 export async function renewOwnCertificates(
   { layout, keys }: CertificatePorts,
   { authorities, renewal }: RenewalState,
@@ -50,7 +50,7 @@ export async function renewOwnCertificates(
   return true;
 }
 
-/** Of an older generation they may still last: the engine of this one does not know them. */
+/** Certificates from an older generation may not have expired, but the current etcd does not trust them. */
 function areIssuedBy(
   folder: string,
   names: readonly NodeCertificate[],

@@ -1,4 +1,4 @@
-/** Ways to the engine of the cluster: as this gateway, and on voters as its administrator. */
+/** Creates clients for the cluster's etcd, as this gateway or (on voters) as its administrator. */
 
 import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
@@ -13,7 +13,7 @@ import { endpointOf } from './local-etcd.ts';
 
 export const etcdPrefix = (clusterId: string): string => `/sealgate/${clusterId}/`;
 
-/** `host:port` of the members, this gateway's own first. */
+/** `host:port` of the voting members, the local one first. */
 export function etcdEndpoints({ members, node }: Pick<ClusterFile, 'members' | 'node'>): string[] {
   const voting = members.filter(votes);
   const own = voting.filter((member) => member.node === node);
@@ -38,7 +38,7 @@ export function quorumAccess(
   });
 }
 
-/** As this gateway, wherever the log of its cluster is ordered. Throws ClusterError when the settings do not fit. */
+/** Connects as this gateway to the managed or external etcd. Throws ClusterError if the settings do not match. */
 export function memberQuorum(
   { settings, layout }: { readonly settings: Settings; readonly layout: Layout },
   file: Pick<ClusterFile, 'clusterId' | 'generation' | 'engine'>,

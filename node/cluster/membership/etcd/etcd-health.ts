@@ -1,12 +1,12 @@
 /**
- * Whether the own etcd stays up after its starts, why not, and when its data are to be given up: several ends in a row that
- * say they cannot be used, as of a folder that was copied, restored or torn.
+ * Tracks whether the local etcd stays up, and why not. Its data is abandoned after several consecutive exits that
+ * report it unusable, as happens with a copied, restored or torn data directory.
  */
 import type { Log } from '#node/platform/runtime/log.ts';
 import { brokenData, lastLogLines } from './etcd-process.ts';
 
-const STAYS_MS = 10_000; // One that panics over its data does so within moments of its start.
-const BROKEN_ENDS = 2; // What was torn once may be mended by etcd's own start.
+const STAYS_MS = 10_000; // An etcd that panics on its data does so right after starting.
+const BROKEN_ENDS = 2; // etcd may repair a torn write itself on the next start.
 
 export class EtcdHealth {
   readonly #log: Log;
@@ -19,7 +19,7 @@ export class EtcdHealth {
     this.#log = log;
   }
 
-  /** Why it does not stay up; empty: it does, or none runs here. */
+  /** Why etcd keeps exiting; empty if it is stable or none runs here. */
   get fault(): string {
     return this.#fault;
   }
@@ -29,7 +29,7 @@ export class EtcdHealth {
     this.#startedMs = performance.now();
   }
 
-  /** Seen running. */
+  /** Call when etcd is seen running. */
   runs(): void {
     if (this.#fault === '' || performance.now() - this.#startedMs < STAYS_MS) return;
     this.#fault = '';
@@ -37,7 +37,7 @@ export class EtcdHealth {
     this.#log.info('etcd stays up again');
   }
 
-  /** Seen not running: what is in its way stands in what it wrote last. Nothing is known of one that never was started. */
+  /** Call when etcd is seen not running. Takes the cause from its log, unless it was never started. */
   ended(folder: string): void {
     const broken = this.#wasStarted ? brokenData(folder) : null;
     this.#brokenEnds = broken === null ? 0 : this.#brokenEnds + 1;
@@ -46,12 +46,12 @@ export class EtcdHealth {
     this.#fault = words;
   }
 
-  /** Its data are of no use to it. */
+  /** Whether etcd's data is unusable. */
   get isBroken(): boolean {
     return this.#brokenEnds >= BROKEN_ENDS;
   }
 
-  /** They were given up. */
+  /** Call after the data has been abandoned. */
   rebuilt(): void {
     this.#brokenEnds = 0;
   }

@@ -1,8 +1,8 @@
 /**
- * Brings the members of the engine to those that the log says vote: learners are promoted, a witness is added, who votes
- * no more is removed. Each voter does it; all steps may be done again, and by several at once.
+ * Reconciles etcd's membership with the voters in the event log: promotes learners, adds a witness and removes former
+ * voters. Every voter runs it. All steps are idempotent and safe to run concurrently.
  *
- * A learner that has made no way for five minutes is taken out, so that another one can come.
+ * A learner that has not caught up after five minutes is removed, so that another can join.
  */
 
 import { EtcdRefusal } from '#consensus/etcd/call-failure.ts';
@@ -16,11 +16,11 @@ import { votes } from '#domain/cluster/gateway-role.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { endpointOf } from './local-etcd.ts';
 
-const STALLED_MS = 300_000; // As k3s does; a log tail of a quarter of the quota is copied in less.
+const STALLED_MS = 300_000; // The same as in k3s. A log tail of a quarter of the quota takes less time to copy.
 
 export interface EtcdMembersPorts {
   readonly log: Log;
-  /** Ends the lease of a gateway that is no member any more: it may go on to keep it alive. */
+  /** Revokes the lease of a removed gateway, which might otherwise keep renewing it. */
   endLease(node: string): Promise<void>;
 }
 
@@ -33,7 +33,7 @@ export class EtcdMembers {
   readonly #ports: EtcdMembersPorts;
   readonly #dismissed = new Set<string>();
   readonly #administrators = new Set<string>();
-  /** By peer address: since when it is a learner here. */
+  /** When each learner was first seen here, by peer address. */
   readonly #learners = new Map<string, number>();
   #step = '';
 
@@ -41,7 +41,7 @@ export class EtcdMembers {
     this.#ports = ports;
   }
 
-  /** What is under way, one sentence; empty when nothing is. */
+  /** A sentence describing the step in progress; empty if there is none. */
   get step(): string {
     return this.#step;
   }
@@ -51,13 +51,14 @@ export class EtcdMembers {
     const peers = new Set(wanted.members.filter(votes).map(({ etcdPeer }) => etcdPeer));
     const members = await administration.members();
     const learner = members.find((member) => member.learner);
-    this.#step = learner ? 'a new voter copies the state of the engine' : '';
+    this.#step = learner ? 'a new voter is copying the etcd data' : '';
     if (learner) await this.#promote(administration, learner);
     else await addWitness(administration, wanted.members, members);
     const voting = members.filter((member) => !member.learner);
     const complete = [...peers].every((peer) => voting.some(({ peerUrls }) => peerUrls.includes(peer)));
     const surplus = firstSurplus(members, peers, wanted.members);
-    // Add, then remove: never fewer voters than the log wants. But a dead one is no voter, and etcd adds nobody beside it.
+    // Add before removing, so that there are never too few voters. A dead member is the exception: it does not vote,
+    // and etcd adds nobody while it is listed.
     if (surplus && (complete || (await isDead(administration, surplus, wanted.members)))) {
       await administration.remove(surplus.id);
       this.#ports.log.info({ member: surplus.name }, 'removed from the voters');
@@ -70,7 +71,7 @@ export class EtcdMembers {
     }
   }
 
-  /** A new voter cannot make itself one. */
+  /** A new voter cannot make itself an administrator. */
   async #admitAdministrators(
     administration: EtcdAdministration,
     members: readonly ClusterMemberState[],
@@ -93,17 +94,20 @@ export class EtcdMembers {
       this.#ports.log.info({ member: name }, 'a new voter');
     } catch (error) {
       if (!(error instanceof EtcdRefusal) && !(error instanceof QuorumError)) throw error;
-      this.#step = `a new voter copies the state of the engine (${error.message})`;
+      this.#step = `a new voter is copying the etcd data (${error.message})`;
       this.#ports.log.debug({ member: name, problem: error.message }, 'not promoted yet');
       if (performance.now() - sinceMs < STALLED_MS) return;
       await administration.remove(id);
       this.#learners.delete(key);
-      this.#ports.log.warn({ member: name }, 'a new voter made no way and was taken out; it may try again');
+      this.#ports.log.warn(
+        { member: name },
+        'a new voter did not catch up and was removed; it may try again',
+      );
     }
   }
 }
 
-/** Who is no member at all goes before who is there and votes no more: the dead are not needed for the next removal. */
+/** Picks removed members before demoted ones, since the removed may be dead and cannot help the quorum for the next removal. */
 function firstSurplus(
   members: readonly Member[],
   voting: ReadonlySet<string>,
@@ -115,7 +119,7 @@ function firstSurplus(
   return surplus.find((member) => !isKnown(member)) ?? surplus[0] ?? null;
 }
 
-/** No member of the log any more, and silent: every vote counts as before without it. */
+/** True if the member is no longer in the log and does not respond, so removing it loses no vote. */
 async function isDead(
   administration: EtcdAdministration,
   { peerUrls, clientUrls, learner }: Member,
@@ -130,7 +134,7 @@ async function isDead(
   );
 }
 
-/** As a start line names them: by their ids in the log; the engine knows no name of one that has not started yet. */
+/** The members as the etcd command line needs them, named by node id. etcd has no name for a member that has not started yet. */
 export function namedMembers(
   members: readonly Member[],
   known: readonly Pick<ClusterMemberState, 'node' | 'etcdPeer'>[],
@@ -141,7 +145,7 @@ export function namedMembers(
   });
 }
 
-/** A witness has nobody on its machine who could add it; it starts when it sees itself in the list. */
+/** A witness cannot add itself. It starts once it finds itself in the member list. */
 async function addWitness(
   administration: EtcdAdministration,
   wanted: readonly ClusterMemberState[],
@@ -150,7 +154,7 @@ async function addWitness(
   const isKnown = ({ etcdPeer }: ClusterMemberState): boolean =>
     known.some(({ peerUrls }) => peerUrls.includes(etcdPeer));
   const waiting = wanted.find((member) => member.role === 'witness' && !isKnown(member));
-  // After the gateways: of one voter and a witness either death would stop changes.
+  // Add it after the gateways, because with one voter and a witness the loss of either would block changes.
   const ready = wanted.filter(({ role }) => role === 'voter').every(isKnown);
   if (waiting && ready) await administration.addLearner(waiting.etcdPeer);
 }

@@ -1,10 +1,10 @@
 /**
- * An etcd member as a process of its own: started detached, found again by the next gateway, ended only on request. A
- * gateway that ends or is killed takes nothing with it.
+ * Runs an etcd member as a detached process. It survives an exit or kill of the gateway, is adopted after a restart,
+ * and is stopped only on request.
  *
- * In the folder given: `etcd.pid` (process id and the kernel's start time, so that a reused id is nobody) and
- * `etcd.log`, what etcd writes to stderr. In the Debian package it is a service of its own. Another unit of systemd must let it live
- * (`KillMode=process`).
+ * The given directory holds `etcd.pid` (the process id and the kernel's start time, which guards against pid reuse) and
+ * `etcd.log` (etcd's stderr). In the Debian package etcd is a separate service. Any other systemd unit must set
+ * `KillMode=process` to let it survive.
  */
 
 import { spawn } from 'node:child_process';
@@ -27,31 +27,33 @@ import { connectToUnit, isPackaged, writeUnitVariables } from '#node/platform/ru
 const UNIT_START_MS = 20_000;
 const PID_FILE = 'etcd.pid';
 const LOG_FILE = 'etcd.log';
-const LOG_BYTES_MAX = 16 * 1024 * 1024; // Moved aside at the next start; about a year of an undisturbed member.
+const LOG_BYTES_MAX = 16 * 1024 * 1024; // A larger log is rotated at the next start. This is about a year of output from a healthy member.
 const ASK_EVERY_MS = 50;
-const END_CHARS_MAX = 256 * 1024; // A panic writes the stacks of some hundred routines.
+const END_CHARS_MAX = 256 * 1024; // A panic writes the stacks of several hundred goroutines.
 const DATA_WORDS =
   /is out of range|corrupt|crc mismatch|checksum|unexpected EOF|invalid database|file size too small|failed to (?:read|open|recover|load)\b.*\b(?:wal|snap|db|database|backend)/i;
-const WORDS_MAX = 300; // Characters; one line of a status.
+const WORDS_MAX = 300; // One line of status output.
 
 export interface EtcdProcess {
   readonly pid: number;
-  /** True when it ran already. */
+  /** True if it was already running. */
   readonly adopted: boolean;
 }
 
 export interface EtcdCommand {
-  /** Path of the program. */
   readonly binary: string;
   readonly line: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
-  /** Holds pid file and log; created 0700. */
+  /** Holds the pid file and the log. Created with mode 0700. */
   readonly folder: string;
-  /** It outlives this process also where that is a service, whose children end with it. One at a time. */
+  /**
+   * It must outlive this process even if that is a service whose children are killed with it. Only one such etcd can
+   * run at a time.
+   */
   readonly lasts?: boolean;
 }
 
-/** The member that runs for this folder, or a new one. Throws when the program cannot be started at all. */
+/** Adopts the member running for this directory, or starts one. Throws if the program cannot be started. */
 export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
   const running = runningEtcd(command.folder);
   if (running !== null) return { pid: running, adopted: true };
@@ -75,7 +77,7 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
     try {
       writeWhole(join(folder, PID_FILE), `${pid} ${startTimeOf(pid) ?? ''}\n`);
     } catch (error) {
-      child.kill('SIGKILL'); // The disk is full: nobody would find it again, and it would keep the ports.
+      child.kill('SIGKILL'); // Without a pid file (the disk is full) it could not be found again and would keep the ports.
       throw error;
     }
     return { pid, adopted: false };
@@ -84,7 +86,7 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
   }
 }
 
-/** The shell becomes etcd, so it knows the id beforehand; it adds the start time as `startTimeOf` reads it. */
+/** The shell execs etcd, so it knows the pid in advance. It adds the start time in the form that `startTimeOf` reads. */
 const AS_UNIT = `cd "$0" && echo "$$ $(cut -d ' ' -f 22 /proc/$$/stat)" >${PID_FILE}.tmp && mv ${PID_FILE}.tmp ${PID_FILE} && exec "$@" >>${LOG_FILE} 2>&1 3<&-`;
 
 async function startUnit({ folder, binary, line, environment }: EtcdCommand): Promise<number> {
@@ -100,7 +102,8 @@ async function startUnit({ folder, binary, line, environment }: EtcdCommand): Pr
   ]);
   rmSync(join(folder, PID_FILE), { force: true });
   for (const endMs = performance.now() + UNIT_START_MS; performance.now() < endMs; ) {
-    // Nobody takes the connection: when etcd has ended, systemd drops it. So it does while the one before is still ending.
+    // The connection only activates the unit and is never accepted. systemd drops it when etcd exits, including while
+    // the previous one is still exiting, so keep retrying.
     const call = connectToUnit('etcd').on('error', () => {});
     await pause(ASK_EVERY_MS);
     call.destroy();
@@ -110,32 +113,32 @@ async function startUnit({ folder, binary, line, environment }: EtcdCommand): Pr
   throw new Error('its service does not start; see journalctl -u sealgate-etcd');
 }
 
-/** Process id of the member that was started for this folder, while it lives. */
+/** The pid of the member started for this directory, or null if it is not running. */
 export function runningEtcd(folder: string): number | null {
   const [pid, startTime] = read(join(folder, PID_FILE)).trim().split(' ');
   if (!pid || !startTime || startTimeOf(Number(pid)) !== startTime) return null;
   return Number(pid);
 }
 
-/** What it wrote last, without the time; empty when it wrote nothing. */
+/** etcd's last log line without its timestamp; empty if there is none. */
 export function lastLogLines(folder: string): string {
   const last = read(join(folder, LOG_FILE)).trimEnd().split('\n').at(-1) ?? '';
   try {
     const { msg, error } = JSON.parse(last) as { msg?: string; error?: string };
     return [msg, error].filter(Boolean).join(': ').slice(0, WORDS_MAX);
   } catch {
-    return last.replace(/^[\d-]+ [\d:.]+ \w \| /, '').slice(0, WORDS_MAX); // etcd 3.4 before its logger is there.
+    return last.replace(/^[\d-]+ [\d:.]+ \w \| /, '').slice(0, WORDS_MAX); // The format of etcd 3.4 before its logger is initialised.
   }
 }
 
 /**
- * Why the one before ended, when it was because its data cannot be used: torn by a crash of the machine, or older than what it
- * has promised the others, as a copied or restored folder is. Null: another reason, or none is known.
+ * Returns etcd's message if it last exited because its data is unusable: torn by a machine crash, or older than what it
+ * acknowledged to the others, as in a copied or restored directory. Otherwise returns null.
  */
 export function brokenData(folder: string): string | null {
   const lines = read(join(folder, LOG_FILE)).slice(-END_CHARS_MAX).trimEnd().split('\n').reverse();
   for (const line of lines) {
-    if (/"msg":"starting etcd server"/.test(line)) return null; // What is above belongs to an earlier one.
+    if (/"msg":"starting etcd server"/.test(line)) return null; // Earlier lines belong to a previous run.
     const words =
       /"level":"(?:panic|fatal)".*?"msg":"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ??
       /^panic: (.*)/.exec(line)?.[1];
@@ -144,7 +147,7 @@ export function brokenData(folder: string): string | null {
   return null;
 }
 
-/** Ends it in order, by force after `graceMs`. Returns false when none ran. */
+/** Stops etcd gracefully, and kills it after `graceMs`. Returns false if it was not running. */
 export async function stopEtcd(folder: string, graceMs: number): Promise<boolean> {
   const pid = runningEtcd(folder);
   if (pid === null) return false;
@@ -158,7 +161,10 @@ export async function stopEtcd(folder: string, graceMs: number): Promise<boolean
   return true;
 }
 
-/** proc(5), stat: state is field 3, starttime (clock ticks since boot) field 22. Null: there is none, or it has ended. */
+/**
+ * In proc(5) stat, the state is field 3 and the start time (clock ticks since boot) is field 22. Returns null if the
+ * process is gone or has exited.
+ */
 function startTimeOf(pid: number): string | null {
   const stat = read(`/proc/${pid}/stat`);
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -179,7 +185,7 @@ function writeWhole(path: string, content: string): void {
   renameSync(`${path}.tmp`, path);
 }
 
-/** Empty when there is none. */
+/** Returns an empty string if the file cannot be read. */
 function read(path: string): string {
   try {
     return readFileSync(path, 'utf8');

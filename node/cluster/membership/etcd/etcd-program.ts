@@ -1,4 +1,4 @@
-/** The program of the engine, etcd, on this machine: which version it is, and whether it may be run. */
+/** Determines the version of the local etcd binary and whether it may be run. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { checkVersion, type EtcdVersion, readEtcdVersion } from '#consensus/etcd/version-rules.ts';
@@ -9,7 +9,7 @@ const run = promisify(execFile);
 
 export interface EtcdProgram {
   readonly version: EtcdVersion;
-  /** What is wrong with this version although it may be run; empty when nothing is. */
+  /** A warning about a version that may still be run; empty if there is none. */
   readonly warning: string;
 }
 
@@ -23,7 +23,7 @@ export async function etcdProgram(binary: string): Promise<EtcdProgram> {
     );
   });
   const version = readEtcdVersion(stdout);
-  if (!version) throw new ClusterError('engine-version', `${binary} does not tell a version of etcd.`);
+  if (!version) throw new ClusterError('engine-version', `${binary} does not report an etcd version.`);
   const verdict = checkVersion(version);
   if (verdict.verdict === 'refused') throw new ClusterError('engine-version', `${verdict.reason}.`);
   return { version, warning: verdict.verdict === 'warned' ? verdict.reason : '' };

@@ -1,9 +1,8 @@
 /**
- * An etcd of the operator's own as the engine of the cluster: the same keys under
- * the operator's prefix, one folder of them a generation. Here are no members to look after, no users to make, no space
- * to give back: nothing is asked but reading, writing and leases under that prefix.
+ * Uses an etcd run by the operator. The usual keys live under the operator's prefix, in one directory per generation.
+ * We manage no members, users or disk space there, and need only reads, writes and leases under the prefix.
  *
- *   <prefix>gen<g>/meta …   what else lies under the prefix is somebody else's: refused, and left as it is
+ *   <prefix>gen<g>/meta …   any other key under the prefix is foreign: it is left untouched and the prefix is refused
  */
 import { EtcdRefusal } from '#consensus/etcd/call-failure.ts';
 import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
@@ -15,17 +14,17 @@ import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type ExternalSettings, whereOf } from './external-settings.ts';
 
-const ASK_MS = 10_000; // An election of theirs is in it.
-const NAMED_KEYS = 3; // Enough to see whose they are.
-const LOOKED_AT = 1000; // What an attempt to begin leaves are three keys.
+const ASK_MS = 10_000; // Allows for an election.
+const NAMED_KEYS = 3; // Enough to show who owns them.
+const LOOKED_AT = 1000; // An interrupted init leaves only three keys.
 const FIRST = 'gen1/';
-/** Under the prefix; no key of text comes behind the last code point. */
+/** The whole prefix. No text key sorts after the last code point. */
 const EVERYTHING = { key: '', end: '\u{10ffff}' };
-/** Never the revision of a key. */
+/** A revision that no key can have. */
 const NEVER = (1n << 62n) - 1n;
 const TIMED = { timeoutMs: ASK_MS };
 
-/** Throws ClusterError: this gateway's settings must name the etcd that its cluster uses. */
+/** Throws ClusterError unless this gateway's settings name an external etcd. */
 export function externalSettings({ cluster }: Settings): ExternalSettings {
   if (cluster.external) return cluster.external;
   throw new ClusterError(
@@ -35,7 +34,7 @@ export function externalSettings({ cluster }: Settings): ExternalSettings {
   );
 }
 
-/** The keys of one generation. Throws ClusterError when a file cannot be read. */
+/** Access to the keys of one generation. Throws ClusterError if a file cannot be read. */
 export function externalQuorum(settings: ExternalSettings, generation: number): EtcdQuorum {
   return access(settings, `${settings.prefix}gen${generation}/`);
 }
@@ -61,8 +60,8 @@ function fileOf(name: string, path: string): string {
 }
 
 /**
- * Before a cluster begins there: it is reached, this gateway may read and write under the prefix, and nothing lies there
- * but what an attempt of this very gateway has left. Rejects with ClusterError; changes nothing.
+ * Checks before forming a cluster that etcd is reachable, that this gateway can read and write under the prefix, and
+ * that it holds nothing but leftovers of this gateway's earlier attempt. Changes nothing. Rejects with ClusterError.
  */
 export async function examineForInit(settings: ExternalSettings, clusterId: string): Promise<void> {
   await examined(settings, async (keys) => {
@@ -76,15 +75,18 @@ export async function examineForInit(settings: ExternalSettings, clusterId: stri
   });
 }
 
-/** Before a gateway asks to join: its settings lead to that cluster's log, and it may write there. Changes nothing. */
+/** Checks before joining that the prefix holds data and that this gateway can write there. Changes nothing. */
 export async function examineForJoin(settings: ExternalSettings): Promise<void> {
   await examined(settings, async (keys) => {
     if ((await keys.range({ ...EVERYTHING, limit: 1, keysOnly: true }, TIMED)).values.length > 0) return;
-    throw refused(settings, 'nothing of a cluster lies there. Are endpoints and prefix those of the others?');
+    throw refused(
+      settings,
+      'no cluster data found. Do the endpoints and prefix match those of the other gateways?',
+    );
   });
 }
 
-/** Whether the generation that a joiner was told of is the one that its settings lead to. */
+/** Whether these settings lead to the log of the given cluster and generation. */
 export async function isLogOf(
   settings: ExternalSettings,
   { clusterId, generation }: { readonly clusterId: string; readonly generation: number },
@@ -112,7 +114,7 @@ async function examined(
   }
 }
 
-/** Judged by etcd before the comparison, which fails: nothing is written. */
+/** etcd checks permissions before the comparison, which always fails, so nothing is written. */
 async function mayWrite(keys: KeyValueQuorum): Promise<void> {
   const key = FIRST + META;
   const success = [{ type: 'put' as const, key, value: new Uint8Array() }];
@@ -132,7 +134,7 @@ function foreignKeys(settings: ExternalSettings, keys: readonly string[]): Clust
   const named = keys.slice(0, NAMED_KEYS).map((key) => JSON.stringify(settings.prefix + key));
   return refused(
     settings,
-    `keys of somebody else lie under this prefix (${named.join(', ')}). They were left as they are. Give the cluster ` +
+    `this prefix contains foreign keys (${named.join(', ')}). They were left as they are. Give the cluster ` +
       'a prefix of its own (cluster.external.prefix).',
   );
 }
@@ -140,7 +142,7 @@ function foreignKeys(settings: ExternalSettings, keys: readonly string[]): Clust
 function otherCluster(settings: ExternalSettings, clusterId: string): ClusterError {
   return refused(
     settings,
-    `the log of another cluster (${clusterId}) lies under this prefix. It was left as it is. Join that cluster, or ` +
+    `the log of another cluster (${clusterId}) is stored under this prefix. It was left as it is. Join that cluster, or ` +
       'give this one a prefix of its own (cluster.external.prefix).',
   );
 }
@@ -155,6 +157,6 @@ function unusable(settings: ExternalSettings, error: QuorumError | EtcdRefusal):
   }
   return new ClusterError(
     'engine-failed',
-    `${whereOf(settings)} cannot be used: ${error.message}. Look at the network, at that etcd, and at the files of cluster.external.`,
+    `${whereOf(settings)} cannot be used: ${error.message}. Check the network, that etcd, and the files named in cluster.external.`,
   );
 }

@@ -1,8 +1,8 @@
-/** Where an etcd of the operator's own is. */
+/** Settings of an external etcd. */
 import type { Settings } from '#node/platform/config/settings.ts';
 
 export type ExternalSettings = NonNullable<Settings['cluster']['external']>;
 
-/** For people. */
+/** Describes the external etcd for messages. */
 export const whereOf = ({ endpoints, prefix }: ExternalSettings): string =>
   `external etcd ${endpoints.join(', ')}, prefix ${prefix}`;

@@ -1,7 +1,7 @@
 /**
- * This gateway's member of the engine: a detached etcd process of the present generation, in `etcd/gen<g>`.
+ * This gateway's etcd member: a detached process for the current generation, in `etcd/gen<g>`.
  *
- * Started with the certificates of `cluster/`; found again after a restart of the gateway, which costs no vote.
+ * It uses the certificates in `cluster/` and is adopted after a gateway restart, so a restart does not cost a vote.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
@@ -24,7 +24,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { type EtcdProcess, ensureEtcd, runningEtcd } from './etcd-process.ts';
 import { etcdProgram } from './etcd-program.ts';
 
-const READY_MS = 30_000; // It replays its log; a member that had died under load needs seconds.
+const READY_MS = 30_000; // etcd replays its log, which takes seconds after a crash under load.
 const ASK_EVERY_MS = 100;
 
 export interface EtcdLocation {
@@ -36,15 +36,15 @@ export const etcdFolder = ({ etcd }: Pick<Layout, 'etcd'>, generation: number): 
   join(etcd, `gen${generation}`);
 
 /**
- * True when a member of this generation has run here before: its own data say who the others are. They are there from its
- * first write-ahead log on; a first start that found none of the others leaves an empty database and knows nothing.
+ * True if a member of this generation has run here, so that its own data lists the other members. That requires a
+ * write-ahead log: a first start that reached no peer leaves only an empty database.
  */
 export function etcdHasData(layout: Layout, generation: number): boolean {
   const log = join(etcdFolder(layout, generation), 'data', 'member', 'wal');
   return existsSync(log) && readdirSync(log).some((name) => name.endsWith('.wal'));
 }
 
-/** etcd reads the CAs that it trusts when it starts, and never again: which ones those were. */
+/** Records which CAs etcd was started with, since it reads them only at startup. */
 const trustFile = (layout: Layout, generation: number): string =>
   join(etcdFolder(layout, generation), 'trusted-cas.sha256');
 
@@ -55,19 +55,19 @@ function trustNow({ cluster }: Layout): string {
   return sum.digest('hex');
 }
 
-/** Whether the member that runs was started with the CAs that are trusted now. */
+/** Whether the running member was started with the currently trusted CAs. */
 export function etcdTrustIsCurrent(layout: Layout, generation: number): boolean {
   return readTextIfExists(trustFile(layout, generation)) === trustNow(layout);
 }
 
 export interface EtcdStart {
-  /** `new`: the first member of a generation; `existing`: added as a learner before. */
+  /** `new` for the first member of a generation, `existing` after being added as a learner. */
   readonly state: 'new' | 'existing';
-  /** All members with this one. */
+  /** All members, including this one. */
   readonly members: readonly MemberAddress[];
 }
 
-/** Rejects with ClusterError when the program is missing, too old, or cannot be started. */
+/** Rejects with ClusterError if the program is missing, too old or cannot be started. */
 export async function startLocalEtcd(
   { settings, layout }: EtcdLocation,
   { clusterId, generation, node }: Pick<ClusterFile, 'clusterId' | 'generation' | 'node'>,
@@ -98,7 +98,7 @@ export async function startLocalEtcd(
     },
     heartbeatMs: etcd.heartbeatMs,
     quotaBytes: etcd.quotaBytes,
-    // On a difference it stops all changes; our own chain finds the damage, too, and goes on.
+    // On a mismatch etcd would block all writes. Our hash chain detects the damage too, without stopping.
     corruptCheck: false,
   });
   const environment = startEnvironment(version, process.arch);
@@ -112,7 +112,7 @@ export async function startLocalEtcd(
   return started;
 }
 
-/** Resolves when the member at `host:port` answers and knows a leader. Rejects with `engine-failed`. */
+/** Resolves when the member at `host:port` responds and knows a leader. Rejects with `engine-failed`. */
 export async function etcdReady(
   administration: Pick<EtcdAdministration, 'status'>,
   address: string,
@@ -124,7 +124,7 @@ export async function etcdReady(
     try {
       if ((await administration.status(address)).leader !== 0n) return;
     } catch {
-      // Not yet.
+      // Not ready yet.
     }
     if (runningEtcd(folder) === null) {
       throw new ClusterError('engine-failed', `etcd has ended; see ${join(folder, 'etcd.log')}`);

@@ -1,6 +1,6 @@
 /**
- * What a gateway says of itself in the quorum, and how it is read: `alive/<node>` under a lease,
- * `node/<node>`, `spool/<node>`, `lock/<job>` under the lease of the one who does it.
+ * The keys in which a gateway publishes its state in the quorum, and their parsers: `alive/<node>` (leased),
+ * `node/<node>`, `spool/<node>`, and `lock/<job>` (under the lease of the gateway running the job).
  */
 import { z } from 'zod';
 import type { KeyValue } from '#consensus/key-value-quorum.ts';
@@ -10,20 +10,20 @@ export const NODE = 'node/';
 export const SPOOL = 'spool/';
 export const LOCK = 'lock/';
 export const ACK = 'ack/';
-/** Set while two machines say to be this gateway. Below `lock/`, where the users of every cluster may write. */
+/** Set while two machines claim to be the same gateway. It is under `lock/`, which gateways can write in every existing cluster. */
 export const TWIN = 'lock/twin/';
-/** What whoever admitted a gateway knows of its version, until it says so itself; below `lock/` for the same reason. */
+/** A gateway's version as recorded at admission, until it publishes its own. Under `lock/` for the same reason. */
 export const ADMITTED = 'lock/admitted/';
 
 const spoolSchema = z.object({ epoch: z.number().int().positive(), owner: z.string() });
-/** `reads`: the newest format of the log that it reads; older versions do not say it. */
+/** `reads` is the newest log format that the gateway can read. Older versions omit it. */
 const nodeSchema = z.object({ version: z.string(), reads: z.number().int().positive().default(1) });
 const ackSchema = z.object({ seq: z.number().int().nonnegative() });
 const aliveSchema = z.object({ bootId: z.string(), host: z.string().default('') });
 const twinSchema = z.object({ hosts: z.array(z.string()) });
 const lockSchema = z.object({ node: z.string() });
 
-/** One process: another one after a restart. */
+/** Identifies one process, and changes on restart. */
 export type AliveMark = z.infer<typeof aliveSchema>;
 export type SpoolClaim = z.infer<typeof spoolSchema>;
 

@@ -1,9 +1,9 @@
 /**
- * Reads what an engine member of this gateway has held after its majority is gone for good, from a copy of its data: a
- * member of its own on loopback, made to lead alone, with certificates that nobody else trusts. It serves this one
- * reading, never a gateway; afterwards the copy is deleted. The data themselves are not touched.
+ * Reads the data of this gateway's etcd member after the majority is permanently lost. A copy is started as a
+ * single-member cluster on loopback, with certificates that nobody else trusts. It serves only this read, never a
+ * gateway, and is then deleted. The original data is not touched.
  *
- *   data set aside ─▶ copy, all of it counted as committed ─▶ etcd --force-new-cluster on it ─▶ read ─▶ ended, copy deleted
+ *   data set aside ─▶ copy, all entries marked committed ─▶ etcd --force-new-cluster ─▶ read ─▶ stop, delete copy
  */
 
 import { constants } from 'node:fs';
@@ -36,26 +36,26 @@ import { type EtcdLocation, etcdReady } from './local-etcd.ts';
 
 const HOST = '127.0.0.1';
 const FOLDER = 'scratch';
-const STOP_MS = 2000; // Nothing of it is kept.
-const FREE_BYTES = 512 * 1024 * 1024; // Left beside the copy: mail goes on meanwhile.
+const STOP_MS = 2000; // Short, because its data is discarded.
+const FREE_BYTES = 512 * 1024 * 1024; // Space to leave free besides the copy, because mail keeps flowing.
 
 export interface ScratchPorts extends EtcdLocation {
   readonly keys: AuthorityKeys;
-  /** Of the new generation: no member of the old one trusts them. */
+  /** The new generation's CAs, which no old member trusts. */
   readonly authorities: NodeAuthorities;
   readonly file: Pick<ClusterFile, 'clusterId' | 'node'>;
-  /** Also what the member had written and did not know to be committed: another survivor may know better. */
+  /** Also read entries that the member did not know to be committed. Unset if another survivor may know better. */
   readonly uncommitted: boolean;
 }
 
-/** `engine`: the folder of a member that does not run. Rejects when it cannot be copied or started, and as `use` does. */
+/** `engine` is the directory of a stopped member. Rejects if it cannot be copied or started, or if `use` rejects. */
 export async function readScratchCopy<T>(
   ports: ScratchPorts,
   engine: string,
   use: (quorum: EtcdQuorum) => Promise<T>,
 ): Promise<T> {
   const folder = join(ports.layout.etcd, FOLDER);
-  await discard(folder); // An attempt that broke off may have left one, running.
+  await discard(folder); // An interrupted attempt may have left one running.
   try {
     await copyData(engine, folder);
     if (ports.uncommitted) await commitAll(join(folder, 'data', 'member', 'wal'));
@@ -80,7 +80,10 @@ async function copyData(engine: string, folder: string): Promise<void> {
   await cp(from, join(folder, 'data'), { recursive: true, mode: constants.COPYFILE_FICLONE });
 }
 
-/** Its last entries may have been answered by a member that is gone. What their events are worth, their chain says. */
+/**
+ * The last entries may have been acknowledged by a member that is now gone. The hash chain decides whether their events
+ * are valid.
+ */
 async function commitAll(folder: string): Promise<void> {
   const segments = (await readdir(folder)).filter((name) => name.endsWith('.wal')).sort();
   const newest = segments.at(-1);
@@ -119,7 +122,7 @@ async function readAt<T>(
   }
 }
 
-/** Where it answers, `host:port`. */
+/** Returns its client address as `host:port`. */
 async function startAlone(ports: ScratchPorts, folder: string): Promise<string> {
   const { settings, keys, authorities, file } = ports;
   const { binary, heartbeatMs, quotaBytes } = settings.cluster.etcd;

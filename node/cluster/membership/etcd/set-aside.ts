@@ -1,16 +1,16 @@
 /**
- * Data of the engine that are of no more use: moved aside with a time, the newest one of each of KEPT
- * generations and KEPT others are kept. Nothing that serves is started on them again.
+ * Moves obsolete etcd data aside under a timestamped name. It keeps the newest directory of each of KEPT generations,
+ * plus KEPT others. No serving member is ever started on them again.
  */
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { etcdFolder } from './local-etcd.ts';
 
-const KEPT = 5; // As k3s keeps them.
+const KEPT = 5; // The same as in k3s.
 const PREFIX = 'left-';
 
-/** Where they are now; null when there were none. */
+/** Returns the new path, or null if there was no data. */
 export function setEtcdAside(layout: Layout, generation: number): string | null {
   const folder = etcdFolder(layout, generation);
   if (!existsSync(folder)) return null;
@@ -20,7 +20,7 @@ export function setEtcdAside(layout: Layout, generation: number): string | null 
   return aside;
 }
 
-/** The newest that were set aside of a generation; null when there are none. */
+/** The newest directory set aside for a generation, or null. */
 export function etcdSetAside({ etcd }: Pick<Layout, 'etcd'>, generation: number): string | null {
   const names = existsSync(etcd) ? readdirSync(etcd) : [];
   const ours = names.filter((name) => name.startsWith(`${PREFIX}gen${generation}-`));
@@ -28,7 +28,7 @@ export function etcdSetAside({ etcd }: Pick<Layout, 'etcd'>, generation: number)
   return newest === undefined ? null : join(etcd, newest);
 }
 
-/** Attempts of one generation do not push out what another one left: that may be all that is left of it. */
+/** Repeated attempts in one generation must not evict another generation's data, which may be its only copy. */
 function surplus(names: readonly string[]): string[] {
   const aside = names.filter((name) => name.startsWith(PREFIX)).sort((a, b) => timeOf(b) - timeOf(a));
   const generations = aside.map(generationOf);

@@ -1,7 +1,7 @@
 /**
- * Keeps the engine small: trims what every gateway has on its disk, gives the space back where that
- * pays, takes the alarm of a full quota down. One voter at a time does it, behind `lock/trim`; with the quota full no lock
- * can be taken, and the one whose own member leads the engine does it.
+ * Keeps etcd small: trims events that every gateway has stored, reclaims space when worthwhile, and clears the NOSPACE
+ * alarm. One voter does this at a time, holding `lock/trim`. When the quota is exhausted no lock can be taken, so the
+ * voter whose member is the etcd leader does it.
  */
 
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
@@ -18,21 +18,20 @@ import { endpointOf } from './local-etcd.ts';
 export const TRIM_JOB = 'trim';
 const LOCK = `lock/${TRIM_JOB}`;
 const TXN_MS = 10_000;
-/** Of the quota: beyond, operators are told, and space is given back where that pays. */
+/** Above this fraction of the quota, operators are warned and space is reclaimed if worthwhile. */
 export const LARGE_PART = 1 / 4;
-const PAYS_PART = 1 / 2; // Of the file: a defragmentation copies what is in use, and its member answers nobody meanwhile.
+const PAYS_PART = 1 / 2; // Defragment only if at most this fraction of the file is in use, since the member is unresponsive while that is copied.
 
 export interface TrimPorts {
   readonly settings: Settings;
   readonly clusterId: string;
   readonly keys: KeyRing;
   readonly log: Log;
-  /** A way to the engine as its administrator, who alone may raise the floor; the caller closes it. */
+  /** Connects to etcd as its administrator, who alone may raise the floor. The caller closes the connection. */
   root(): KeyValueQuorum;
   leads(job: string): Promise<boolean>;
 }
 
-/** Rules of trimming for these members. */
 export function trimRules(
   { settings, clusterId, keys }: Pick<TrimPorts, 'settings' | 'clusterId' | 'keys'>,
   quorum: KeyValueQuorum,
@@ -44,7 +43,7 @@ export function trimRules(
   return { ...rules, keptEvents: BigInt(keptEvents) };
 }
 
-/** `own`: address of this voter's member. Rejects with QuorumError or EtcdRefusal when it could not be done now. */
+/** `own` is the address of this voter's member. Rejects with QuorumError or EtcdRefusal if trimming is not possible now. */
 export async function trimEtcd(
   ports: TrimPorts,
   administration: EtcdAdministration,
@@ -58,26 +57,26 @@ export async function trimEtcd(
   const before = await administration.status(own);
   const isFull = (await administration.alarms()).some(({ kind }) => kind === 'no-space');
   if (!(isFull ? before.leader === before.memberId : await ports.leads(TRIM_JOB))) return;
-  // First, so that the floor can be raised again.
-  if (isFull) log.warn(await reclaimSpace(administration, addresses, quotaBytes), 'the engine was full');
+  // Reclaim space first, so that the floor can be written again.
+  if (isFull) log.warn(await reclaimSpace(administration, addresses, quotaBytes), 'etcd was full');
   const root = ports.root();
   try {
     const fence = isFull ? {} : { fence: await lockOf(root) };
     const report = await trimLog({ ...trimRules(ports, root, members), ...fence, compact: true });
     if (report.removed > 0) {
-      log.info({ floor: String(report.floor), removed: report.removed }, 'engine trimmed');
+      log.info({ floor: String(report.floor), removed: report.removed }, 'etcd trimmed');
     }
   } finally {
     root.close();
   }
   const { dbBytes, dbInUseBytes } = await administration.status(own);
   if (dbBytes < quotaBytes * LARGE_PART || dbInUseBytes > dbBytes * PAYS_PART) return;
-  log.info(await reclaimSpace(administration, addresses, quotaBytes), 'space of the engine was given back');
+  log.info(await reclaimSpace(administration, addresses, quotaBytes), 'etcd space reclaimed');
 }
 
-/** Whoever has taken the lock since makes every step of this one fail. */
+/** A fencing comparison that makes every step fail once another gateway has taken the lock. */
 export async function lockOf(root: KeyValueQuorum): Promise<Compare> {
   const [found] = (await root.range({ key: LOCK }, { timeoutMs: TXN_MS })).values;
-  if (!found) throw new QuorumError('unavailable', 'the lock of the trimmer has run out');
+  if (!found) throw new QuorumError('unavailable', 'the trim lock has expired');
   return { key: LOCK, createRevision: found.createRevision };
 }

@@ -1,8 +1,8 @@
 /**
- * A gateway of an older generation goes on in the newer one: new certificates and engine addresses from a gateway that
- * leads it, its old engine member set aside, and, when its log holds what the new one does not, the log too.
+ * Moves a gateway from an older generation to the current one. It gets new certificates and etcd addresses from a
+ * gateway of that generation and sets its old etcd data aside, as well as its log if that has diverged.
  *
- * Who was removed with the new generation is refused, and stays as it is until an operator lets it join anew.
+ * A gateway that the new generation removed is rejected, and stays unchanged until an operator joins it again.
  */
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
@@ -26,7 +26,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import type { NewerGeneration } from './newer-generation.ts';
 
-const ASK_MS = 60_000; // It signs certificates and waits for its quorum.
+const ASK_MS = 60_000; // The peer signs certificates and waits for its quorum.
 const STOP_MS = 10_000;
 const REFUSED_STATUS = 401;
 
@@ -39,7 +39,10 @@ export interface AdoptPorts {
   readonly file: ClusterFile;
 }
 
-/** The file of the new generation; `removed` when no gateway of it knows this one; null when none answers. */
+/**
+ * Returns the new generation's cluster file, `removed` if that generation does not know this gateway, or null if no
+ * peer responds.
+ */
 export async function adoptGeneration(
   { layout, client, head, file }: AdoptPorts,
   { generation, known }: NewerGeneration,
@@ -75,7 +78,7 @@ export async function adoptGeneration(
   return null;
 }
 
-/** Moves the old history out of the way, once: what the file names is not there yet, or already. */
+/** Moves the old log to the directory named in the cluster file. Does nothing if that already exists. */
 export function moveLogAside({ ledger }: Layout, { aside }: ClusterFile): void {
   if (!aside || existsSync(aside.folder)) return;
   const created = `${aside.folder}.part`;

@@ -1,12 +1,12 @@
 /**
- * Begins a new generation on this gateway after the majority was lost for good: from the longest
- * log that any gateway which answers can show, whole and signed; a new engine, with new authorities for it.
+ * Starts a new generation on this gateway after the majority is permanently lost. It continues from the longest intact,
+ * validly signed log of any reachable gateway, with a new etcd and new CAs for it.
  *
- *   logs of the others ─▶ new authorities ─▶ old engine aside ─▶ read from a copy ─▶ new engine ─▶ head ─▶ cluster.json
+ *   peers' logs ─▶ new CAs ─▶ set old etcd aside ─▶ read a copy of it ─▶ new etcd ─▶ head ─▶ cluster.json
  *
- * The last step is the file; before it, the old generation stands as it was, and the steps are done again at the next
- * start. No member that serves is ever started on the old data, nor with `--force-new-cluster`: that loses what was
- * acknowledged. What they hold is read (scratch-etcd.ts) and judged as every event is.
+ * Writing the file is the last step. Until then the old generation remains in force, and the steps are repeated at the
+ * next start. A serving member is never started on the old data or with `--force-new-cluster`, which loses acknowledged
+ * writes. The old data is only read (scratch-etcd.ts), and verified like any other events.
  */
 
 import { admitGateway, enableAccess } from '#consensus/etcd/gateway-access.ts';
@@ -58,7 +58,7 @@ import { carrySpools } from './known-spools.ts';
 import { segmentsFrom } from './log-segments.ts';
 import { generationOf } from './newer-generation.ts';
 
-const STOP_MS = 2000; // It has no quorum and nobody to hand over to; what it has taken is synced.
+const STOP_MS = 2000; // Short, because it has no quorum, nobody to hand over to, and has synced everything it accepted.
 
 export interface GenerationPorts extends EtcdLocation, GatherPorts {
   readonly log: Log;
@@ -66,30 +66,31 @@ export interface GenerationPorts extends EtcdLocation, GatherPorts {
   readonly client: Pick<PeerClient, 'request'>;
   readonly file: ClusterFile;
   tell(step: string): void;
-  /** Called before the first step that cannot be taken back. Throws when the operator has called it off. */
+  /** Called before the first irreversible step. Throws if the operator has cancelled. */
   pointOfNoReturn(): void;
 }
 
 /**
- * The file of the new generation, its event still to be recorded; or of a gateway that turns out to be removed. Rejects when
- * a step could not be done.
+ * Returns the cluster file for the new generation, whose event is still to be recorded, or for a gateway that turns out
+ * to have been removed. Rejects if a step fails.
  */
 export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFile> {
   const { layout, file, ring, tell: notify } = ports;
   const { recovering } = file;
   const { cluster } = ring.gateways;
-  if (!recovering || cluster.status !== 'formed') throw new Error('no generation was asked for');
+  if (!recovering || cluster.status !== 'formed') throw new Error('no new generation was requested');
   const { generation, dead } = recovering;
   const isExternal = file.engine === 'external';
   if (!isExternal) await etcdProgram(ports.settings.cluster.etcd.binary);
-  notify('a new generation: takes what the gateways that answer have beyond this one');
-  // First: they hold only what was committed. What the own engine had merely written counts where it goes on from there.
+  notify('a new generation: fetching newer events from the reachable gateways');
+  // Peers come first, because they hold only committed events. The local etcd's uncommitted entries count only if they
+  // continue from there.
   const uncommitted = await gatherFromGateways(ports, await answering(ports, survivorsOf(ports, dead)));
   ports.pointOfNoReturn();
   const created = isExternal ? cluster.authorities : await newAuthorities(ports, cluster.authorities);
   const old = { ...ports, authorities: created, uncommitted };
   const unread = isExternal ? null : await leaveOldEngine(old, generation);
-  // Only now: what was taken in may have told of members.
+  // Recompute, because the imported events may have changed the membership.
   const survivors = survivorsOf(ports, dead);
   const self = survivors.find(({ node }) => node === file.node);
   if (!self) return stayRemoved(ports);
@@ -111,7 +112,7 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
   return next;
 }
 
-/** The others had done it and this gateway had not heard: nothing of the cluster may go on from here. */
+/** The others removed this gateway without its knowledge, so the cluster must not continue from here. */
 function stayRemoved({ layout, log, file }: GenerationPorts): ClusterFile {
   const removed = 'this gateway was removed from the cluster before the others were lost';
   log.warn('no new generation begins here: the others had removed this gateway');
@@ -137,17 +138,17 @@ async function beginInside(ports: GenerationPorts, engine: NewEngine): Promise<v
   const certificates = await issueCertificates(ports.keys, authorities, hosts, publicKeys, Date.now());
   writeCertificates(layout.cluster, certificates);
   writeAuthorities(layout.cluster, authorities, also);
-  ports.tell('a new generation: starts a new engine');
+  ports.tell('a new generation: starting a new etcd');
   await startFirst(ports, self, survivors, generation, head);
 }
 
-/** Out of the way, and what it held beyond the own log into that; what could not be had. */
+/** Sets the old etcd aside and imports its events beyond the local head. Returns what could not be read, if anything. */
 async function leaveOldEngine(
   ports: GenerationPorts & Pick<ScratchPorts, 'authorities' | 'uncommitted'>,
   generation: number,
 ): Promise<ClusterFile['unread'] | null> {
   const { layout, file, tell: notify } = ports;
-  // Of this generation too: an attempt that broke off may have started one, with authorities that nobody knows.
+  // Include the new generation: an interrupted attempt may have started an etcd with CAs that nobody knows.
   for (const old of [file.generation, generation]) {
     await stopEtcd(etcdFolder(layout, old), STOP_MS);
     setEtcdAside(layout, old);
@@ -155,12 +156,12 @@ async function leaveOldEngine(
   const voted = file.members.some(({ node, role }) => node === file.node && role === 'voter');
   const folder = voted ? etcdSetAside(layout, file.generation) : null;
   if (folder === null) return null;
-  notify('a new generation: reads what the old engine of this gateway holds');
+  notify('a new generation: reading the old etcd data of this gateway');
   const reason = await gatherFromEtcd(ports, folder);
   return reason === '' ? null : { folder, reason };
 }
 
-/** Beside the keys of the generation before, which stay as they are. */
+/** Uses new keys and leaves those of the previous generation untouched. */
 async function beginExternally(
   { settings, layout, file }: GenerationPorts,
   generation: number,
@@ -175,7 +176,7 @@ async function beginExternally(
   }
 }
 
-/** Gateways go on to know each other by the same authority; the engine's are new, so that no old member can come near. */
+/** The gateway CA is kept. The etcd CAs are new, so that no old member can connect. */
 async function newAuthorities(
   { keys, file }: GenerationPorts,
   old: NodeAuthorities,
@@ -190,7 +191,7 @@ async function newAuthorities(
   };
 }
 
-/** What was taken in may have told how far the renewal of the gateways' own authority is, which goes on. */
+/** The imported events may have advanced a renewal of the gateway CA, which continues. */
 function withGatewaysOf(
   { gateways: { cluster } }: GenerationPorts['ring'],
   created: NodeAuthorities,
@@ -229,27 +230,27 @@ async function startFirst(
   }
 }
 
-/** Gateways that live, this one among them; as the log says, whose end the file may not have heard yet. */
+/** The surviving gateways, including this one. Taken from the log, because the file may be behind it. */
 function survivorsOf({ file, ring }: GenerationPorts, dead: readonly string[]): KnownMember[] {
   const { members } = ring.gateways;
   const known = members.length > 0 ? members.map(knownMemberOf) : file.members;
   return known.filter(({ node, role }) => !dead.includes(node) && role !== 'witness');
 }
 
-/** Those of the others that answer now. */
+/** The other survivors that currently respond. */
 async function answering(
   { client, file }: GenerationPorts,
   survivors: readonly KnownMember[],
 ): Promise<string[]> {
   const others = survivors.filter(({ node, peerAddress }) => node !== file.node && peerAddress !== '');
-  // All at once, and for a moment only: a machine that is off must not hold this up.
+  // In parallel and with a short timeout, so that a machine that is off causes no delay.
   const answers = await Promise.all(others.map(({ node }) => generationOf(client, node)));
   return answers.flatMap((response) => response?.node ?? []);
 }
 
 /**
- * Of the own log and those that can be fetched: the last event behind which everything is whole and rightly signed. Another
- * is longer only where this log could not take its events in, as a damaged one: then it is healed from there.
+ * The furthest verified head of the local and the reachable logs. A peer's is further only if this log could not import
+ * its events, for example because it is damaged. It is then repaired from that peer.
  */
 async function longestHead(ports: GenerationPorts, others: readonly string[]): Promise<Head> {
   const own = await ports.local.head();
@@ -261,7 +262,7 @@ async function longestHead(ports: GenerationPorts, others: readonly string[]): P
     } catch (error) {
       ports.log.warn(
         { node, error: (error as Error).message },
-        'its log cannot be had for the new generation',
+        'cannot fetch the log of a gateway for the new generation',
       );
     }
   }

@@ -1,7 +1,7 @@
 /**
- * What is left of a cluster whose majority is lost, brought into this gateway's own log before a new generation begins
- * from it: first the logs of the gateways that answer, then what the own member of the engine had taken and this log had
- * not yet. Nothing here stops a recovery: what cannot be had is told.
+ * Imports what remains of a cluster that has lost its majority into the local log, before a new generation starts from
+ * it: first the logs of reachable gateways, then any further events in the local etcd member. Failures are reported but
+ * never stop the recovery.
  */
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
 import { type ImportPorts, importFromQuorum, importRecords } from '#consensus/replicated/import-events.ts';
@@ -17,13 +17,13 @@ export interface GatherPorts {
   readonly log: Log;
   readonly local: LevelEventLog;
   readonly signer: ImportPorts['signer'];
-  /** Folded up to the own log's head; goes on with what is taken in. */
+  /** Current up to the local head, and updated with each imported event. */
   readonly ring: ClusterKeyRing;
   readonly client: Pick<PeerClient, 'request'>;
   readonly file: Pick<ClusterFile, 'clusterId' | 'generation' | 'node'>;
 }
 
-/** From the logs of these gateways, one after the other. False when one of them could not be had. */
+/** Imports from these gateways in turn. Returns false if any of them failed. */
 export async function gatherFromGateways(ports: GatherPorts, nodes: readonly string[]): Promise<boolean> {
   let complete = true;
   for (const node of nodes) {
@@ -32,14 +32,17 @@ export async function gatherFromGateways(ports: GatherPorts, nodes: readonly str
       await importRecords(takingIn(ports), segmentsFrom(ports.client, node, position + 1n));
     } catch (error) {
       const fields = { node, error: (error as Error).message };
-      ports.log.warn(fields, 'its log cannot be had for the new generation');
+      ports.log.warn(fields, 'cannot fetch the log of a gateway for the new generation');
       complete = false;
     }
   }
   return complete;
 }
 
-/** `engine`: the folder of the own member, set aside. Why not all of it could be had; empty when it could. */
+/**
+ * `engine` is the directory of the local member that was set aside. Returns why it could not be read completely, or an
+ * empty string.
+ */
 export async function gatherFromEtcd(ports: GatherPorts & ScratchPorts, engine: string): Promise<string> {
   const { local, layout, log } = ports;
   const before = await local.head();
@@ -54,8 +57,8 @@ export async function gatherFromEtcd(ports: GatherPorts & ScratchPorts, engine: 
   }
   const { position } = await local.head();
   const fields = { events: Number(position - before.position), engine };
-  if (problem === '') log.info(fields, 'the old engine was read, its events are in the log');
-  else log.warn({ ...fields, problem }, 'the old engine could not be read to its end');
+  if (problem === '') log.info(fields, 'imported the events of the old etcd');
+  else log.warn({ ...fields, problem }, 'the old etcd data could not be read completely');
   return problem;
 }
 

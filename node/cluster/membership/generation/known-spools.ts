@@ -1,6 +1,6 @@
 /**
- * `cluster/spools.json`: who owned which spool when the quorum was seen last. A new generation begins with it, so that
- * nobody takes up again what another gateway has taken over. Epochs only grow.
+ * `cluster/spools.json` records the last known owner of each spool. A new generation starts from it, so that no gateway
+ * resumes a spool that another has taken over. Epochs only increase.
  */
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -16,7 +16,7 @@ type KnownSpools = z.infer<typeof schema>;
 
 const pathOf = ({ cluster }: Pick<Layout, 'cluster'>): string => join(cluster, 'spools.json');
 
-/** Empty when there is none, or it cannot be read: the first epochs then. */
+/** Returns no claims if the file is missing or unreadable, which means the initial epochs. */
 function readKnown(layout: Pick<Layout, 'cluster'>): KnownSpools {
   const text = readTextIfExists(pathOf(layout));
   if (text === null) return {};
@@ -27,7 +27,7 @@ function readKnown(layout: Pick<Layout, 'cluster'>): KnownSpools {
   }
 }
 
-/** Keeps what a view tells beyond what is known. */
+/** Saves the claims in a view that are newer than the known ones. */
 export function keepSpools(
   layout: Pick<Layout, 'cluster'>,
   { members, former }: Pick<ClusterView, 'members' | 'former'>,
@@ -48,7 +48,7 @@ function keepClaims(
   writeDurable(pathOf(layout), JSON.stringify({ ...known, ...Object.fromEntries(notification) }));
 }
 
-/** Keeps what a quorum of the generation before holds beyond what is known: it may have gone on after the last view. */
+/** Saves newer claims from the previous generation's quorum, which may have advanced after the last view. */
 export async function keepSpoolsOf(
   layout: Pick<Layout, 'cluster'>,
   quorum: Pick<KeyValueQuorum, 'range'>,
@@ -61,7 +61,7 @@ export async function keepSpoolsOf(
   keepClaims(layout, claims);
 }
 
-/** Puts what is known into the quorum of a new generation, where nobody has claimed anything yet. */
+/** Writes the known claims to a new generation's quorum, unless a spool already has a claim there. */
 export async function carrySpools(layout: Pick<Layout, 'cluster'>, quorum: KeyValueQuorum): Promise<void> {
   for (const [node, claim] of Object.entries(readKnown(layout))) {
     const key = SPOOL + node;

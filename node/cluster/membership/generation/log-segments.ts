@@ -1,8 +1,8 @@
 /**
- * Segments of the log between gateways: `GET log/segments/<from>` gives the events from there on, at most
- * SEGMENT_EVENTS or SEGMENT_BYTES, compressed; none at the end of the log.
+ * Transfers log segments between gateways. `GET log/segments/<from>` returns up to SEGMENT_EVENTS or SEGMENT_BYTES of
+ * events from that position, and none at the end of the log.
  *
- * Shape: gzip of a list of records (record-list.ts). Whoever gets them checks chain and signatures.
+ * The body is a gzipped record list (record-list.ts). The receiver verifies the chain and the signatures.
  */
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
@@ -13,9 +13,9 @@ import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const SEGMENT_EVENTS = 10_000;
-const SEGMENT_BYTES = 16 * 1024 * 1024; // Four pieces of the ledger; some copies of it are in memory at once.
-const SEGMENT_BYTES_MAX = SEGMENT_BYTES + 8 * 1024 * 1024; // The last piece may go beyond.
-const SEGMENT_WAIT_MS = 60_000; // 16 MB over a slow line between two places.
+const SEGMENT_BYTES = 16 * 1024 * 1024; // Four ledger chunks. Several copies are in memory at once.
+const SEGMENT_BYTES_MAX = SEGMENT_BYTES + 8 * 1024 * 1024; // The last chunk may exceed the limit.
+const SEGMENT_WAIT_MS = 60_000; // Allows for 16 MB over a slow link between sites.
 
 const compress = promisify(gzip) as (data: Buffer, options: { level: number }) => Promise<Buffer>;
 const expand = promisify(gunzip) as (data: Buffer, options: { maxOutputLength: number }) => Promise<Buffer>;
@@ -48,9 +48,9 @@ async function segmentFrom(ledger: Pick<LedgerPort, 'read'>, from: Position): Pr
   return Buffer.concat(chunks);
 }
 
-const READ_EVENTS = 300; // A piece of the ledger.
+const READ_EVENTS = 300; // One ledger chunk.
 
-/** Event records from `from` on, from one gateway, until it has no more. Rejects with PeerError or on a wrong answer. */
+/** Yields one gateway's event records from `from` to its head. Rejects with PeerError or on an invalid response. */
 export async function* segmentsFrom(
   client: Pick<PeerClient, 'request'>,
   node: string,
@@ -62,7 +62,7 @@ export async function* segmentsFrom(
       path: `/log/segments/${next}`,
       timeoutMs: SEGMENT_WAIT_MS,
     });
-    if (response.status !== 200) throw new Error(`${node} gives no log: status ${response.status}`);
+    if (response.status !== 200) throw new Error(`${node} did not return its log: status ${response.status}`);
     const segment = await expand(response.body, { maxOutputLength: SEGMENT_BYTES_MAX });
     if (segment.length === 0) return;
     for (const record of recordsIn(segment)) {

@@ -1,13 +1,13 @@
 /**
- * Whether the cluster has begun a newer generation than this gateway knows: asked of all members before the own engine
- * is started, and while there is no quorum. An older one must not go on beside it. Nor must a gateway that was
- * removed while it was away.
+ * Checks whether the cluster has started a newer generation, or has removed this gateway while it was offline. In
+ * either case the gateway must not carry on. All members are queried before the local etcd starts, and whenever there
+ * is no quorum.
  */
 import { z } from 'zod';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 
-const ASK_MS = 3000; // All at once; a start must not wait long for machines that are off.
+const ASK_MS = 3000; // Queries run in parallel. Startup must not wait long for machines that are off.
 
 const generationAnswer = z.object({
   generation: z.number().int().positive(),
@@ -17,11 +17,11 @@ const generationAnswer = z.object({
 
 export interface NewerGeneration {
   readonly generation: number;
-  /** Node ids that said so. */
+  /** Node ids of the members that reported it. */
   readonly known: readonly string[];
 }
 
-/** Null when no member that answers knows a newer one, or that this gateway was removed from its own. */
+/** Returns null unless a responding member reports a newer generation, or this gateway's removal from the current one. */
 export async function newerGeneration(
   client: Pick<PeerClient, 'request'>,
   { node: self, generation, members }: Pick<ClusterFile, 'node' | 'generation' | 'members'>,
@@ -39,7 +39,7 @@ export async function newerGeneration(
   return { generation: newest, known };
 }
 
-/** Null when it does not answer. `removed` is about the gateway `about`. */
+/** Returns null if the member does not respond. `removed` refers to the gateway `about`. */
 export async function generationOf(
   client: Pick<PeerClient, 'request'>,
   node: string,

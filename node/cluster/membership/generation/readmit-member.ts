@@ -1,6 +1,6 @@
 /**
- * Takes a member of an older generation into this one: certificates of the new authorities, where the engine is, and
- * whether its head stands in this log.
+ * Readmits a member from an older generation. The response has certificates from the new CAs, the etcd addresses, and
+ * whether the member's head is part of this log.
  */
 
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
@@ -40,7 +40,7 @@ export async function readmitMember(
   const member = gateways.member(node);
   if (cluster.status !== 'formed' || !member)
     return { kind: 'refused', refusal: 'removed-member', detail: '' };
-  // Its members are those of the generation only when the event that says so stands.
+  // The member list is valid for this generation only once its start event is recorded.
   if (file.pending || (!administration && file.engine === 'own'))
     return { kind: 'refused', refusal: 'not-a-voter', detail: '' };
   try {

@@ -1,6 +1,6 @@
 /**
- * An operator asks for a new generation on this gateway. Software cannot know that a machine which does not answer is
- * off: the operator names the dead and confirms it; whoever answers is not dead.
+ * Handles an operator's request for a new generation on this gateway. Software cannot tell whether an unresponsive
+ * machine is off, so the operator names the dead members. A member that responds is never accepted as dead.
  */
 
 import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
@@ -19,7 +19,7 @@ export interface RequestPorts {
   reopen(): void;
 }
 
-/** Rejects with ClusterError. The ledger is opened anew afterwards and does the rest. */
+/** Rejects with ClusterError. The ledger is then reopened and does the rest. */
 export async function requestGeneration(
   { cluster, client, file: current, save, reopen }: RequestPorts,
   { dead: named, cancel }: RecoverRequest,
@@ -33,7 +33,7 @@ export async function requestGeneration(
       'The cluster can make changes: nothing has to be recovered. Remove a dead member with sealgate cluster remove.',
     );
   }
-  // A cluster of one that was restored from a backup has no engine, and nobody to wait for.
+  // A cluster of one restored from a backup has no etcd and no members to wait for.
   const hasOthers = members.some(({ node }) => node !== self);
   if (named.length === 0 && hasOthers && current().engine === 'own') {
     throw new ClusterError(

@@ -1,6 +1,6 @@
 /**
- * Looks at an older history of this machine that was set aside: whether it holds events that the log does not. They stay
- * where they are, readable, and the log says that there are such (`DivergenceFound`).
+ * Checks whether an older log that was set aside on this machine holds events missing from the current one. They stay
+ * where they are, readable, and a `DivergenceFound` event records their existence.
  */
 
 import type { Position, StoredEvent } from '#consensus/event-log.ts';
@@ -19,7 +19,7 @@ export interface AsidePorts {
   readonly nowMs: () => number;
 }
 
-/** How many events it holds that the log does not. Rejects when they could not be recorded. */
+/** Returns the number of diverged events. Rejects if the divergence could not be recorded. */
 export async function settleAside(
   ports: AsidePorts,
   { folder, node, generation }: NonNullable<ClusterFile['aside']>,
@@ -42,7 +42,7 @@ export async function settleAside(
   }
 }
 
-/** Both are chains: up to some position they are the same, and beyond it nothing is. */
+/** Binary search. Both logs are hash chains, so they agree up to some position and nowhere after it. */
 async function lastCommon(old: Reader, now: Reader, last: Position): Promise<Position> {
   let same = 0n;
   let other = last + 1n;

@@ -1,8 +1,9 @@
 /**
- * Admits a gateway that shows a token: recorded in the log, known to the engine, given the cluster key and certificates.
+ * Admits a gateway that presents a join token: records it in the log, registers it with etcd, and gives it the cluster
+ * key and its certificates.
  *
- * Every step may be done again, so a join that broke off anywhere is done by asking again with the same token. What is
- * said to a stranger depends on the secret of the token; who has it learns why it is refused.
+ * Every step is idempotent, so an interrupted join is completed by retrying with the same token. Only a caller that
+ * knows the token's secret learns why it is refused.
  */
 
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
@@ -39,14 +40,14 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { claimToken } from './join-token.ts';
 
-/** Certificates and leases are compared across machines; more is a clock that nobody sets. */
+/** Certificates and leases are compared across machines. A larger skew means that a clock is not synchronised. */
 const CLOCK_DIFFERENCE_MS_MAX = 60_000;
 
 export interface AdmissionPorts {
   readonly quorum: Pick<KeyValueQuorum, 'txn' | 'range'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: AuthorityKeys & Pick<KeysPort, 'giveClusterKey'>;
-  /** Null on a gateway that does not vote, and where the engine is an external one. */
+  /** Null on a non-voting gateway and with an external etcd. */
   readonly administration: EtcdAdministration | null;
   readonly gateways: GatewaysProjection;
   readonly file: ClusterFile;
@@ -65,7 +66,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     if (wrong) return wrong;
     const reached = foldStream(logFormatDecider, await ledger.readStream(LOG_FORMAT_STREAM));
     if (request.reads < reached) return refused('older-version', VERSION);
-    // Whoever came now would have the old key only, and never get the new one.
+    // A gateway admitted now would get only the old key and never the new one.
     if (gateways.removedKeyIsKnown) return refused('busy');
     const keyHome = foldStream(keyHomeDecider, await ledger.readStream(KEY_HOME_STREAM));
     if (keyHome.move) return refused('busy');
@@ -77,7 +78,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     const isExternal = file.engine === 'external';
     if (!administration && !isExternal) return refused('not-a-voter', votersOf(gateways.members).join(', '));
     const { role } = claimed.token;
-    // A machine without mail for the third vote, and for nothing else.
+    // A witness token admits only a witness, and a witness needs such a token.
     if ((role === 'witness') !== request.witness) return refused('wrong-token');
     const member = factsOf(request);
     const { by, reason } = claimed.token;
@@ -92,9 +93,9 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     const admitted = members.find(({ node }) => node === member.node);
     if (!admitted) return refused('removed-member');
     if (admitted.role !== 'witness') {
-      // Users of an external engine are its operator's to make.
+      // Users of an external etcd are created by its operator.
       if (administration) await admitGateway(administration, etcdPrefix(file.clusterId), member.node);
-      // One that lives in tokens is given when the newcomer has told its own one, and that is trusted.
+      // A key stored in HSMs is delivered later, once the new gateway has published its token and that is trusted.
       if (keyHome.home === 'software')
         await keys.giveClusterKey({ node: member.node, nodeKey: Buffer.from(member.nodeKey, 'base64url') });
     }
@@ -132,7 +133,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
   }
 }
 
-/** What it reads of the log counts from now on, although it says so itself only when it starts. */
+/** Records the joiner's version and log format now, because it publishes them itself only when it starts. */
 async function rememberVersion(
   quorum: AdmissionPorts['quorum'],
   { node, version, reads }: JoinRequest,
@@ -152,7 +153,7 @@ function whyNot({ atMs: theirs, version }: JoinRequest, atMs: number): Admission
   return refused(order < 0 ? 'older-version' : 'newer-version', VERSION);
 }
 
-/** By major and minor number: gateways of one minor version read each other's events. */
+/** Compares major and minor only, since gateways of the same minor version can read each other's events. */
 function compareVersions(a: string, b: string): number {
   const [majorA = 0, minorA = 0] = a.split('.').map(Number);
   const [majorB = 0, minorB = 0] = b.split('.').map(Number);

@@ -1,11 +1,11 @@
 /**
- * Joins a cluster with this data folder, while no gateway runs on it: `sealgate cluster join HOST:PORT TOKEN`.
+ * Joins this data directory to a cluster while no gateway runs on it: `sealgate cluster join HOST:PORT TOKEN`.
  *
- *   keys of its own ─▶ ask, with the token ─▶ certificates, members ─▶ old log aside ─▶ identity ─▶ cluster.json
+ *   generate keys ─▶ request with the token ─▶ certificates, members ─▶ set old log aside ─▶ identity ─▶ cluster.json
  *
- * Everything is kept in `cluster/` as it comes; asked again with the same token it goes on where it broke off. A log that
- * the folder holds already is moved aside with its keys, never deleted. The gateway catches up when it is started.
- * A removed gateway that joins its cluster again hands back the messages that it still has (node/cluster/shadow/hand-back.ts).
+ * Progress is saved in `cluster/`, so a retry with the same token resumes an interrupted join. An existing log is moved
+ * aside with its keys, never deleted. The gateway catches up when it starts. A removed gateway that rejoins its cluster
+ * hands back the messages it still has (node/cluster/shadow/hand-back.ts).
  */
 
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
@@ -60,9 +60,9 @@ export interface Joined {
   readonly role: JoinAnswer['role'];
   readonly clusterId: string;
   readonly members: readonly string[];
-  /** Where an old log was moved; null when there was none. */
+  /** Where the old log was moved; null if there was none. */
   readonly movedTo: string | null;
-  /** Undelivered messages of a removed gateway. Those that the cluster has not taken over go on after the start. */
+  /** Undelivered messages of a removed gateway. Those that the cluster has not taken over are processed after the start. */
   readonly messages: number;
 }
 
@@ -83,7 +83,7 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   await noteRemoval(layout);
   whyNot(layout);
   const { external } = settings.cluster;
-  if (external) await examineForJoin(external); // Before the token is used up.
+  if (external) await examineForJoin(external); // Before the token is consumed.
   const started = beginning(layout, settings, token);
   const response = await requestJoin(address, token, requestOf(options, token, started));
   if (external && !(await isLogOf(external, response))) throw anotherLog(external);
@@ -116,7 +116,7 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   return { node: started.node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages };
 }
 
-/** A gateway that has been off since its removal does not know of it. */
+/** A gateway that has been off since its removal does not know about it yet. */
 async function noteRemoval(layout: Layout): Promise<void> {
   const file = readClusterFile(layout);
   if (file?.removed !== '') return;
@@ -131,7 +131,7 @@ async function noteRemoval(layout: Layout): Promise<void> {
     writeClusterFile(layout, { ...file, removed: 'this gateway was removed from the cluster' });
 }
 
-/** Throws when this folder must not join now. */
+/** Throws if this data directory must not join now. */
 function whyNot(layout: Layout): void {
   const member = readClusterFile(layout);
   if (member && member.removed === '') {
@@ -144,7 +144,7 @@ function whyNot(layout: Layout): void {
     );
 }
 
-/** Spooled messages are sealed to a key that is left behind: nobody could open them any more. */
+/** Spooled messages are sealed to a key that is left behind, so they could no longer be decrypted. */
 function refuseSealedMail(layout: Layout, advice: string): void {
   const waiting = [layout.spoolReady, layout.spoolHold].flatMap((folder) =>
     existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.sgf')) : [],
@@ -152,18 +152,18 @@ function refuseSealedMail(layout: Layout, advice: string): void {
   if (waiting.length > 0) {
     throw new ClusterError(
       'mail-under-way',
-      `${waiting.length} mails of this gateway are not through yet. ${advice}`,
+      `${waiting.length} messages on this gateway have not been delivered yet. ${advice}`,
     );
   }
 }
 
-/** What was begun with this token, or a new beginning. */
+/** Resumes the join started with this token, or starts a new one. */
 function beginning(layout: Layout, settings: Settings, token: JoinToken): PendingJoin {
   const former = readClusterFile(layout);
   const text = readTextIfExists(pendingJoinFile(layout));
   const known = text === null ? null : pendingJoinSchema.safeParse(JSON.parse(text));
   if (known?.success && known.data.tokenId === token.id) return known.data;
-  rmSync(joiningFolder(layout), { recursive: true, force: true }); // Keys of another attempt: no cluster knows them.
+  rmSync(joiningFolder(layout), { recursive: true, force: true }); // Keys from another attempt, which no cluster knows.
   const { privateKey } = generateKeyPairSync('ed25519');
   const started: PendingJoin = {
     format: 1,
@@ -205,12 +205,15 @@ function requestOf(
 function anotherLog(external: ExternalSettings): ClusterError {
   return new ClusterError(
     'refused',
-    `${whereOf(external)}: the log of this cluster does not lie there. Set cluster.external as on the other gateways, ` +
+    `${whereOf(external)}: the log of this cluster is not stored there. Set cluster.external as on the other gateways, ` +
       'then join with the same token.',
   );
 }
 
-/** Log, keys and the spool's public key of a gateway on its own: what is told to have been moved is moved once. */
+/**
+ * Moves the old log, keys and spool public key aside. The target is recorded first, so that a retry does not move
+ * anything twice.
+ */
 function moveOldAside(layout: Layout, started: PendingJoin, atMs: number): string | null {
   const old = [layout.ledger, layout.keys, layout.spoolPublicKey].filter((path) => existsSync(path));
   let { movedTo } = started;
@@ -222,14 +225,14 @@ function moveOldAside(layout: Layout, started: PendingJoin, atMs: number): strin
   mkdirSync(movedTo, { recursive: true, mode: FOLDER_MODE });
   for (const path of old) {
     const target = join(movedTo, basename(path));
-    if (!existsSync(target)) renameSync(path, target); // Otherwise it is the new one, of an attempt that broke off.
+    if (!existsSync(target)) renameSync(path, target); // If the target exists, `path` is the new one from an interrupted attempt.
   }
   syncFolder(movedTo);
   syncFolder(layout.root);
   return movedTo;
 }
 
-/** A removed member may have recorded what the cluster does not know: that is found out after the first start. */
+/** A removed member's log may have events that the cluster lacks. That is checked after the first start. */
 function formerHistory(
   { former }: PendingJoin,
   movedTo: string | null,
@@ -239,7 +242,7 @@ function formerHistory(
   return { folder: join(movedTo, 'ledger'), node: former.node, generation: former.generation };
 }
 
-/** Keys to the places where they are used; those that are there already were installed before the attempt broke off. */
+/** Moves the generated keys into place. Any that are missing were installed by an interrupted attempt. */
 function installKeys(layout: Layout): void {
   const from = joiningFolder(layout);
   mkdirSync(layout.keys, { recursive: true, mode: FOLDER_MODE });

@@ -1,8 +1,8 @@
 /**
- * Tokens to join a cluster: `SG1.<sha256 of the gateway CA>.<id>.<secret>`, one use, one hour.
+ * Join tokens: `SG1.<sha256 of the gateway CA>.<id>.<secret>`, valid for one use within one hour.
  *
- * The first part lets the joiner know whom it talks to before it says the secret. In the quorum lies `token/<id>` with
- * the hash of the secret only. A token that was used opens again for the same gateway: a join that broke off goes on.
+ * The CA hash lets the joiner authenticate the cluster before it sends the secret. The quorum stores only the secret's
+ * hash, under `token/<id>`. A used token stays valid for the same gateway, so that an interrupted join can resume.
  */
 
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
@@ -12,7 +12,7 @@ import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { NewToken } from '#node/cluster/membership/join-protocol.ts';
 
 const TOKEN_MS = 3_600_000;
-const FORGOTTEN_MS = 7 * 86_400_000; // A join that broke off is taken up again within a week, or asks for a new token.
+const FORGOTTEN_MS = 7 * 86_400_000; // An interrupted join must resume within a week, or needs a new token.
 const SPACE = 'token/';
 const ID_BYTES = 8;
 const SECRET_BYTES = 32;
@@ -24,7 +24,7 @@ export interface JoinToken {
   readonly secret: string;
 }
 
-/** Null when the text is no token. */
+/** Returns null if the text is not a token. */
 export function readToken(text: string): JoinToken | null {
   const found = /^SG1\.([0-9a-f]{64})\.([0-9a-f]{16})\.([A-Za-z0-9_-]{43})$/.exec(text.trim());
   return found && { caSha256: found[1]!, id: found[2]!, secret: found[3]! };
@@ -35,7 +35,7 @@ const recordSchema = z.strictObject({
   secretSha256: z.string(),
   role: z.enum(['voter', 'gateway', 'standby', 'witness', 'auto']),
   expiresAtMs: z.number(),
-  /** Who asked for it: the actor of the admission. */
+  /** The operator who requested the token, recorded as the actor of the admission. */
   by: z.string(),
   reason: z.string(),
   usedBy: z.strictObject({ node: z.string(), publicKey: z.string() }).nullable(),
@@ -83,7 +83,7 @@ export interface Claimant {
   readonly publicKey: string;
 }
 
-/** Uses the token up for this gateway. Rejects with QuorumError. */
+/** Consumes the token for this gateway. Rejects with QuorumError. */
 export async function claimToken(
   quorum: Pick<KeyValueQuorum, 'txn' | 'range'>,
   token: Pick<JoinToken, 'id' | 'secret'>,
@@ -107,7 +107,7 @@ export async function claimToken(
       success: [{ type: 'put', key, value: bytes({ ...record, usedBy: { node, publicKey } }) }],
     });
     if (used.succeeded) return { token: record };
-    // Somebody else was first: look again.
+    // Lost a race, so read the token again.
   }
 }
 

@@ -1,11 +1,11 @@
 /**
- * Makes this machine a witness: a third vote on any small box, which processes no mail and gets no key of the cluster. It
- * runs a member of the engine and nothing else: `sealgate witness join HOST:PORT TOKEN`.
+ * Makes this machine a witness: `sealgate witness join HOST:PORT TOKEN`. A witness provides the third vote from any
+ * small machine. It runs only an etcd member, processes no mail and never gets the cluster key.
  *
- *   name and keys ─▶ ask, with the token ─▶ certificates ─▶ until the voters have added it ─▶ etcd ─▶ cluster.json
+ *   name and keys ─▶ request with the token ─▶ certificates ─▶ wait until the voters add it ─▶ etcd ─▶ cluster.json
  *
- * Asked again (the same token, or a new one) it goes on, with the name and keys that it has; so its certificates are
- * renewed, too. One that was removed begins anew, under another name, with a new token.
+ * Running it again, with the same or a new token, resumes with the existing name and keys; this is also how its
+ * certificates are renewed. A removed witness starts over with a new name and a new token.
  */
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, readdirSync, renameSync } from 'node:fs';
@@ -47,7 +47,7 @@ import { requestJoin } from './request-join.ts';
 
 export const WITNESS_CERTIFICATES = ['etcd-server', 'etcd-peer'] as const;
 const AGAIN_MS = 2000;
-const LISTED_MS = 120_000; // The gateways become voters first, one after the other.
+const LISTED_MS = 120_000; // The gateways first become voters, one at a time.
 const STOP_MS = 10_000;
 
 export interface JoinedWitness {
@@ -56,7 +56,7 @@ export interface JoinedWitness {
   readonly pid: number;
 }
 
-/** Rejects with ClusterError. Resolves when the member of the engine runs; its vote comes when it is in step. */
+/** Resolves when the etcd member is running. It gets its vote once it has caught up. Rejects with ClusterError. */
 export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> {
   const { settings, layout } = options;
   const token = readToken(options.token);
@@ -76,7 +76,7 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
   return { node, clusterId: response.clusterId, pid };
 }
 
-/** The name is kept from the first attempt on: the cluster may know it already. */
+/** The node id from the first attempt is reused, because the cluster may already know it. */
 function ownNode(layout: Layout, name: string): string {
   const path = join(layout.cluster, 'node');
   const known = readTextIfExists(path);
@@ -125,11 +125,11 @@ function requestOf({ settings, layout, nowMs }: JoinOptions, token: JoinToken, n
     ...ownAddresses(settings),
     peerAddress: '',
     engine: 'own',
-    reads: readsFormat(), // It reads none, and is upgraded as the gateways are.
+    reads: readsFormat(), // A witness reads no log, but is upgraded along with the gateways.
   };
 }
 
-/** The answer in which the voters have this machine in the engine's list. */
+/** Repeats the request until the response lists this machine as an etcd member. */
 async function listed(
   first: JoinAnswer,
   ask: () => Promise<JoinAnswer>,
@@ -158,9 +158,9 @@ async function startWitness(
   const folder = etcdFolder(layout, file.generation);
   const { etcdPeer } = ownAddresses(settings);
   const isLearner = engineMembers.some(({ peerUrl, learner }) => peerUrl === etcdPeer && learner);
-  // What a learner that does not run has is of a member that was taken out since, or worth nothing: it has no vote.
+  // A stopped learner's data is either from a member that has since been removed, or expendable because it has no vote.
   if (isLearner && runningEtcd(folder) === null) setEtcdAside(layout, file.generation);
-  // It reads the CAs that it trusts only when it starts.
+  // etcd reads its trusted CAs only at startup.
   else if (runningEtcd(folder) !== null && !etcdTrustIsCurrent(layout, file.generation)) {
     await stopEtcd(folder, STOP_MS);
   }

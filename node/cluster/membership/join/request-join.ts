@@ -1,6 +1,6 @@
 /**
- * Asks a member of a cluster to be admitted. The token names the CA that the member must show, and is told only after it
- * has shown it: first a look at who answers there, then the request over a connection that trusts this CA alone.
+ * Sends a join request to a cluster member. The token names the CA that the member must present, and is sent only after
+ * that check: a first connection fetches the CA, and the request uses a second one that trusts only that CA.
  */
 import { createHash, X509Certificate } from 'node:crypto';
 import { connect as connectHttp2 } from 'node:http2';
@@ -20,12 +20,15 @@ import { VERSION } from '#node/platform/runtime/version.ts';
 import type { JoinToken } from './join-token.ts';
 
 const POLL_MS = 10_000;
-const JOIN_MS = 60_000; // It waits for the quorum and for signatures.
-/** While voters change, the log is opened anew and its process restarts; an election takes seconds, a new cluster key longer. */
+const JOIN_MS = 60_000; // The member waits for the quorum and for signatures.
+/**
+ * Covers transient failures: the ledger reopens while voters change, an election takes seconds, and replacing the
+ * cluster key takes longer.
+ */
 const RETRY_FOR_MS = 30_000;
 const PASSING: ReadonlySet<unknown> = new Set(['no-quorum', 'not-now']);
 
-/** Rejects with ClusterError; with what passes by itself only when it has not passed within half a minute. */
+/** Rejects with ClusterError. Transient errors are retried for half a minute first. */
 export async function requestJoin(
   address: string,
   token: JoinToken,
@@ -54,7 +57,7 @@ async function askOnce({ address, host, port, authority }: Asked, request: JoinR
     checkServerIdentity: (_host, certificate) =>
       nodeOf(new X509Certificate(certificate.raw)) ? undefined : new Error('not a gateway'),
   });
-  session.on('error', () => {}); // Told by the exchange.
+  session.on('error', () => {}); // `exchange` reports the error.
   try {
     const body = Buffer.from(JSON.stringify(request));
     const stream = session.request({
@@ -79,10 +82,10 @@ async function askOnce({ address, host, port, authority }: Asked, request: JoinR
   }
 }
 
-/** The CA that answers there, PEM, when it is the one that the token names. */
+/** Returns the server's CA as PEM if it is the one that the token names. */
 function authorityAt(host: string, port: number, token: JoinToken): Promise<string> {
   return new Promise((resolve, reject) => {
-    // Nothing is said here; what is shown is compared with the token.
+    // Nothing is sent over this connection. The presented chain is compared with the token.
     const socket = connectTls({
       host,
       port,
@@ -105,7 +108,7 @@ function authorityAt(host: string, port: number, token: JoinToken): Promise<stri
         fail(
           new ClusterError(
             'foreign-authority',
-            `${host}:${port} belongs to another cluster than the token, or someone stands between. Nothing was said to it. After a gateway was removed tokens of before are no longer good: make a new one.`,
+            `${host}:${port} belongs to another cluster than the token, or the connection is being intercepted. Nothing was sent to it. Removing a gateway invalidates earlier tokens: make a new one.`,
           ),
         );
         return;
@@ -130,7 +133,7 @@ function sentenceOf(refusal: JoinRefusal, detail: string, { atMs }: JoinRequest)
   switch (refusal) {
     case 'wrong-token':
       return because(
-        'The cluster does not know this token for what this machine wants to be: copy it whole, or make a new one (sealgate cluster token; for a witness with --role witness, and sealgate witness join).',
+        'The cluster does not know this token for this role: copy the whole token, or make a new one (sealgate cluster token; for a witness with --role witness, and sealgate witness join).',
       );
     case 'expired-token':
       return because(
@@ -165,12 +168,12 @@ function sentenceOf(refusal: JoinRefusal, detail: string, { atMs }: JoinRequest)
     case 'busy':
       return new ClusterError(
         'not-now',
-        'The cluster replaces the keys that a removed gateway knows. Try again in a minute.',
+        'The cluster is replacing the keys that a removed gateway knows. Try again in a minute.',
       );
     case 'no-quorum':
       return new ClusterError('no-quorum', `The cluster can make no changes now: ${detail}`);
     case 'malformed':
-      return because('The cluster did not understand the request; are both of the same version?');
+      return because('The cluster did not understand the request; do both run the same version?');
     case 'name-taken':
     case 'removed-member':
     case 'two-voters':

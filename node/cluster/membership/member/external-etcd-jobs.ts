@@ -1,7 +1,7 @@
 /**
- * What is left to do at an engine that is not ours: events that every gateway has on its disk leave our
- * prefix, by one gateway at a time, and a gateway that was removed loses its lease. History and space of that etcd are
- * its operator's: nothing is compacted or defragmented.
+ * Maintenance jobs for an external etcd: one gateway at a time trims the events that all gateways have stored, and
+ * revokes the leases of removed gateways. History and disk space are the operator's responsibility, so nothing is
+ * compacted or defragmented.
  */
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import { trimLog } from '#consensus/replicated/trim-log.ts';
@@ -50,16 +50,15 @@ export class ExternalEtcdJobs {
       await this.#endLeases();
       const rules = trimRules(this.#ports, quorum, gateways.members);
       const { removed } = await trimLog({ ...rules, fence: await lockOf(quorum), compact: false });
-      if (removed > 0)
-        log.info({ removed }, 'events that all gateways hold were taken out of the external etcd');
+      if (removed > 0) log.info({ removed }, 'external etcd trimmed');
     } catch (error) {
       const passing = error instanceof QuorumError || errorCode(error) === 'no-quorum';
       if (!passing) throw error;
-      log.debug({ problem: (error as Error).message }, 'the external etcd is looked after later');
+      log.debug({ problem: (error as Error).message }, 'maintenance of the external etcd postponed');
     }
   }
 
-  /** It may go on to keep its lease: its user of that etcd is not ours to take. */
+  /** A removed gateway may keep renewing its lease, because we cannot delete its user in an external etcd. */
   async #endLeases(): Promise<void> {
     const { cluster } = this.#ports.gateways;
     for (const node of cluster.status === 'formed' ? cluster.removed : []) {

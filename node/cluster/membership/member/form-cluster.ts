@@ -1,9 +1,9 @@
 /**
- * Makes a cluster of one out of a gateway on its own: authorities, certificates, the engine (its own, with one voter, or
- * an external one, where nobody votes), the first events.
+ * Turns a standalone gateway into a cluster of one: creates the CAs and certificates, starts etcd with one voter
+ * (unless it is external), and records the first events.
  *
- * The gateway goes on as before until the last step, the file `cluster.json`. Whatever breaks off before is done again
- * by asking again: what is there already stays.
+ * The gateway stays standalone until the last step, which writes `cluster.json`. An interrupted attempt can be retried
+ * and reuses what already exists.
  */
 import { admitGateway, enableAccess } from '#consensus/etcd/gateway-access.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -52,7 +52,7 @@ export interface FormPorts extends EtcdLocation {
   readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
 }
 
-/** Rejects with ClusterError. The ledger must be opened anew afterwards. */
+/** Rejects with ClusterError. The ledger must be reopened afterwards. */
 export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<void> {
   const { layout, settings, identity, ledger, keys } = ports;
   const { clusterId, node, publicKey } = identity;
@@ -103,14 +103,14 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
   });
 }
 
-/** An attempt that broke off had chosen the other one, and the log says so. */
+/** The log records that an interrupted attempt chose the other kind of etcd. */
 function otherEngine(isExternal: boolean): ClusterError {
   const was = isExternal
     ? 'an external etcd: set cluster.external again'
     : 'etcd inside: take cluster.external out';
   return new ClusterError(
     'refused',
-    `An attempt that broke off began this cluster with ${was}, then init again.`,
+    `An interrupted attempt began this cluster with ${was}, then init again.`,
   );
 }
 

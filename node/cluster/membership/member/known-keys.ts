@@ -1,4 +1,4 @@
-/** Keys of the cluster that a removed gateway knows: one gateway replaces them, the others take the new ones. */
+/** Replaces the cluster keys that a removed gateway knows. One gateway generates the new keys, and the others load them. */
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
 import {
   KEY_HOME_STREAM,
@@ -28,20 +28,20 @@ type Formed = Extract<Cluster, { status: 'formed' }>;
 
 export class KnownKeys {
   readonly #ports: KnownKeysPorts;
-  /** Of the cluster's secrets: how many removals they have outlived. */
+  /** The number of removals that the loaded cluster secrets account for. */
   #seriesTaken = 0;
 
   constructor(ports: KnownKeysPorts) {
     this.#ports = ports;
   }
 
-  /** Rejects with the errors of the log, the engine and the keys; what could not be done is done at a later look. */
+  /** Rejects with errors from the log, etcd or the `keys` process. Unfinished work is retried at the next poll. */
   async look(cluster: Formed): Promise<void> {
     await this.#replace(cluster);
     await this.#takeNew(cluster);
   }
 
-  /** A removed gateway knows the cluster key: the others get another one. */
+  /** Replaces the cluster key if a removed gateway knows it. */
   async #replace({ members, removed }: Formed): Promise<void> {
     const { gateways, keys, ledger } = this.#ports;
     const file = this.#ports.file();
@@ -60,7 +60,7 @@ export class KnownKeys {
     this.#ports.log.info({ replacement }, 'the cluster key was replaced');
   }
 
-  /** Another gateway may have begun another series of them after a removal: mails are to be sealed to it. */
+  /** Loads the series of secrets that another gateway may have started after a removal, so that messages are sealed to it. */
   async #takeNew({ removed }: Formed): Promise<void> {
     const { gateways, keys } = this.#ports;
     if (gateways.removedKeyIsKnown || this.#seriesTaken === removed.length) return;

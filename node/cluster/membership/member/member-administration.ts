@@ -1,4 +1,4 @@
-/** ClusterAdministration of a member of a cluster. */
+/** ClusterAdministration of a cluster member. */
 import { createHash } from 'node:crypto';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { rolesAfterAdmission } from '#domain/cluster/voters.ts';
@@ -40,7 +40,8 @@ export function memberAdministration(ports: MemberAdministrationPorts): ClusterA
       const { cluster } = gateways;
       if (cluster.status !== 'formed')
         throw new ClusterError('not-member', 'The log of the cluster is not here yet.');
-      // Two voters are refused before a machine is set up for it; a witness may get its token before the second gateway.
+      // Refuse a second voter before a machine is set up for it. A witness may get its token before the second gateway
+      // joins.
       if (role === 'voter' && rolesAfterAdmission(cluster.members, role) === 'two-voters')
         throw refusedBecause('two-voters');
       const ca = fromBase64Url(cluster.authorities.gateway.certificate);

@@ -1,8 +1,8 @@
 /**
- * ClusterPort of a member of a cluster: who belongs to it by the log, who is there and whose spool is whose by the
- * quorum, looked at every POLL_MS and when a watch tells of a change.
+ * ClusterPort of a cluster member. Membership comes from the log; liveness and spool ownership come from the quorum,
+ * which is read every POLL_MS and whenever a watch fires.
  *
- * Without a quorum the last view stands, with `quorum: false` and the reason.
+ * Without a quorum the last view is kept, with `quorum: false` and the reason.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import type { LogStatus } from '#consensus/event-log.ts';
@@ -35,11 +35,11 @@ import { unavailable, withQuorumErrors } from '#node/storage/ledger/log/quorum-a
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { OwnLease } from './own-lease.ts';
 
-const POLL_MS = 2000; // What no watch has told is seen within two seconds.
-const START_WAIT_MS = 1000; // The other processes wait for this one.
+const POLL_MS = 2000; // A change that the watch missed is seen within two seconds.
+const START_WAIT_MS = 1000; // The other processes are waiting for this one.
 const POLL_TIMEOUT_MS = 3000;
 const RANGES = [ALIVE, NODE, SPOOL, ACK, TWIN, ADMITTED] as const;
-const CLAIM_TRIES_MAX = 5; // Each fails only when someone else has changed the same key in between.
+const CLAIM_TRIES_MAX = 5; // An attempt fails only if another gateway changes the same key concurrently.
 
 export interface MemberClusterOptions {
   readonly quorum: KeyValueQuorum;
@@ -51,9 +51,9 @@ export interface MemberClusterOptions {
 }
 
 export interface MemberCluster extends ClusterPort {
-  /** The log has told of members, or of its own state. */
+  /** Call when the membership or the log's status has changed. */
   changed(): void;
-  /** Ends the lease of a gateway that was removed. */
+  /** Revokes the lease of a removed gateway. */
   endLease(node: string): Promise<void>;
   close(): Promise<void>;
 }
@@ -71,12 +71,12 @@ class RunningMember implements MemberCluster {
   readonly #watches = new Map<string, Watch>();
   #found = new Map<string, KeyValue>();
   #lastView = '';
-  /** The own lease under which the claims of spools were last read. */
+  /** Our lease at the time the spool claims were last read. */
   #seenUnder: bigint | null = null;
   #timer: NodeJS.Timeout | null = null;
   #looking: Promise<void> | null = null;
   #lookAgain = false;
-  /** The stored version may be from before an upgrade until this is true. */
+  /** Until this is true, the stored version may predate an upgrade. */
   #isIntroduced = false;
   #closed = false;
 
@@ -95,7 +95,7 @@ class RunningMember implements MemberCluster {
     });
   }
 
-  /** Resolves after the first attempts, soon also without a quorum: then they come to nothing and are repeated. */
+  /** Resolves after the first attempts, or after a short wait if there is no quorum. They are then retried. */
   async start(): Promise<void> {
     const first = this.#lease
       .start()
@@ -137,7 +137,7 @@ class RunningMember implements MemberCluster {
       const [alive] = done.results[0]?.type === 'range' ? done.results[0].values : [];
       if (alive) return { claimed: false, ...stands };
     }
-    throw unavailable('the claims of that spool change all the time');
+    throw unavailable('the claim on that spool keeps changing');
   }
 
   async renewSpool(epoch: number): ReturnType<ClusterPort['renewSpool']> {
@@ -147,7 +147,7 @@ class RunningMember implements MemberCluster {
       const [found] = (await withQuorumErrors(quorum.range({ key }))).values;
       const stands = spoolOf(found) ?? { epoch: 1, owner: node };
       if (stands.epoch !== epoch) {
-        await this.#look(); // What the caller has not seen yet.
+        await this.#look(); // Refresh the view, which the caller has not seen yet.
         return { renewed: false, ...stands };
       }
       const claim: SpoolClaim = { epoch: epoch + 1, owner: node };
@@ -158,7 +158,7 @@ class RunningMember implements MemberCluster {
         return { renewed: true, ...claim };
       }
     }
-    throw unavailable('the claims of the own spool change all the time');
+    throw unavailable('the claim on the local spool keeps changing');
   }
 
   leads(job: string): Promise<boolean> {
@@ -184,7 +184,7 @@ class RunningMember implements MemberCluster {
     await this.#lease.close();
   }
 
-  /** The first claim of the own spool, and what version runs here. */
+  /** Publishes the initial claim on our spool and the running version. */
   async #introduce(): Promise<void> {
     const { quorum, node } = this.#options;
     const spool = SPOOL + node;
@@ -294,13 +294,16 @@ class RunningMember implements MemberCluster {
       former,
       departure: gateways.departure,
       spoolEpoch: members.find((member) => member.node === node)?.spoolEpoch ?? 1,
-      // Under a new lease nothing is sure before it is known who owns the spool now.
+      // Under a new lease, nothing is guaranteed until the spool's current owner has been read.
       leaseUntilNs: this.#lease.id !== null && this.#lease.id === this.#seenUnder ? this.#lease.untilNs : 0n,
     };
   }
 }
 
-/** `found`: what was read under `alive/` and TWIN. Whoever sees the other one sets the mark, and takes it away when that is gone. */
+/**
+ * Sets the twin marker when another process uses this node id, and clears it when that is gone. `found` holds the keys
+ * read under `alive/` and TWIN.
+ */
 async function markTwin(
   quorum: KeyValueQuorum,
   own: OwnLease,

@@ -1,4 +1,4 @@
-/** What operators look at beside the view of the cluster: members of the engine, its room, warnings, long steps under way. */
+/** Cluster details for operators, in addition to the cluster view: etcd members, etcd storage, warnings and long-running steps. */
 import { existsSync } from 'node:fs';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { checkVersion, readEtcdVersion } from '#consensus/etcd/version-rules.ts';
@@ -21,7 +21,7 @@ import type { GatewaysProjection } from '#projections/gateways.ts';
 import type { Reconciler } from './reconciler.ts';
 
 const MEGABYTE = 1024 * 1024;
-const ROOM_MS = 2000; // As long as a member may take to say how it is.
+const ROOM_MS = 2000; // The same as the timeout for a member's status.
 
 export interface DetailsPorts {
   readonly settings: Settings;
@@ -46,7 +46,7 @@ export async function memberDetails(ports: DetailsPorts): Promise<ClusterDetails
     const verdict = known ? checkVersion(known) : null;
     if (verdict && verdict.verdict !== 'fine') advice.add(verdict.reason);
   }
-  // Without a majority nobody says it, and an operator who looks then should not wait for that.
+  // Storage cannot be read without a majority, so do not keep the operator waiting for it.
   const room =
     request && view.quorum ? await roomOf(ports, Math.max(0, ...request.map(({ bytes }) => bytes))) : null;
   if (room?.isLarge) warnings.add(largeText(room));
@@ -86,7 +86,7 @@ async function engineMembers(
   );
 }
 
-/** Null when the quorum does not say. */
+/** Returns null if the quorum does not respond. */
 async function roomOf(ports: DetailsPorts, bytes: number): Promise<EtcdStorage | null> {
   const { settings, quorum, keyRing, gateways } = ports;
   const { clusterId } = ports.file();
@@ -106,11 +106,11 @@ async function roomOf(ports: DetailsPorts, bytes: number): Promise<EtcdStorage |
 
 function largeText({ bytes, quotaBytes, heldBy }: EtcdStorage): string {
   const [size, quota] = [bytes, quotaBytes].map((bytes) => Math.round(bytes / MEGABYTE));
-  const reason = heldBy === '' ? '' : `; what keeps it from holding less: ${heldBy}`;
+  const reason = heldBy === '' ? '' : `; trimming is held back by: ${heldBy}`;
   return `etcd holds ${size} MB, more than a quarter of its ${quota} MB${reason}`;
 }
 
-/** A recovery that went on without all that the engine before had held. */
+/** Warns about a recovery that could not read all data of the previous etcd. */
 function unreadOf({ unread }: ClusterFile): string[] {
   if (!unread || !existsSync(unread.folder)) return [];
   const { folder, reason } = unread;
@@ -119,7 +119,7 @@ function unreadOf({ unread }: ClusterFile): string[] {
   ];
 }
 
-/** Gateways that keep the others from writing what is new. */
+/** Lists the gateways whose version keeps the others from writing the newest log format. */
 function upgradesOf({ members }: Pick<ClusterView, 'members'>): string[] {
   return members
     .filter(({ role, reads }) => role !== 'witness' && reads < LOG_FORMAT)
@@ -139,7 +139,7 @@ async function progressOf({ reconciler, gateways, keys, cluster }: DetailsPorts)
   return [...progress, ...renewalOf(gateways.cluster, await cluster.view())];
 }
 
-/** How far the renewal of the cluster's CAs is, and for whom it waits. */
+/** Describes the progress of the CA renewal and the members it is waiting for. */
 function renewalOf(cluster: Cluster, { members }: Pick<ClusterView, 'members'>): string[] {
   if (cluster.status !== 'formed') return [];
   const { renewal, authoritiesAreKnown } = cluster;

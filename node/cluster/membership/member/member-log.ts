@@ -1,4 +1,4 @@
-/** What a member's log needs before and around the engine: reading without it, the logs of the others, catching up. */
+/** Helpers for a member's log: reading it without etcd, fetching from the other gateways, and catching up. */
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import type { PeerLog } from '#consensus/peer-log.ts';
 import type { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
@@ -14,12 +14,12 @@ import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 const CATCH_UP_POLL_MS = 100;
 const CATCH_UP_TELL_MS = 5000;
 
-/** For reading while no engine is open. */
+/** Opens the log for reading, without etcd. */
 export function localLog(folder: string, { clusterId, signer }: LedgerIdentity): Promise<LevelEventLog> {
   return LevelEventLog.open({ folder, clusterId, signer, keys: () => null });
 }
 
-/** The key ring as the log of this gateway says, and its head. */
+/** Builds the key ring from the local log and returns it with the log's head. */
 export async function foldLog(
   folder: string,
   identity: LedgerIdentity,
@@ -36,7 +36,7 @@ export async function foldLog(
   }
 }
 
-/** Asks one gateway after the other, those with the most likely whole log first: the voters. */
+/** Tries the gateways in turn, voters first because their logs are most likely complete. */
 export function peerLog(client: PeerClient, file: () => ClusterFile): PeerLog {
   return {
     async *segments(from) {
@@ -57,7 +57,7 @@ export function peerLog(client: PeerClient, file: () => ClusterFile): PeerLog {
   };
 }
 
-/** Resolves when the log has reached the position; says now and then how far it is. */
+/** Resolves when the log has reached the position, and logs progress periodically. */
 export async function caughtUp(
   log: Pick<ReplicatedEventLog, 'status'>,
   position: bigint,
@@ -75,7 +75,7 @@ export async function caughtUp(
   }
 }
 
-/** Throws when the cluster has admitted this gateway with another key than it signs with. */
+/** Throws if this gateway's signing key differs from the one it was admitted with. */
 export function refuseOtherKey(identity: LedgerIdentity, ring: ClusterKeyRing): void {
   if (ring.isTrusted(identity)) return;
   throw new Error(

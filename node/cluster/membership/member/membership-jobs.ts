@@ -1,9 +1,8 @@
 /**
- * Brings about what operators have asked for of the members, as it stands in the log, so that nobody has to wait for it:
- * a gateway that shall leave does, with nothing left on it, and another one takes the place of a member. Works beside the
- * steward, which brings the engine to what follows.
+ * Carries out the membership changes that operators have requested in the log (departures and replacements), so that no
+ * client has to wait for them. It runs alongside the reconciler, which then adjusts etcd.
  *
- * All steps may be done again; what cannot be done now, without a majority for instance, is done at a later look.
+ * All steps are idempotent. A step that fails, for example without a majority, is retried at the next poll.
  */
 
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -55,7 +54,7 @@ export class MembershipJobs {
       await this.#replacement.look();
     } catch (error) {
       if (errorCode(error) === null) throw error;
-      this.#log.debug({ problem: (error as Error).message }, 'what was asked of the members is done later');
+      this.#log.debug({ problem: (error as Error).message }, 'membership change postponed');
     }
   }
 }

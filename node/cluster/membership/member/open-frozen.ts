@@ -1,4 +1,4 @@
-/** A member of a cluster that must record nothing now: a new generation is being made, or it was removed. */
+/** Opens a read-only ledger for a member that must not append, because a new generation is being created or it was removed. */
 import type { LogObstacle } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
@@ -11,9 +11,9 @@ import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 
 export interface FrozenLedger extends OpenedLedger {
-  /** The local log itself. */
+  /** The underlying local log. */
   readonly local: LevelEventLog;
-  /** Says another reason from now on. */
+  /** Changes the reported reason. */
   tell(reason: string): void;
 }
 

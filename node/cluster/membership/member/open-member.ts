@@ -1,9 +1,9 @@
 /**
- * The log of a member of a cluster, as its file says it is:
+ * Opens a cluster member's log according to its cluster file:
  *
  *   removed ─────────────────────────────▶ frozen
- *   a new generation is asked for ───────▶ frozen, until it has begun here
- *   others know a newer generation ──────▶ adopted first; refused there: removed
+ *   a new generation is requested ───────▶ frozen until it has started here
+ *   peers know a newer generation ───────▶ adopt it first; if rejected: removed
  *   otherwise ───────────────────────────▶ run-member.ts
  */
 
@@ -29,7 +29,7 @@ import { foldLog } from './member-log.ts';
 import { type FrozenLedger, openFrozen } from './open-frozen.ts';
 import { runMember } from './run-member.ts';
 
-const AGAIN_MS = 5000; // What could not be done for a new generation is tried again.
+const AGAIN_MS = 5000; // Retry interval for starting or adopting a generation.
 
 export async function openMember(
   context: ProcessContext,
@@ -76,7 +76,7 @@ export async function openMember(
   });
 }
 
-/** By the file as it is now: members join while the log is open. */
+/** Rereads the file for each lookup, because members join while the log is open. */
 function peersOf({ layout }: ProcessContext): PeerClient {
   const members = () => readClusterFile(layout)?.members ?? [];
   return peerClient({
@@ -95,7 +95,7 @@ function withClient(client: PeerClient, opened: OpenedLedger): OpenedLedger {
   };
 }
 
-/** Frozen, with the new generation under way behind it; opened anew when it has begun. */
+/** Opens the ledger frozen, creates the new generation in the background, and reopens once it has started. */
 async function openRecovering(
   context: ProcessContext,
   identity: LedgerIdentity,
@@ -106,13 +106,13 @@ async function openRecovering(
   const frozen = await openFrozen(context, identity, file, ring, ['no-quorum', making]);
   const keys = keysClient(context.layout);
   const stop = new AbortController();
-  // An attempt before a restart may have gone so far.
+  // An attempt before a restart may already have passed the point of no return.
   const votes = file.members.some(({ node, role }) => node === file.node && role === 'voter');
   let isLate = votes && !etcdHasData(context.layout, file.generation);
   const running = begin(frozen);
 
   function pointOfNoReturn(): void {
-    if (stop.signal.aborted) throw new Error('it was called off');
+    if (stop.signal.aborted) throw new Error('it was cancelled');
     isLate = true;
   }
 
@@ -121,7 +121,7 @@ async function openRecovering(
     if (isLate) {
       throw new ClusterError(
         'refused',
-        'It is too late: the old engine has been set aside, the new one is started.',
+        'It is too late: the old etcd has been set aside and the new one is starting.',
       );
     }
     stop.abort();

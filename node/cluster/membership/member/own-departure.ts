@@ -1,9 +1,9 @@
 /**
- * This gateway was told to leave the cluster (domain/cluster/departure.ts). Its `peer` process sees that by itself and
- * gives away the mails (node/cluster/shadow/drain.ts); here it is looked after: with nothing left the gateway takes itself out, as
- * `remove` of any member does; when nothing moves it gives up and accepts mail again.
+ * Supervises this gateway's departure from the cluster (domain/cluster/departure.ts). The `peer` process notices the
+ * departure itself and hands over the messages (node/cluster/shadow/drain.ts). Once drained, the gateway removes itself
+ * like any other member. If the drain stalls, it gives up and accepts mail again.
  *
- * All that counts is in the log and on disk: a restart goes on where it was, with another minute of patience.
+ * All state is in the log and on disk, so a restart resumes the departure with a fresh one-minute timeout.
  */
 import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -15,14 +15,14 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { type Execution, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-const STILL_MS = 60_000; // Longer than a first attempt at a next server that answers, and than a copy that is made anew.
+const STILL_MS = 60_000; // Longer than a first delivery attempt to a responsive server, and longer than recreating a copy.
 
 export interface OwnDeparturePorts {
-  /** Of this gateway. */
+  /** This gateway's node id. */
   readonly node: string;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly log: Log;
-  /** How far its mails are; null: `peer` does not answer. */
+  /** Drain progress; null if `peer` does not respond. */
   drained(): Promise<DrainState | null>;
   nowMs(): number;
 }
@@ -31,9 +31,9 @@ type Done = Execution<unknown, Cluster, string>;
 
 export class OwnDeparture {
   readonly #ports: OwnDeparturePorts;
-  /** Of which departure the rest is known. */
+  /** The departure that the following fields refer to. */
   #begun = 0;
-  /** When it was looked at last; another number of mails shows that something moves. */
+  /** Messages left at the last poll. Any change counts as progress. */
   #left = Number.POSITIVE_INFINITY;
   #movedMs = 0;
 
@@ -41,7 +41,7 @@ export class OwnDeparture {
     this.#ports = ports;
   }
 
-  /** Rejects with the errors of the log; what could not be done is done at a later look. */
+  /** Rejects with the log's errors. Unfinished work is retried at the next poll. */
   async look(departure: Departure | null): Promise<void> {
     const { node, drained } = this.#ports;
     if (departure?.node !== node || departure.givenUp !== '') return;
@@ -50,7 +50,7 @@ export class OwnDeparture {
     const state = await drained();
     if (state === null || !state.draining) return this.#moved(Number.POSITIVE_INFINITY);
     if (isDrained(state)) {
-      this.#moved(Number.POSITIVE_INFINITY); // Mails of a gateway that dies now may still become its own.
+      this.#moved(Number.POSITIVE_INFINITY); // It may still adopt messages from a gateway that fails now.
       if (departure.aim === 'out') await this.#leave(departure);
       return;
     }
@@ -65,7 +65,7 @@ export class OwnDeparture {
 
   async #leave({ node, at: started }: Departure): Promise<void> {
     const done = await this.#execute((at) => ({ type: 'CompleteDeparture', node, begun: started, at }));
-    // Others have gone since it was told to.
+    // Other members have left since the departure began.
     if (done.kind === 'refused')
       await this.#giveUp({ node, at: started }, refusedBecause(done.refusal).message);
     else if (done.events.length > 0) this.#ports.log.warn({}, 'has left the cluster');

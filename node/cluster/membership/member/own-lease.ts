@@ -1,8 +1,8 @@
 /**
- * This gateway's lease in the quorum: `alive/<node>`, kept alive every third of its time; who lets it end may be taken
- * over. Also the holder of locks for chores that one gateway does.
+ * This gateway's lease in the quorum, `alive/<node>`, renewed every third of its TTL. A gateway whose lease expires may
+ * be taken over. The lease also holds the locks for jobs that only one gateway runs.
  *
- * All times are monotonic. What surely lasts is counted from before the request was sent.
+ * All times are monotonic. The guaranteed validity is counted from before the request was sent.
  */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
@@ -16,13 +16,13 @@ import {
   octetsOf,
 } from '#node/cluster/membership/etcd/member-keys.ts';
 
-const RENEWALS = 3; // In one lease time: two may be lost.
+const RENEWALS = 3; // Renewals per TTL, so two may be lost.
 
 export interface LeaseOptions {
   readonly quorum: KeyValueQuorum;
   readonly node: string;
   readonly ttlMs: number;
-  /** A lock of who is none is taken over: a removed gateway may keep its lease alive. */
+  /** A non-member's lock is taken over, because a removed gateway may keep its lease alive. */
   isMember(node: string): boolean;
   onChange(): void;
 }
@@ -48,17 +48,17 @@ export class OwnLease {
     this.#onChange = options.onChange;
   }
 
-  /** process.hrtime of the moment until which the lease surely lasts. */
+  /** The process.hrtime until which the lease is guaranteed to be valid. */
   get untilNs(): bigint {
     return this.#untilNs;
   }
 
-  /** null: there is none. Another one after the one before had run out: meanwhile the spool may have been taken over. */
+  /** Null without a lease. A new id means that the previous lease expired, and the spool may have been taken over meanwhile. */
   get id(): bigint | null {
     return this.#lease;
   }
 
-  /** Resolves after the first attempt, whatever came of it; goes on until `close`. */
+  /** Renews until `close`. Resolves after the first attempt, whatever its outcome. */
   async start(): Promise<void> {
     await this.renew();
   }
@@ -73,9 +73,9 @@ export class OwnLease {
   }
 
   /**
-   * Given what stands under `alive/<own node>`: the machine of another process that says to be this gateway, as a copied data
-   * folder makes one; null when there is none. A mark that is gone while the lease lasts went with the other one's: it is
-   * put back, or this gateway would be taken for dead.
+   * Takes the value of `alive/<own node>`. Returns the host of another process that claims to be this gateway, as
+   * happens with a copied data directory, or null. If the key is gone while our lease is valid, it expired with the
+   * twin's lease and is restored, or this gateway would be considered dead.
    */
   async twin(found: KeyValue | undefined): Promise<string | null> {
     const lease = this.#lease;
@@ -91,14 +91,12 @@ export class OwnLease {
     return mark === null || mark.bootId === this.#mark.bootId ? null : mark.host || 'another machine';
   }
 
-  /** The machine that this runs on, for people. */
+  /** This machine's host name, for display. */
   get host(): string {
     return this.#mark.host;
   }
 
-  /**
-   * Takes or keeps the lock of a job; false when another gateway holds it. Rejects with QuorumError.
-   */
+  /** Acquires or keeps a job's lock. Returns false if another gateway holds it. Rejects with QuorumError. */
   async leads(job: string): Promise<boolean> {
     if (this.#lease === null) await this.renew();
     const lease = this.#lease;
@@ -107,21 +105,21 @@ export class OwnLease {
     const read = [{ type: 'range' as const, key }];
     const foundIn = ({ results }: Awaited<ReturnType<KeyValueQuorum['txn']>>) =>
       results[0]?.type === 'range' ? results[0].values[0] : undefined;
-    // Read first: a transaction that could write is synced to the disk of every member, even when it does not.
+    // Read first, because a transaction that could write is synced to every member's disk even if it writes nothing.
     const found = foundIn(await this.#quorum.txn({ compare: [], success: read }));
     const holder = found ? lockHolderOf(found) : null;
     if (holder === this.#node && found?.lease === lease) return true;
     if (holder !== null && holder !== this.#node && this.#isMember(holder)) return false;
-    // Free, or of a removed gateway, or of this one before its restart.
+    // The lock is free, or held by a removed gateway, or by this one from before a restart.
     const taken = await this.#quorum.txn({
       compare: [{ key, modRevision: found?.modRevision ?? 0n }],
       success: [{ type: 'put', key, value: octetsOf({ node: this.#node }), lease }],
       failure: read,
     });
-    return taken.succeeded || foundIn(taken)?.lease === lease; // Another call of this gateway may have been first.
+    return taken.succeeded || foundIn(taken)?.lease === lease; // A concurrent call on this gateway may have taken it first.
   }
 
-  /** The lease is left to run out: the next start of this gateway comes before, and a restart is no death. */
+  /** Leaves the lease to expire. The gateway restarts before then, and a restart must not look like a failure. */
   async close(): Promise<void> {
     this.#closed = true;
     if (this.#timer) clearTimeout(this.#timer);
@@ -148,7 +146,7 @@ export class OwnLease {
         this.#lease = null;
         await this.#renewOnce();
       }
-      // Otherwise the next attempt: the lease may still last.
+      // Otherwise wait for the next attempt, since the lease may still be valid.
     }
   }
 }

@@ -1,7 +1,6 @@
 /**
- * Tells the cluster where this gateway is reached, and where it stands, when its settings name another address than the
- * log. The members of the engine keep theirs: its certificates and its own list name them (docs/operations/clustering.md, Move a
- * gateway).
+ * Publishes this gateway's peer address and site when its settings differ from the log. The etcd addresses stay
+ * unchanged, because etcd's certificates and member list contain them (docs/operations/clustering.md, Move a gateway).
  */
 import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, type ClusterMemberState, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -10,7 +9,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-/** `known`: as the log has it. True when it was told. Rejects with the log's errors. */
+/** `known` is the member as recorded in the log. Returns true if a change was recorded. Rejects with the log's errors. */
 export async function publishOwnAddress(
   ledger: Pick<LedgerPort, 'readStream' | 'append'>,
   settings: Settings,

@@ -1,9 +1,9 @@
 /**
- * Brings the engine to what the log says: a voter's own member runs, the others vote or not (etcd-members.ts), a key that
- * a removed gateway knows is replaced, events that all have leave the engine. Every gateway looks
- * after its own member; the voters, each of them, after the others.
+ * Reconciles etcd with the event log: runs a voter's local member, adjusts the other members (etcd-members.ts),
+ * replaces keys that a removed gateway knows, and trims events that all gateways have. Every gateway manages its own
+ * member, and every voter also manages the others.
  *
- * All steps may be done again, and by several at once; what cannot be done now is done at a later look.
+ * All steps are idempotent and safe to run concurrently. A step that fails is retried at the next poll.
  */
 import { existsSync } from 'node:fs';
 import { EtcdRefusal } from '#consensus/etcd/call-failure.ts';
@@ -55,9 +55,9 @@ export interface ReconcilerPorts {
   readonly keyRing: KeyRing;
   file(): ClusterFile;
   leads(job: string): Promise<boolean>;
-  /** Ends the lease of a gateway that is no member any more: it may go on to keep it alive. */
+  /** Revokes the lease of a removed gateway, which might otherwise keep renewing it. */
   endLease(node: string): Promise<void>;
-  /** Other certificates were written: connections from now on are to be made with them. */
+  /** Called when the certificates have changed and new connections must use them. */
   renewAccess(): void;
 }
 
@@ -85,17 +85,17 @@ export class Reconciler {
     this.#knownKeys = new KnownKeys(ports);
   }
 
-  /** What is under way here, one sentence; empty when nothing is. */
+  /** A sentence describing the step in progress here; empty if there is none. */
   get step(): string {
     return this.settling || this.#renewing.step;
   }
 
-  /** The part of it after which all vote that shall. */
+  /** Like `step`, but only for steps that complete the set of voters. */
   get settling(): string {
     return this.#ownStep || this.#members.step;
   }
 
-  /** Why the own etcd does not stay up; empty: it does, or none runs here. */
+  /** Why the local etcd keeps exiting; empty if it is stable or none runs here. */
   get engineFault(): string {
     return this.#health.fault;
   }
@@ -118,17 +118,17 @@ export class Reconciler {
   async close(): Promise<void> {
     this.#closed = true;
     if (this.#timer) clearTimeout(this.#timer);
-    this.#administration?.access.close(); // Without a leader a call would go on for ten seconds.
+    this.#administration?.access.close(); // Without a leader, a pending call would take ten seconds to fail.
     await this.#running;
     if (this.#timer) clearTimeout(this.#timer);
   }
 
-  /** Null on a gateway that does not vote. */
+  /** Null on a non-voting gateway. */
   administration(): EtcdAdministration | null {
     const { layout, gateways } = this.#ports;
     const file = this.#ports.file();
     if (this.#closed || gateways.member(file.node)?.role !== 'voter') return null;
-    if (!existsSync(certificateFile(layout.cluster, 'etcd-root'))) return null; // A voter since a moment ago.
+    if (!existsSync(certificateFile(layout.cluster, 'etcd-root'))) return null; // It has only just become a voter.
     const endpoints = etcdEndpoints(file);
     const key = endpoints.join(' ');
     if (this.#administration?.endpoints !== key) {
@@ -160,11 +160,11 @@ export class Reconciler {
     }
   }
 
-  /** The same trouble is said once. */
+  /** Logs each problem once. */
   #tell(problem: string): void {
     if (problem === this.#lastProblem) return;
     this.#lastProblem = problem;
-    if (problem !== '') this.#ports.log.warn({ problem }, 'the engine is not yet what the log says');
+    if (problem !== '') this.#ports.log.warn({ problem }, 'etcd is not yet reconciled with the event log');
   }
 
   async #ownMember(cluster: Formed): Promise<void> {
@@ -172,7 +172,7 @@ export class Reconciler {
     const file = this.#ports.file();
     const self = cluster.members.find(({ node }) => node === file.node);
     this.#ownStep = '';
-    if (!self) return; // Removed: the others do the rest.
+    if (!self) return; // This gateway was removed. The others do the rest.
     if (await renewOwnCertificates({ layout, keys, settings }, cluster, self)) {
       this.#administration?.access.close();
       this.#administration = null;
@@ -191,12 +191,12 @@ export class Reconciler {
     const { fault } = this.#health;
     if (fault !== '') this.#ownStep = `etcd has ended on this gateway and is started again: ${fault}`;
     if (await this.#giveUpBroken(cluster)) return;
-    // Data of a member that was taken out are of no more use: it voted no more meanwhile.
+    // If the member was removed from etcd while it was not a voter, its data is obsolete.
     const isLeft =
       cluster.members.filter(votes).length > 1 && !(await this.#isListed(self.etcdPeer).catch(() => true));
     if (isLeft) setEtcdAside(layout, cluster.generation);
     if (etcdHasData(layout, cluster.generation)) {
-      // Its own data say who the members are.
+      // etcd reads the member list from its own data.
       const members = [{ name: self.node, peerUrl: self.etcdPeer }];
       await startLocalEtcd(this.#ports, file, { state: 'existing', members });
       this.#health.started();
@@ -204,8 +204,8 @@ export class Reconciler {
     }
     const administration = this.administration();
     if (!administration || cluster.members.filter(votes).length < 2) return;
-    this.#ownStep ||= 'this gateway becomes a voter: it copies the state of the engine';
-    setEtcdAside(layout, cluster.generation); // Of a first start that found none of the others.
+    this.#ownStep ||= 'this gateway is becoming a voter and is copying the etcd data';
+    setEtcdAside(layout, cluster.generation); // Left by a first start that reached no other member.
     if (await this.#takenOut(administration, self)) return;
     await administration.addLearner(self.etcdPeer);
     const members = namedMembers(await administration.members(), cluster.members);
@@ -214,36 +214,36 @@ export class Reconciler {
     this.#ports.log.info('joins the voters as a learner');
   }
 
-  /** Data that etcd cannot go on with are copied anew, when the others have a majority to copy from. */
+  /** Abandons unusable etcd data so that it is copied again, provided the others have a majority to copy from. */
   async #giveUpBroken({ generation, members }: Formed): Promise<boolean> {
     if (!this.#health.isBroken || members.filter(votes).length < 3) return false;
-    await this.#ports.leads('engine-repair'); // Rejects without a majority: then these data may be needed.
+    await this.#ports.leads('engine-repair'); // Rejects without a majority, in which case this data may still be needed.
     const aside = setEtcdAside(this.#ports.layout, generation);
     this.#health.rebuilt();
-    this.#ports.log.warn({ aside }, 'etcd cannot use its data: they were moved aside and are copied anew');
+    this.#ports.log.warn({ aside }, 'etcd cannot use its data: it was moved aside and will be copied again');
     return true;
   }
 
-  /** It has voted, and what it voted for is lost: it must not vote a second time under the same id. */
+  /** Removes our member if it is a voter whose data is lost. It must not vote again under the same id. */
   async #takenOut(administration: EtcdAdministration, { etcdPeer }: ClusterMemberState): Promise<boolean> {
     const known = (await administration.members()).find(({ peerUrls }) => peerUrls.includes(etcdPeer));
     if (!known || known.learner) return false;
     await administration.remove(known.id);
-    this.#ports.log.warn('the data of the engine are lost: this gateway joins the voters anew');
+    this.#ports.log.warn('the etcd data is lost: this gateway rejoins the voters');
     return true;
   }
 
-  /** A member that votes no more: only when the others have let it go, so that no vote is lost before. */
+  /** Stops a demoted member, but only after the others have removed it, so that no vote is lost early. */
   async #leave({ etcdPeer }: ClusterMemberState): Promise<void> {
     const { layout, gateways, log } = this.#ports;
     if (await this.#isListed(etcdPeer)) return;
     const { generation } = gateways.cluster as Formed;
     await stopEtcd(etcdFolder(layout, generation), STOP_MS);
     const aside = setEtcdAside(layout, generation);
-    log.info({ aside }, 'votes no more; the data of the engine were moved aside');
+    log.info({ aside }, 'no longer a voter; the etcd data was moved aside');
   }
 
-  /** Whether the others have this gateway's member in their list. Rejects when none of them answers. */
+  /** Whether the others list this gateway's member. Rejects if none of them responds. */
   async #isListed(etcdPeer: string): Promise<boolean> {
     const others = etcdEndpoints(this.#ports.file()).filter((one) => one !== endpointOf(etcdPeer));
     if (others.length === 0) throw new QuorumError('unavailable', 'there is no other voter to ask');

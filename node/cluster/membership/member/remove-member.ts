@@ -1,9 +1,9 @@
 /**
- * Takes a member out of the cluster for good: from the moment that the event stands no gateway talks to it, its
- * signature counts no more, and the steward takes its vote, its user and the cluster key that it knows.
+ * Removes a member permanently. Once the event is recorded, no gateway talks to it and its signatures are no longer
+ * valid. The reconciler then removes its vote and its etcd user, and replaces the cluster key.
  *
- * A gateway that is there has given away its mails before (node/cluster/shadow/drain.ts), unless `force`: then they are delivered
- * by the others once it is silent.
+ * A live gateway must be drained first (node/cluster/shadow/drain.ts). With `force`, the others instead deliver its
+ * messages once it stops responding.
  */
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
@@ -20,7 +20,7 @@ export interface RemovePorts {
   readonly client: Pick<PeerClient, 'request'>;
 }
 
-/** Rejects with ClusterError, or the log's own errors. */
+/** Rejects with ClusterError or the log's errors. */
 export async function removeMember(
   { ledger, cluster, client }: RemovePorts,
   { member: request, toPair, force }: RemoveRequest,
@@ -42,13 +42,13 @@ export async function removeMember(
 function underWay(name: string, state: DrainState | null): string {
   const far =
     state === null
-      ? 'does not say whether mails of it are left'
+      ? 'does not report whether it has messages left'
       : !state.draining
-        ? `has not given away its mails (${state.left} are left, and it accepts more)`
-        : `has ${state.left} mails left`;
+        ? `has not handed over its messages (${state.left} are left, and it accepts more)`
+        : `has ${state.left} messages left`;
   const reason = state?.waitsFor ? `: ${state.waitsFor}` : '';
   return (
-    `${name} is there and ${far}${reason}. sealgate cluster remove, and leave on that machine, let it give them away first; ` +
-    'with --without-drain its mails are delivered by the others once it is silent.'
+    `${name} is running and ${far}${reason}. Both sealgate cluster remove and, on that machine, sealgate cluster leave drain it first; ` +
+    'with --without-drain the others deliver its messages once it stops responding.'
   );
 }

@@ -1,10 +1,11 @@
 /**
- * This gateway's part in the renewal of the cluster's CAs after a removal (domain/cluster/authority-renewal.ts): one of
- * the gateways makes their keys, under the cluster key that the removed one does not know; then every one takes each step.
+ * This gateway's part in renewing the cluster's CAs after a removal (domain/cluster/authority-renewal.ts). One gateway
+ * generates the new keys, under a cluster key that the removed gateway does not know, and then every member completes
+ * each step.
  *
- * Files and connections have been brought to the step before (reconciler.ts). What is left is the own etcd, which reads the
- * CAs that it trusts only when it starts: the voters restart it one after the other, in the order of the log, each when
- * the one before has told that it is done and all of them answer. A witness tells nothing: it is tried what it trusts.
+ * The reconciler has already updated the files and connections (reconciler.ts). That leaves the local etcd, which reads
+ * its trusted CAs only at startup. Voters restart it one at a time, in log order, each once the previous one has
+ * recorded the step and all members respond. A witness records nothing, so its etcd is probed instead.
  */
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import {
@@ -65,12 +66,12 @@ export class AuthorityRenewalJob {
     this.#ports = ports;
   }
 
-  /** What this gateway waits for, one sentence; empty when for nothing. */
+  /** A sentence describing what this gateway is waiting for; empty if nothing. */
   get step(): string {
     return this.#step;
   }
 
-  /** `administration`: of the engine, on a voter. Rejects as the ledger and the engine do; what is left is done later. */
+  /** `administration` is set on a voter. Rejects with ledger or etcd errors. Unfinished work is retried later. */
   async look(
     cluster: Formed,
     self: ClusterMemberState,
@@ -96,7 +97,7 @@ export class AuthorityRenewalJob {
     }
   }
 
-  /** Keys of a series that no removed gateway has seen, since the cluster key was replaced before. */
+  /** The cluster key has already been replaced, so no removed gateway can know this series of keys. */
   async #announce(
     { clusterId, authorities, removed, external }: Formed,
     { node }: ClusterMemberState,
@@ -106,26 +107,26 @@ export class AuthorityRenewalJob {
     const context = { clusterId, series: nextSeries(authorities, removals), atMs };
     const make = (name: 'gateway' | 'peer' | 'client') => makeAuthority(this.#ports.keys, name, context);
     const gateway = await make('gateway');
-    // Those of an external engine are its operator's.
+    // The CAs of an external etcd belong to its operator.
     const next = external ? { gateway } : { gateway, peer: await make('peer'), client: await make('client') };
     await this.#execute({ type: 'AnnounceAuthorities', authorities: next, removals, at: atMs }, node, atMs);
-    this.#ports.log.info({ series: context.series }, 'new authorities of the cluster are announced');
+    this.#ports.log.info({ series: context.series }, 'announced new cluster CAs');
   }
 
   async #record({ step }: AuthorityRenewal, node: string, by: string): Promise<void> {
     const atMs = Date.now();
     await this.#execute({ type: 'RecordAuthoritiesTaken', node, step, at: atMs }, by, atMs);
-    this.#ports.log.info({ member: node, step }, 'a step of the renewal of the authorities was taken');
+    this.#ports.log.info({ member: node, step }, 'completed a CA renewal step');
   }
 
-  /** Asked again it decides anew: what stands already is recorded once. */
+  /** Each call is decided again, and the decider ignores what is already recorded. */
   async #execute(command: RenewalCommand, by: string, atMs: number): Promise<void> {
     const requestId = `${JOB}|${by}|${atMs}|${JSON.stringify(command)}`;
     const meta = { requestId, actor: `node/${by}`, reason: 'a gateway was removed', atMs };
     await execute(this.#ports.ledger, clusterDecider, CLUSTER_STREAM, command, meta);
   }
 
-  /** True when the own etcd, if there is one, trusts what this step asks for. */
+  /** True once the local etcd, if there is one, trusts the CAs for this step. */
   async #engineIsReady(
     { renewal, members, generation, clusterId }: Renewing,
     self: ClusterMemberState,
@@ -147,20 +148,20 @@ export class AuthorityRenewalJob {
       await stopEtcd(folder, STOP_MS);
       const start = { state: 'existing', members: [{ name: self.node, peerUrl: self.etcdPeer }] } as const;
       await startLocalEtcd(this.#ports, { clusterId, generation, node: self.node }, start);
-      this.#ports.log.info('etcd was restarted: it trusts other authorities');
+      this.#ports.log.info('etcd was restarted to load the changed CAs');
     }
     await etcdReady(administration, own, folder);
     return true;
   }
 
-  /** Tried at its etcd: what it trusts, whose certificate it shows, and at last what it trusts no more. */
+  /** Probes the witness's etcd: whether it trusts the new CA, presents a certificate from it, and finally rejects the old one. */
   async #hasTaken(
     { renewal: { step, other }, authorities }: Renewing,
     self: ClusterMemberState,
     witness: ClusterMemberState,
   ): Promise<boolean> {
     const { layout } = this.#ports;
-    if (!other.client) return true; // The engine has begun anew, with CAs of its own.
+    if (!other.client) return true; // A new generation has started since, with its own etcd CAs.
     const address = endpointOf(witness.etcdClient);
     const own = credentialsOf(layout, 'etcd-root');
     switch (step) {
@@ -176,7 +177,7 @@ export class AuthorityRenewalJob {
     }
   }
 
-  /** Credentials as issued by these CAs. */
+  /** Administrator credentials issued by these CAs. */
   async #administratorOf(self: ClusterMemberState, authorities: Formed['authorities']) {
     const { layout, keys } = this.#ports;
     const own = credentialsOf(layout, 'etcd-root');
@@ -187,7 +188,7 @@ export class AuthorityRenewalJob {
   }
 }
 
-/** The first voting member whose etcd does not answer, or knows no leader. */
+/** The first voting member whose etcd does not respond or knows no leader. */
 async function firstSilent(
   administration: EtcdAdministration,
   members: readonly ClusterMemberState[],

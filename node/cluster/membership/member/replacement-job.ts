@@ -1,9 +1,9 @@
 /**
- * Brings about that another member takes the place of one (domain/cluster/replacement.ts), step by step, as they are seen
- * at the members (replacement-steps.ts): the new gateway is let in by its operator; then the old member is taken out here,
- * and the replacement is ended when as many vote as before.
+ * Carries out a member replacement (domain/cluster/replacement.ts), deriving each step from the current members
+ * (replacement-steps.ts). The operator joins the new gateway, this job removes the old member, and the replacement ends
+ * when there are as many voters as before.
  *
- * One gateway does it, any but the one that goes; another one goes on when it is lost.
+ * Any one gateway except the departing one runs it. Another takes over if that gateway fails.
  */
 import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -18,11 +18,11 @@ import { type ReplacementStage, replacementProgress } from './replacement-steps.
 import type { SeenCluster } from './seen-members.ts';
 
 const JOB = 'replacement';
-/** A gateway that only restarts is back by then, and can give away its mails; those without a copy lie on it alone. */
+/** A gateway that is only restarting is back by then and can be drained. Messages without a copy exist only there. */
 const SILENT_MS = 60_000;
 
 export interface ReplacementPorts {
-  /** Of this gateway. */
+  /** This gateway's node id. */
   readonly node: string;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly gateways: { readonly departure: Departure | null };
@@ -34,25 +34,25 @@ export interface ReplacementPorts {
 
 export class ReplacementJob {
   readonly #ports: ReplacementPorts;
-  /** Since when the member that goes gives no answer, as seen here; null: it does. */
+  /** When the departing member was first seen not responding; null while it responds. */
   #silentSinceMs: number | null = null;
 
   constructor(ports: ReplacementPorts) {
     this.#ports = ports;
   }
 
-  /** Rejects with the errors of the log and the engine; what could not be done is done at a later look. */
+  /** Rejects with errors from the log or etcd. Unfinished work is retried at the next poll. */
   async look(): Promise<void> {
     const { node, ledger, leads, seen } = this.#ports;
     const request = (await this.#asked()).begun;
     const isOurs = request !== null && request.withoutDrain !== null && request.node !== node;
-    // One lock for each: whoever holds one may be the next to go, and then does nothing.
+    // One lock per member, because the holder of a lock may be the next to be replaced, and would then do nothing.
     if (!isOurs || !(await leads(`${JOB}/${request.node}`))) {
       this.#silentSinceMs = null;
       return;
     }
     const cluster = await seen();
-    const { begun: started, reason } = await this.#asked(); // To see can take seconds: it may have been called off.
+    const { begun: started, reason } = await this.#asked(); // Reading the cluster can take seconds, during which it may have been cancelled.
     if (started?.at !== request.at) return;
     const isGone = this.#isGone(cluster, started);
     const { now } = replacementProgress(cluster, started);
@@ -91,7 +91,8 @@ export class ReplacementJob {
     const isWitness = role === 'witness';
     if (isWitness || withoutDrain || isGone) return { type: 'RemoveMember', node, toPair: isWitness, at };
     const { departure } = this.#ports.gateways;
-    // Under way, or given up: then an operator says whether its mails are to be waited for.
+    // The departure is in progress or was given up. In the latter case an operator decides whether to wait for its
+    // messages.
     const isLeaving = departure?.node === node && departure.aim === 'out';
     if (this.#silentSinceMs !== null || isLeaving) return null;
     return { type: 'BeginDeparture', node, aim: 'out', toPair: false, at };
@@ -101,6 +102,6 @@ export class ReplacementJob {
     const { ledger, log } = this.#ports;
     const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
     if (done.kind === 'refused') log.debug({ refusal: done.refusal }, 'the replaced member stays for now');
-    else log.info({ step: command.type }, 'a replacement goes on');
+    else log.info({ step: command.type }, 'replacement step recorded');
   }
 }

@@ -1,57 +1,58 @@
 /**
- * The steps by which another member takes the place of one, and how far they are. First the new gateway is in and has the
- * log, then the old one is taken out, so that never fewer vote than before. A witness goes first, since its place can
- * only be taken when it is free; one gateway votes meanwhile, the other one is its standby. A gateway that follows and has
- * all takes the place of either without a newcomer. Pure.
+ * The steps of a member replacement, and its progress. Pure.
+ *
+ * The new gateway joins and catches up before the old one is removed, so the number of voters never drops. A witness is
+ * removed first, because its seat must be free; meanwhile one gateway votes and the other is its standby. A non-voting
+ * gateway that has caught up can replace either without a new machine.
  */
 
 import { type GatewayRole, votes } from '#domain/cluster/gateway-role.ts';
 import type { Replacement } from '#domain/cluster/replacement.ts';
 import type { SeenCluster, SeenMember } from './seen-members.ts';
 
-/** `spare`: who follows takes the place. `token`: a new gateway joins. `free`: the place of a witness becomes free. */
+/** `spare`: a non-voting gateway takes over. `token`: a new gateway joins. `free`: the witness's seat is vacated. */
 export type ReplacementStep = 'spare' | 'token' | 'out' | 'votes' | 'free' | 'witness-token';
 
 export interface ReplacementPlan {
   readonly steps: readonly ReplacementStep[];
-  /** Name of the gateway that follows already and takes the place; empty when a new one has to join. */
+  /** Name of the non-voting gateway that takes over; empty if a new one must join. */
   readonly spare: string;
 }
 
-/** What it waits for, or what is to be done now. */
+/** What the replacement is waiting for, or must do next. */
 export type ReplacementStage =
-  /** A token is needed, until its machine has joined. */
+  /** A token is needed until the new machine has joined. */
   | { readonly stage: 'token'; readonly joins: 'gateway' | 'witness' }
   | { readonly stage: 'starts'; readonly name: string }
-  /** `behind` null: it has not told how far it is. */
+  /** `behind` is null if the gateway has not reported its position. */
   | { readonly stage: 'catches-up'; readonly name: string; readonly behind: number | null }
-  /** The member is to be removed now; a witness may leave a pair. */
+  /** The member can be removed now. Removing a witness may leave a pair. */
   | { readonly stage: 'remove' }
-  /** `waitsFor`: a sentence of the cluster; empty when only votes are missing. */
+  /** `waitsFor` describes what the cluster is waiting for; empty if only voters are missing. */
   | { readonly stage: 'votes'; readonly there: number; readonly count: number; readonly waitsFor: string }
   | { readonly stage: 'done' };
 
 export interface ReplacementProgress extends ReplacementPlan {
-  /** Index of the step that is under way; the number of steps when all are done. */
+  /** Index of the current step; the number of steps when all are done. */
   readonly at: number;
   readonly now: ReplacementStage;
 }
 
-/** A member is being replaced, and how far that is. */
+/** A replacement in progress. */
 export interface ReplacementRow extends ReplacementProgress {
-  /** The member that goes: node id and name. */
+  /** Node id and name of the member being replaced. */
   readonly node: string;
   readonly name: string;
-  /** Its role when this began. */
+  /** Its role when the replacement began. */
   readonly role: GatewayRole;
-  /** Why, as the operator said who began it. */
+  /** The reason given by the operator who started it. */
   readonly reason: string;
   readonly sinceMs: number;
 }
 
 /**
- * Members tell where they are every few seconds, while changes go on: nobody is ever seen at the very end. What a newcomer
- * lacks of this much it has before it votes, since a learner of the engine is let in only when it is in step.
+ * Members report their position only every few seconds, so under load none is ever seen exactly at the head. A new
+ * member closes this gap before it votes, because etcd promotes a learner only once it has caught up.
  */
 const CAUGHT_UP_EVENTS = 100;
 
@@ -73,12 +74,11 @@ export function replacementPlan(
   return { steps: lost.role === 'witness' ? NEW_WITNESS : NEW_GATEWAY, spare: '' };
 }
 
-/** A gateway that does not vote yet and has the log. */
+/** A non-voting gateway that has caught up. */
 function isSpare(member: SeenMember, lost: string): boolean {
   return member.node !== lost && !votes(member) && member.alive === true && isCaughtUp(member);
 }
 
-/** How far a replacement is that began as `begun`. */
 export function replacementProgress(cluster: SeenCluster, started: Replacement): ReplacementProgress {
   const exists = cluster.members.some(({ node }) => node === started.node);
   const newcomer = cluster.members.find(
@@ -93,7 +93,7 @@ export function replacementProgress(cluster: SeenCluster, started: Replacement):
   return { ...plan, at: outOf(plan), now: { stage: 'remove' } };
 }
 
-/** The same as the management shows it. */
+/** The progress as the admin API reports it. */
 export function replacementRow(
   cluster: SeenCluster,
   started: Replacement & { readonly reason: string },
@@ -119,7 +119,7 @@ function afterRemoval(cluster: SeenCluster, started: Replacement, hasJoined: boo
   return { steps, spare: '', at: left ? steps.length - 1 : steps.length, now: left ?? { stage: 'done' } };
 }
 
-/** Null: the newcomer has all. */
+/** Returns null once the new member has caught up. */
 function missingOf(comer: SeenMember | undefined): ReplacementStage | null {
   if (!comer) return { stage: 'token', joins: 'gateway' };
   const { name, alive, behind } = comer;
@@ -127,10 +127,10 @@ function missingOf(comer: SeenMember | undefined): ReplacementStage | null {
   return isCaughtUp(comer) ? null : { stage: 'catches-up', name, behind };
 }
 
-/** Null: as many vote as `count`, and the cluster waits for nothing. */
+/** Returns null once there are `count` voters and the cluster is waiting for nothing. */
 function voting(cluster: SeenCluster, count: number): ReplacementStage | null {
   const { mode, members, writable, reason, settling } = cluster;
-  // A gateway that does not vote sees no members of the engine; then the roles must do.
+  // A non-voting gateway cannot see etcd's members, so it relies on the roles.
   const exists = (member: SeenMember): boolean =>
     votes(member) && (mode === 'client' || (member.engine?.state === 'voter' && member.engine.answers));
   const there = members.filter(exists).length;

@@ -1,9 +1,8 @@
 /**
- * A member of a cluster at work: the replicated engine over the quorum of the voters, the key ring that grows with the
- * log, the lease, and the steward of the own engine member.
+ * Runs a cluster member: the replicated log, the key ring that follows it, the lease and the reconciler.
  *
- * Opens without a quorum. On a gateway that has joined it opens when the log has reached the gateway's own admission:
- * what stands before it is the past of the cluster, and nobody here must act as if it were not.
+ * It opens without a quorum. A newly joined gateway opens only when its log has reached its own admission, because
+ * earlier state is history that no process here may act on.
  */
 import { formLog } from '#consensus/replicated/form-log.ts';
 import { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
@@ -40,13 +39,13 @@ import { publishOwnAddress } from './publish-address.ts';
 import { Reconciler } from './reconciler.ts';
 import { seenCluster } from './seen-members.ts';
 
-const POLL_MS = 5000; // A machine that was cut off finds the others within it; one that was moved is found by them.
+const POLL_MS = 5000; // Bounds how long a machine that was cut off takes to find the others, and a moved one to be found.
 
 export interface MemberStart {
   readonly context: ProcessContext;
   readonly identity: LedgerIdentity;
   readonly file: ClusterFile;
-  /** Folded up to the own log's head. */
+  /** Current up to the local head. */
   readonly ring: ClusterKeyRing;
   readonly client: PeerClient;
   reopen(): void;
@@ -79,7 +78,8 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     generation: file.generation,
     onStored: (events) => {
       if (ring.note(events)) onMembers();
-      // Raised while this gateway was away, with another version: the next start says so, and refuses.
+      // A newer version may have raised the log format while this gateway was offline. Reopening then reports that and
+      // fails.
       if (events.some(({ stream }) => stream === LOG_FORMAT_STREAM)) onFormat();
     },
     changesKeys: ClusterKeyRing.changesKeys,
@@ -88,7 +88,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     ackAtOnce: opened.role === 'standby',
   });
   onFormat = () => void reopenIfNewer();
-  onFormat(); // Events come while it opens, too.
+  onFormat(); // Events also arrive while the log is opening.
   await caughtUp(log, BigInt(file.admittedAt), logger, stop.signal);
   refuseOtherKey(identity, ring);
   const cluster = await memberCluster({
@@ -148,7 +148,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     leads: (job) => cluster.leads(job),
   });
   const settled = settlePending().catch((error: Error) => {
-    logger.error({ error: error.message }, 'what the new generation still asks for was not recorded');
+    logger.error({ error: error.message }, 'could not record the pending events of the new generation');
     if (!stop.signal.aborted) reopen();
   });
   const looking = setInterval(() => void lookForNewer(), POLL_MS);
@@ -163,7 +163,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
       stop.abort();
       clearInterval(looking);
       await jobs?.close();
-      // Nobody answers without a majority, and what asks would be waited for.
+      // Without a majority, pending calls get no response and would delay the shutdown.
       if (!log.status().writable) quorum.close();
       await Promise.all([reconciler.close(), membership.close()]);
       await cluster.close();
@@ -175,7 +175,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     },
   };
 
-  /** First what belongs to a new generation; only then the engine is brought to what the log says. */
+  /** Records a pending generation first, and only then starts reconciling etcd with the log. */
   async function settlePending(): Promise<void> {
     if (file.pending) await recordGeneration();
     onMembers();
@@ -185,7 +185,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     const openOld = (folder: string) => localLog(folder, identity);
     const events = await settleAside({ ledger, log, openOld, nowMs: Date.now }, file.aside);
     if (events > 0)
-      logger.warn({ events, folder: file.aside.folder }, 'events of an older generation are kept apart');
+      logger.warn({ events, folder: file.aside.folder }, 'events of an older generation were set aside');
     save({ ...file, aside: null });
   }
 
@@ -217,7 +217,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   async function lookForNewer(): Promise<void> {
     if (log.status().writable) {
       await publishAddress();
-      // The voter of a pair is a majority by itself, also after the standby has gone on without it.
+      // The voter of a pair is a majority by itself, even after the standby has started a new generation without it.
       const { members } = await cluster.view();
       if (file.pending || members.every(({ alive, role }) => alive || role === 'witness')) return;
     }
@@ -228,14 +228,17 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     const known = ring.gateways.members.find(({ node }) => node === file.node);
     try {
       if (await publishOwnAddress(ledger, settings, known, Date.now()))
-        logger.info({}, 'a new address is told');
+        logger.info({}, 'published a new address');
     } catch (error) {
-      logger.warn({ error: (error as Error).message }, 'the new address of this gateway is not told yet');
+      logger.warn(
+        { error: (error as Error).message },
+        'could not publish the new address of this gateway yet',
+      );
     }
   }
 }
 
-/** What the engine is opened with; another `key` asks for opening it anew. */
+/** The parameters that the replicated log is opened with. A change of `key` requires reopening it. */
 function engineShape(file: ClusterFile, { gateways }: ClusterKeyRing) {
   const members = tells(gateways, file) ? gateways.members : file.members;
   const role = members.find(({ node }) => node === file.node)?.role ?? 'gateway';
@@ -246,7 +249,7 @@ function engineShape(file: ClusterFile, { gateways }: ClusterKeyRing) {
   return { role, mode, endpoints, standby: waits, key: [role, waits, ...endpoints].join(' ') };
 }
 
-/** Before the log says who the members are, the file does: at the admission, and when a generation begins or is adopted. */
+/** Whether the log's member list is current. During admission, and while a generation starts or is adopted, only the file's is. */
 function tells({ members, cluster }: GatewaysProjection, { pending, generation }: ClusterFile): boolean {
   const isOfNow = cluster.status === 'formed' && cluster.generation >= generation;
   return members.length > 0 && !pending && isOfNow;
@@ -260,7 +263,7 @@ function withMembers(file: ClusterFile, { gateways }: ClusterKeyRing): ClusterFi
   return { ...file, members: members.map(knownMemberOf), removed };
 }
 
-/** A voter's own member runs before the log is opened: alone it is the quorum. */
+/** Starts a voter's etcd before the log is opened, because it may be the whole quorum. */
 async function startIfVoter({ settings, layout, log }: ProcessContext, file: ClusterFile): Promise<void> {
   const self = file.members.find(({ node }) => node === file.node);
   if (self?.role !== 'voter' || !etcdHasData(layout, file.generation)) return;
@@ -268,11 +271,11 @@ async function startIfVoter({ settings, layout, log }: ProcessContext, file: Clu
     const members = [{ name: self.node, peerUrl: self.etcdPeer }];
     await startLocalEtcd({ settings, layout }, file, { state: 'existing', members });
   } catch (error) {
-    log.error({ error: (error as Error).message }, 'the own member of the engine does not start');
+    log.error({ error: (error as Error).message }, 'the local etcd member does not start');
   }
 }
 
-/** A cluster begins: the head of this gateway's log is the head of the quorum. */
+/** Initialises the quorum of a new cluster with the head of this gateway's log. */
 async function fillEngine(
   context: ProcessContext,
   identity: LedgerIdentity,
@@ -292,6 +295,6 @@ async function fillEngine(
   } finally {
     root.close();
   }
-  logger.info({ generation, head: String(head.position) }, 'the engine goes on from this log');
+  logger.info({ generation, head: String(head.position) }, 'initialised etcd from this log');
   return { ...file, forming: false };
 }

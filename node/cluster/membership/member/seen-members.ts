@@ -1,4 +1,4 @@
-/** The members of the cluster as they are now, out of the ledger's view, the log and the engine. Pure. */
+/** Derives the current state of the members from the ledger's view, the log status and etcd. Pure. */
 import type { LogStatus } from '#consensus/event-log.ts';
 import type { ClusterDetails, EtcdMember } from '#node/cluster/administration/port.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -6,26 +6,26 @@ import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-po
 export interface ClusterFacts {
   readonly view: ClusterView;
   readonly log: LogStatus;
-  /** Empty on a gateway that does not vote. */
+  /** Empty on a non-voting gateway. */
   readonly engine: readonly EtcdMember[];
 }
 
 export interface SeenMember extends Pick<ClusterMember, 'node' | 'name' | 'role'> {
-  /** null: nobody can say. */
+  /** Null if unknown. */
   readonly alive: boolean | null;
-  /** How many events it lacks by its own word; null when it has told nothing. */
+  /** How many events it is behind, by its own report; null if it has not reported. */
   readonly behind: number | null;
   readonly engine: Omit<EtcdMember, 'node'> | null;
 }
 
-/** What is seen of the cluster. */
+/** The observed state of the cluster. */
 export interface SeenCluster {
   readonly mode: 'single' | 'voter' | 'client';
   readonly members: readonly SeenMember[];
-  /** Changes can be made; `reason` says why not. */
+  /** Whether changes can be made. If not, `reason` says why. */
   readonly writable: boolean;
   readonly reason: string;
-  /** The long step after which all vote that shall; empty when none is under way. */
+  /** The step in progress that will complete the set of voters; empty if there is none. */
   readonly settling: string;
 }
 
@@ -38,7 +38,7 @@ export function seenCluster(
   return { mode, members: seenMembers({ view, log, engine }), writable, reason, settling };
 }
 
-/** `position`: the last event that it has on disk, by its own word. */
+/** `position` is the last event that the member reports as stored. */
 export function seenMembers({
   view,
   log,

@@ -1,10 +1,10 @@
 /**
- * Asks other gateways: one HTTP/2 connection a gateway, kept open, mutual TLS.
+ * Client for other gateways, with one persistent HTTP/2 connection each over mutual TLS. The server must present a
+ * gateway CA certificate for the requested node.
  *
- * Shape:  node id and request → status, headers, whole body. Any status is an answer.
- * Units:  `timeoutMs` for the whole request, connecting included; answers of at most ANSWER_BYTES_MAX.
- * Errors: PeerError `unknown-node` (no address), `unreachable` (surely or perhaps not served), `timeout`.
- * Who answers must show a certificate of the gateway CA for the node that was asked.
+ * A request resolves with the status, headers and whole body (at most RESPONSE_BYTES_MAX), whatever the status.
+ * `timeoutMs` includes connecting. It rejects with PeerError: `unknown-node` (no address), `unreachable` (the request
+ * may or may not have been served) or `timeout`.
  */
 import { X509Certificate } from 'node:crypto';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
@@ -16,7 +16,7 @@ import { nodeOf } from './peer-identity.ts';
 import { type PeerTls, SESSION_MEMORY_MB } from './peer-server.ts';
 import { authoritiesIn, nameOfAuthority } from './trusted-authorities.ts';
 
-const ANSWER_BYTES_MAX = 64 * 1024 * 1024; // A segment of the log; larger things are not asked for.
+const ANSWER_BYTES_MAX = 64 * 1024 * 1024; // Fits a log segment, the largest thing requested.
 
 export interface PeerRequestOptions {
   readonly method: string;
@@ -35,7 +35,7 @@ export interface PeerResponse {
 
 export interface PeerClient {
   request(node: string, options: PeerRequestOptions): Promise<PeerResponse>;
-  /** New connections for what is asked from now on: with other certificates. */
+  /** Makes later requests use new connections, with the current certificates. */
   redial(): void;
   close(): void;
 }
@@ -50,9 +50,9 @@ export class PeerError extends Error {
 }
 
 export interface PeerClientOptions {
-  /** Read at each new connection, so that renewed certificates are used. */
+  /** Called for each new connection, so that renewed certificates are used. */
   tls(): PeerTls;
-  /** `host:port` of a gateway; null when it is not known. */
+  /** A gateway's `host:port`; null if unknown. */
   addressOf(node: string): string | null;
 }
 
@@ -89,7 +89,7 @@ export function peerClient(options: PeerClientOptions): PeerClient {
       return exchange(stream, request);
     },
     redial() {
-      for (const { session } of sessions.values()) session.close(); // When what is under way on it has ended.
+      for (const { session } of sessions.values()) session.close(); // Closes once its requests have finished.
       sessions.clear();
     },
     close() {
@@ -116,7 +116,7 @@ function dial(node: string, address: string, tls: PeerTls): ClientHttp2Session {
   });
 }
 
-/** `host:port` → both; the host of an IPv6 address without its brackets. */
+/** Splits `host:port`, removing the brackets of an IPv6 address. */
 export function splitAddress(address: string): [host: string, port: string] {
   const at = address.lastIndexOf(':');
   return [address.slice(0, at).replace(/^\[(.*)\]$/, '$1'), address.slice(at + 1)];
@@ -134,7 +134,7 @@ export async function exchange(
   try {
     const response = answerOf(stream);
     const sent = send(stream, body);
-    // An answer may come before all is sent (refused); then the rest of the body does not matter.
+    // A rejection may arrive before the body is fully sent, in which case the rest does not matter.
     sent.catch(() => {});
     return await response;
   } catch (error) {
@@ -163,7 +163,7 @@ function answerOf(stream: ClientHttp2Stream): Promise<PeerResponse> {
     });
     stream.on('data', (chunk: Buffer) => {
       bytes += chunk.length;
-      if (bytes > ANSWER_BYTES_MAX) stream.destroy(new Error('the answer is too long'));
+      if (bytes > ANSWER_BYTES_MAX) stream.destroy(new Error('the response is too long'));
       else chunks.push(chunk);
     });
     stream.on('end', () => {
@@ -172,7 +172,7 @@ function answerOf(stream: ClientHttp2Stream): Promise<PeerResponse> {
     });
     stream.on('error', reject);
     stream.on('close', () => {
-      if (!stream.readableEnded) reject(new Error('the connection was closed')); // An error costs its stack.
+      if (!stream.readableEnded) reject(new Error('the connection was closed')); // Create the error only if needed, because capturing its stack is costly.
     });
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Which gateway a certificate of the gateway CA names: one URI `urn:sealgate:node:<node>` among its alternative names,
- * never a common name. Used on both ends of a connection between gateways.
+ * A gateway certificate identifies its node by exactly one URI `urn:sealgate:node:<node>` among its subject alternative
+ * names, never by the common name. Both ends of a connection between gateways use this.
  */
 import type { X509Certificate } from 'node:crypto';
 

@@ -1,11 +1,11 @@
-/** What another gateway may ask of this one: routes of the peer server, each a function of request to answer. */
+/** Route definitions for the peer server. Each route maps a request from another gateway to a response. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
 
 export interface PeerRequest {
-  /** Node id of the client certificate, a current member; '' on a route that is open to joiners. */
+  /** Node id from the client certificate, always a current member. Empty on an open route. */
   readonly from: string;
-  /** Segments behind the route's prefix, decoded. */
+  /** The decoded path segments after the route's prefix. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
   readonly headers: IncomingHttpHeaders;
@@ -22,12 +22,11 @@ export interface PeerRoute {
   readonly method: 'GET' | 'PUT' | 'POST';
   /** First path segment. */
   readonly prefix: string;
-  /** No client certificate is needed: joining only. */
+  /** The route needs no client certificate. */
   readonly open?: true;
   handle(request: PeerRequest): Promise<PeerReply>;
 }
 
-/** A JSON answer. */
 export function jsonReply(value: unknown, status = 200): PeerReply {
   return {
     status,
@@ -36,7 +35,7 @@ export function jsonReply(value: unknown, status = 200): PeerReply {
   };
 }
 
-/** The whole body, at most `bytesMax`; null when it is longer. */
+/** Reads the whole body. Returns null if it exceeds `bytesMax`. */
 export async function wholeBody(body: Readable, bytesMax: number): Promise<Buffer | null> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -48,7 +47,7 @@ export async function wholeBody(body: Readable, bytesMax: number): Promise<Buffe
   return Buffer.concat(chunks);
 }
 
-/** The body as JSON; null when it is too long or none. */
+/** Parses the body as JSON. Returns null if it is too long or invalid. */
 export async function jsonBody(body: Readable, bytesMax: number): Promise<unknown> {
   const bytes = await wholeBody(body, bytesMax);
   try {

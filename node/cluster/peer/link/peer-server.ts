@@ -1,9 +1,9 @@
 /**
- * Server for the other gateways: HTTP/2 over TLS 1.3, certificates of the gateway CA on both sides.
+ * Server for the other gateways: HTTP/2 over TLS 1.3, with gateway CA certificates on both sides.
  *
- * A request comes from a current member, by its certificate, or goes to a route that is open to joiners; everything else
- * is refused before its body is read. A removed gateway is refused from the moment that the removal is known here.
- * Answers: 401 without a certificate of a member, 404 no such route, 500 a fault, without its text.
+ * A request must carry a current member's certificate or go to an open route. Anything else is rejected before its body
+ * is read, including a removed gateway as soon as its removal is known here. It responds with 401 without a member's
+ * certificate, 404 for an unknown route, and 500 without details for an internal error.
  */
 import {
   createSecureServer,
@@ -23,10 +23,10 @@ import { issuerAmong } from './trusted-authorities.ts';
 /** Node's default of 10 MB kills large parallel PUTs with ENHANCE_YOUR_CALM. */
 export const SESSION_MEMORY_MB = 512;
 const HANDSHAKE_MS = 10_000;
-const WINDOW_BYTES = 4 * 1024 * 1024; // A mail of usual size without a round trip; the default of 64 KB needs many.
+const WINDOW_BYTES = 4 * 1024 * 1024; // Fits a typical message without a round trip. The default of 64 KB needs many.
 
 export interface PeerTls {
-  /** PEM: own certificate, own key, the gateway CA's certificates that are trusted. */
+  /** PEM: our certificate, our key and the trusted gateway CA certificates. */
   readonly cert: string;
   readonly key: string;
   readonly ca: string;
@@ -35,9 +35,9 @@ export interface PeerTls {
 export interface PeerServerOptions {
   readonly address: string;
   readonly port: number;
-  /** Read at each connection, so that renewed certificates and CAs are used. */
+  /** Called for each connection, so that renewed certificates and CAs are used. */
   tls(): PeerTls;
-  /** Own certificates by CAs that are trusted no more, PEM with their CA, for who trusts nothing newer: by server name. */
+  /** Our certificates from retired CAs, by server name, each as PEM with its CA. For clients that trust nothing newer. */
   former(): ReadonlyMap<string, string>;
   readonly routes: readonly PeerRoute[];
   isMember(node: string): boolean;
@@ -46,7 +46,7 @@ export interface PeerServerOptions {
 
 export interface PeerServer {
   readonly port: number;
-  /** Ends connections whose certificate is of a CA that is trusted no more. */
+  /** Closes connections whose client certificate is from a CA that is no longer trusted. */
   endDistrusted(): void;
   close(): Promise<void>;
 }
@@ -63,7 +63,7 @@ export async function peerServer(options: PeerServerOptions): Promise<PeerServer
       );
     },
     requestCert: true,
-    rejectUnauthorized: false, // Joiners have no certificate yet; every other route asks for `authorized`.
+    rejectUnauthorized: false, // Joining gateways have no certificate yet. All but the open routes check `authorized`.
     minVersion: 'TLSv1.3',
     maxSessionMemory: SESSION_MEMORY_MB,
     handshakeTimeout: HANDSHAKE_MS,
@@ -75,12 +75,12 @@ export async function peerServer(options: PeerServerOptions): Promise<PeerServer
     used = tls;
     server.setSecureContext({ ...tls, minVersion: 'TLSv1.3' });
   };
-  server.prependListener('connection', renew); // Before the handshake is begun.
+  server.prependListener('connection', renew); // Runs before the handshake starts.
   const sessions = new Set<Http2Session>();
   server.on('session', (session) => {
     sessions.add(session);
     session.on('close', () => sessions.delete(session));
-    session.on('error', () => {}); // The streams on it end with their own errors.
+    session.on('error', () => {}); // Its streams fail with their own errors.
   });
   server.on('tlsClientError', () => {});
   server.on('request', (request, response) => void serve(request, response, options));
@@ -115,7 +115,7 @@ async function serve(
   options: PeerServerOptions,
 ): Promise<void> {
   const { log, routes } = options;
-  request.on('error', () => {}); // A peer that goes away; the handler's read of the body fails by itself.
+  request.on('error', () => {}); // The peer disconnected. The handler's read of the body fails by itself.
   try {
     const url = new URL(request.url, 'https://peer');
     const [prefix = '', ...path] = url.pathname.slice(1).split('/').map(decodeURIComponent);
@@ -127,17 +127,17 @@ async function serve(
     const body: Readable = request;
     await reply(response, await route.handle({ from, path, query: url.searchParams, headers, body }));
   } catch (error) {
-    if (response.stream?.destroyed) return; // The peer has gone.
+    if (response.stream?.destroyed) return; // The peer has disconnected.
     log.error({ path: request.url.split('?')[0], error: (error as Error).message }, 'peer request failed');
     if (response.headersSent) response.stream.close();
     else await reply(response, { status: 500 }).catch(() => {});
   }
 }
 
-/** The certificate of a connection stays what it was at its handshake. */
+/** Cached, because a connection's certificate cannot change after the handshake. */
 const nodeOfSession = new WeakMap<Http2Session, string | null>();
 
-/** Null unless TLS has verified a certificate of the gateway CA that names a current member. */
+/** Returns null unless TLS has verified a gateway CA certificate that names a current member. */
 function memberOf(
   { stream: { session } }: Http2ServerRequest,
   { isMember }: PeerServerOptions,
@@ -155,7 +155,7 @@ function memberOf(
 async function reply(response: Http2ServerResponse, { status, headers, body }: PeerReply): Promise<void> {
   response.writeHead(status, headers ?? {});
   if (body === undefined || body instanceof Uint8Array) {
-    // Node has ended a 204 with its head: even an empty body would make an error, which costs its stack.
+    // Node ends a 204 with its headers. Even an empty body would then raise an error, whose stack is costly.
     if (body === undefined) response.end();
     else response.end(body);
     return;

@@ -1,18 +1,19 @@
 /**
- * The CAs of a PEM file: one, or two of them while they are renewed. And how a gateway that was away asks another one
- * for a certificate that it can check: by a server name that names the CA it trusts (RFC 6066 §3), no host.
+ * Parses the trusted CAs from a PEM file: one, or two during a renewal. A client puts a name derived from the CA it
+ * trusts in SNI (RFC 6066 §3) instead of a host name, so that a gateway that was offline gets a certificate it can
+ * verify.
  */
 import { createHash, X509Certificate } from 'node:crypto';
 
 const BLOCK = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g;
-const LABEL_DIGITS = 32; // A label of DNS has 63 at most; 128 bits name one of a few.
+const LABEL_DIGITS = 32; // A DNS label has at most 63 characters, and 128 bits are enough to tell a few CAs apart.
 
-/** The older first. */
+/** Oldest first. */
 export function authoritiesIn(pem: string): X509Certificate[] {
   return (pem.match(BLOCK) ?? []).map((block) => new X509Certificate(block));
 }
 
-/** The one of them that has issued the certificate; null: it is trusted no more. */
+/** The CA that issued the certificate; null if it is not among the trusted ones. */
 export function issuerAmong(pem: string, certificate: X509Certificate): X509Certificate | null {
   const issued = (ca: X509Certificate) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
   return authoritiesIn(pem).find(issued) ?? null;
