@@ -52,7 +52,7 @@ function tooLarge(what: string, max: number): LogError {
 }
 
 /** A pending append. Exactly one of `resolve` and `reject` is called, once. */
-export interface Waiting {
+export interface PendingAppend {
   readonly batch: readonly Draft[];
   readonly expect: Expect;
   readonly signal: AbortSignal | undefined;
@@ -67,7 +67,7 @@ export interface GroupLimits {
 }
 
 export class AppendQueue {
-  #waiting: Waiting[] = [];
+  #waiting: PendingAppend[] = [];
 
   get length(): number {
     return this.#waiting.length;
@@ -75,8 +75,8 @@ export class AppendQueue {
 
   /** Settles when the append completes. `arrived` is called once it is queued. */
   add(
-    request: Pick<Waiting, 'batch' | 'expect' | 'signal'>,
-    arrived: (waiting: Waiting) => void,
+    request: Pick<PendingAppend, 'batch' | 'expect' | 'signal'>,
+    arrived: (waiting: PendingAppend) => void,
   ): Promise<Appended> {
     return new Promise((resolve, reject) => {
       checkBatch(request.batch);
@@ -87,17 +87,17 @@ export class AppendQueue {
   }
 
   /** Removes and returns the matching appends. The caller must settle them. */
-  remove(isOver: (waiting: Waiting) => boolean): Waiting[] {
-    const over = this.#waiting.filter(isOver);
-    if (over.length > 0) this.#waiting = this.#waiting.filter((waiting) => !isOver(waiting));
-    return over;
+  remove(shouldRemove: (waiting: PendingAppend) => boolean): PendingAppend[] {
+    const removed = this.#waiting.filter(shouldRemove);
+    if (removed.length > 0) this.#waiting = this.#waiting.filter((waiting) => !shouldRemove(waiting));
+    return removed;
   }
 
   /**
    * Extends the group `before` (taken earlier, not yet committed) with as many queued appends as fit. An empty group
    * always takes at least one. Aborted appends are rejected and skipped.
    */
-  take(limits: GroupLimits, before: readonly Waiting[] = []): Waiting[] {
+  take(limits: GroupLimits, before: readonly PendingAppend[] = []): PendingAppend[] {
     const group = [...before];
     let events = 0;
     let bytes = 0;

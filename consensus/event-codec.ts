@@ -53,7 +53,7 @@ export function recordOf(canonical: Buffer, hash: Uint8Array, signature: Uint8Ar
 }
 
 /** Values that a record is expected to contain. Where they match, the event reuses them to avoid allocations. */
-interface Likely {
+interface DecodeHints {
   readonly position: Position;
   readonly prev: Uint8Array | null;
   /** The previous event, whose strings usually repeat. */
@@ -61,7 +61,7 @@ interface Likely {
 }
 
 /** Decodes a record without verifying it. Throws RangeError if its lengths are inconsistent. */
-export function decodeRecord(record: Buffer, likely: Likely | null = null): StoredEvent {
+export function decodeRecord(record: Buffer, hints: DecodeHints | null = null): StoredEvent {
   const end = record.length - SEAL_BYTES;
   if (end < FIXED_BYTES || record[0] !== FORMAT) throw new RangeError('not an event record');
   let at = FIXED_BYTES;
@@ -69,9 +69,11 @@ export function decodeRecord(record: Buffer, likely: Likely | null = null): Stor
     const from = at + 4;
     at = from + record.readUInt32BE(at);
     if (at > end) throw new RangeError('event record: text beyond its end');
-    return known !== undefined && spells(record, from, at, known) ? known : record.toString('utf8', from, at);
+    return known !== undefined && equalsAscii(record, from, at, known)
+      ? known
+      : record.toString('utf8', from, at);
   };
-  const before = likely?.before;
+  const before = hints?.before;
   const id = text();
   const stream = text();
   const kind = text(before?.kind);
@@ -85,7 +87,7 @@ export function decodeRecord(record: Buffer, likely: Likely | null = null): Stor
   // Plain Uint8Arrays, because a Buffer costs twice as much. Reading `buffer` calls into the runtime, so do it once.
   const { buffer, byteOffset } = record;
   const view = (from: number, to: number): Uint8Array => new Uint8Array(buffer, byteOffset + from, to - from);
-  const exists = likely !== null && readSafe(record, POSITION_AT) === Number(likely.position);
+  const samePosition = hints !== null && readSafe(record, POSITION_AT) === Number(hints.position);
   return {
     id,
     stream,
@@ -95,18 +97,18 @@ export function decodeRecord(record: Buffer, likely: Likely | null = null): Stor
     actor,
     reason,
     payload: view(payloadAt, end),
-    position: exists ? likely.position : record.readBigUInt64BE(POSITION_AT),
+    position: samePosition ? hints.position : record.readBigUInt64BE(POSITION_AT),
     generation: record.readUInt32BE(9),
     version: readSafe(record, 13),
     node,
-    prev: likely?.prev && standsAt(record, at, likely.prev) ? likely.prev : view(at, at + HASH_BYTES),
+    prev: hints?.prev && hashEqualsAt(record, at, hints.prev) ? hints.prev : view(at, at + HASH_BYTES),
     hash: record.subarray(end, end + HASH_BYTES), // A Buffer, as on the write path, because it becomes the head's hash.
     signature: view(end + HASH_BYTES, record.length),
   };
 }
 
 /** Whether the bytes equal the string. Always false for non-ASCII strings. */
-function spells(record: Buffer, from: number, to: number, text: string): boolean {
+function equalsAscii(record: Buffer, from: number, to: number, text: string): boolean {
   if (to - from !== text.length) return false;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
@@ -115,7 +117,7 @@ function spells(record: Buffer, from: number, to: number, text: string): boolean
   return true;
 }
 
-function standsAt(record: Buffer, at: number, hash: Uint8Array): boolean {
+function hashEqualsAt(record: Buffer, at: number, hash: Uint8Array): boolean {
   for (let i = 0; i < HASH_BYTES; i++) if (record[at + i] !== hash[i]) return false;
   return true;
 }
@@ -126,7 +128,7 @@ function readSafe(record: Buffer, at: number): number {
 }
 
 /** Compares the digest as a string: a Buffer costs twice as much, and a replay does this a million times. */
-function hasItsHash(record: Buffer, end: number): boolean {
+function hashMatches(record: Buffer, end: number): boolean {
   const hash = digestOf('sha256', new Uint8Array(record.buffer, record.byteOffset, end), 'binary');
   for (let i = 0; i < HASH_BYTES; i++) if (record[end + i] !== hash.charCodeAt(i)) return false;
   return true;
@@ -144,7 +146,7 @@ export function checkedEvent(
 ): StoredEvent {
   const end = record.length - SEAL_BYTES;
   if (end < FIXED_BYTES) throw damaged(position, 'is too short');
-  if (!hasItsHash(record, end)) throw damaged(position, 'does not match its hash');
+  if (!hashMatches(record, end)) throw damaged(position, 'does not match its hash');
   let event: StoredEvent;
   try {
     event = decodeRecord(record, { position, prev, before });

@@ -4,7 +4,7 @@
  * A batch is validated against the log at the head plus the earlier batches of the group. Its result may therefore
  * depend on the group, and is delivered only once the group is durable.
  */
-import type { Waiting } from './append-queue.ts';
+import type { PendingAppend } from './append-queue.ts';
 import { encodeCanonical, hashOf, recordOf } from './event-codec.ts';
 import {
   type Appended,
@@ -26,22 +26,22 @@ export interface SealedEvent {
 }
 
 export interface Validation {
-  readonly waiting: Waiting;
+  readonly waiting: PendingAppend;
   /** The batch's position in the log or in this group; null if it is rejected. */
   readonly appended: Appended | null;
   /** True if the result holds regardless of what else is committed, here or on another node. */
-  readonly lasting: boolean;
-  answer(): void;
+  readonly isFinal: boolean;
+  settle(): void;
 }
 
 export interface ValidatedGroup {
   readonly sealed: readonly SealedEvent[];
   /** One per append, in order. */
-  readonly judgements: readonly Validation[];
+  readonly validations: readonly Validation[];
 }
 
 /** The lookups that validation needs, as of the head. */
-export interface LogFacts {
+export interface LogLookups {
   /** Where each event id was recorded, or null. */
   positionsOfIds(ids: readonly string[]): Promise<(Position | null)[]>;
   /** The number of events in a stream. */
@@ -52,7 +52,7 @@ export interface LogFacts {
 export class StreamVersions {
   readonly #known = new Map<string, number>();
 
-  async of(streams: ReadonlySet<string>, facts: LogFacts): Promise<Map<string, number>> {
+  async of(streams: ReadonlySet<string>, facts: LogLookups): Promise<Map<string, number>> {
     const versions = new Map<string, number>();
     await Promise.all(
       [...streams].map(async (stream) => {
@@ -75,9 +75,9 @@ export class StreamVersions {
 
 /** `head` carries the generation for the new events. */
 export async function validateGroup(
-  waiting: readonly Waiting[],
+  waiting: readonly PendingAppend[],
   head: Head,
-  context: { facts: LogFacts; versions: StreamVersions; signer: Signer },
+  context: { facts: LogLookups; versions: StreamVersions; signer: Signer },
 ): Promise<ValidatedGroup> {
   const { facts, versions, signer } = context;
   const ids = waiting.flatMap((w) => w.batch.map((draft) => draft.id));
@@ -85,11 +85,11 @@ export async function validateGroup(
   const recorded = new Map<string, Position>();
   for (const [i, position] of positions.entries()) if (position !== null) recorded.set(ids[i]!, position);
   const group = new Group(head, { recorded, versions: await versions.of(streamsOf(waiting), facts) }, signer);
-  const validations = waiting.map((w) => group.judge(w));
-  return { sealed: group.sealed, judgements: validations };
+  const validations = waiting.map((w) => group.validate(w));
+  return { sealed: group.sealed, validations };
 }
 
-function streamsOf(waiting: readonly Waiting[]): Set<string> {
+function streamsOf(waiting: readonly PendingAppend[]): Set<string> {
   const streams = new Set<string>();
   for (const { batch, expect } of waiting) {
     for (const draft of batch) streams.add(draft.stream);
@@ -123,35 +123,35 @@ class Group {
   }
 
   /** Validates a batch and adds it to the group if it passes. */
-  judge(waiting: Waiting): Validation {
+  validate(waiting: PendingAppend): Validation {
     const { batch, expect } = waiting;
     const before = batch.map((draft) => this.#ids.get(draft.id));
     if (before.some((position) => position !== undefined)) return this.#repeated(waiting, before);
     const conflict = this.#conflictOf(expect);
     if (conflict) {
-      const response = (): void => waiting.reject(conflict);
-      return { waiting, appended: null, lasting: this.#isOutrun(expect), answer: response };
+      const settle = (): void => waiting.reject(conflict);
+      return { waiting, appended: null, isFinal: this.#isStale(expect), settle };
     }
     const first = this.#position + 1n;
     for (const draft of batch) this.#seal(draft);
     const appended = { first, last: this.#position, repeated: false };
-    return { waiting, appended, lasting: false, answer: () => waiting.resolve(appended) };
+    return { waiting, appended, isFinal: false, settle: () => waiting.resolve(appended) };
   }
 
   /** Repeating the same ids returns the same result. A batch that matches only in part, or in another order, is a conflict. */
-  #repeated(waiting: Waiting, before: readonly (Position | undefined)[]): Validation {
+  #repeated(waiting: PendingAppend, before: readonly (Position | undefined)[]): Validation {
     const first = before[0];
     if (first !== undefined && before.every((position, i) => position === first + BigInt(i))) {
       const last = first + BigInt(before.length - 1);
       const appended = { first, last, repeated: true };
-      const lasting = last <= this.#head.position;
-      return { waiting, appended, lasting, answer: () => waiting.resolve(appended) };
+      const isFinal = last <= this.#head.position;
+      return { waiting, appended, isFinal, settle: () => waiting.resolve(appended) };
     }
     const known = before.find((position) => position !== undefined)!;
     const message = `an id of this batch was recorded in another one, at position ${known}`;
     const refusal = new LogError('version-conflict', message, known);
-    const lasting = known <= this.#head.position;
-    return { waiting, appended: null, lasting, answer: () => waiting.reject(refusal) };
+    const isFinal = known <= this.#head.position;
+    return { waiting, appended: null, isFinal, settle: () => waiting.reject(refusal) };
   }
 
   #conflictOf(expect: Expect): LogError | null {
@@ -166,7 +166,7 @@ class Group {
   }
 
   /** Positions and versions only increase, so an expectation that is already behind the head can never be met. */
-  #isOutrun(expect: Expect): boolean {
+  #isStale(expect: Expect): boolean {
     if (expect === 'any') return false;
     if ('head' in expect) return expect.head < this.#head.position;
     return expect.version < this.#before.get(expect.stream)!;

@@ -60,7 +60,7 @@ export class HeadFile {
   /** The slot to write next, which is never the one with the newest state. */
   #slot: 0 | 1;
   #writes: Promise<void> = Promise.resolve();
-  #soon: { state: LogState; timer: NodeJS.Timeout } | null = null;
+  #deferred: { state: LogState; timer: NodeJS.Timeout } | null = null;
   #failure: { error: unknown } | null = null;
 
   private constructor(file: FileHandle, slot: 0 | 1) {
@@ -109,25 +109,25 @@ export class HeadFile {
 
   /** Writes within SOON_MS, coalescing later states. Failures are reported by `throwIfFailed` and `settled`. */
   writeSoon(state: LogState): void {
-    if (this.#soon) this.#soon.state = state;
-    else this.#soon = { state, timer: setTimeout(() => void this.settled().catch(() => {}), SOON_MS) };
+    if (this.#deferred) this.#deferred.state = state;
+    else this.#deferred = { state, timer: setTimeout(() => void this.settled().catch(() => {}), SOON_MS) };
   }
 
   /** Rethrows the error of an earlier failed write. */
-  assertSound(): void {
+  throwIfFailed(): void {
     if (this.#failure) throw this.#failure.error;
   }
 
   /** Flushes all pending writes to stable storage. Rejects if any write failed. */
   async settled(): Promise<void> {
-    if (this.#soon) {
-      clearTimeout(this.#soon.timer);
-      const { state } = this.#soon;
-      this.#soon = null;
+    if (this.#deferred) {
+      clearTimeout(this.#deferred.timer);
+      const { state } = this.#deferred;
+      this.#deferred = null;
       void this.write(state).catch(() => {});
     }
     await this.#writes;
-    this.assertSound();
+    this.throwIfFailed();
   }
 
   async close(): Promise<void> {

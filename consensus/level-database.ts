@@ -9,10 +9,10 @@ import { LogError } from './event-log.ts';
 
 const WRITE_BUFFER_BYTES = 4 * 1024 * 1024; // LevelDB's default. Keeps crash recovery under a second.
 /** The most data that can exist only in write-ahead logs: the active buffer and the one being flushed. */
-export const UNSETTLED_BYTES = 2 * WRITE_BUFFER_BYTES;
+export const UNFLUSHED_BYTES = 2 * WRITE_BUFFER_BYTES;
 const READ_BYTES = 1024 * 1024; // Limit of one range read, enough for 1,000 typical events.
 /** Up to this many keys, a synchronous lookup in the in-memory filters is faster than waking the thread pool. */
-const KEYS_AT_ONCE_MAX = 4;
+const SYNC_LOOKUP_KEYS_MAX = 4;
 
 const NO_KEY = Buffer.alloc(0);
 /**
@@ -70,8 +70,8 @@ export class LevelDatabase {
   /** Like `entries`, without the keys. */
   values(range: KeyRange, limit: number): Promise<Buffer[]> {
     return this.#read(async (db) => {
-      const how = { keys: false, keyEncoding: UNREAD_KEYS, highWaterMarkBytes: READ_BYTES };
-      const iterator = db.iterator({ ...range, limit, ...how });
+      const options = { keys: false, keyEncoding: UNREAD_KEYS, highWaterMarkBytes: READ_BYTES };
+      const iterator = db.iterator({ ...range, limit, ...options });
       try {
         return (await iterator.nextv(limit)).map(([, value]) => value);
       } finally {
@@ -81,9 +81,9 @@ export class LevelDatabase {
   }
 
   /** Iterates over a snapshot of the range taken at the call. It does not survive a reopen. */
-  everything(range: KeyRange, pieceEntries: number): AsyncGenerator<[Buffer, Buffer][]> {
+  everything(range: KeyRange, chunkEntries: number): AsyncGenerator<[Buffer, Buffer][]> {
     const iterator = this.#db.iterator({ ...range, highWaterMarkBytes: READ_BYTES });
-    const next = (): Promise<[Buffer, Buffer][]> => this.#read(() => iterator.nextv(pieceEntries));
+    const next = (): Promise<[Buffer, Buffer][]> => this.#read(() => iterator.nextv(chunkEntries));
     return (async function* chunks() {
       try {
         for (let chunk = await next(); chunk.length > 0; chunk = await next()) yield chunk;
@@ -99,7 +99,7 @@ export class LevelDatabase {
 
   getMany(keys: Buffer[]): Promise<(Buffer | undefined)[]> {
     return this.#read(async (db) =>
-      keys.length > KEYS_AT_ONCE_MAX ? db.getMany(keys) : keys.map((key) => db.getSync(key)),
+      keys.length > SYNC_LOOKUP_KEYS_MAX ? db.getMany(keys) : keys.map((key) => db.getSync(key)),
     );
   }
 

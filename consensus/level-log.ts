@@ -31,8 +31,8 @@ import { snapshotFiles } from './snapshot-files.ts';
 import { followTail } from './tail.ts';
 
 const END: Position = 2n ** 64n - 1n;
-const SCRUB_REST_FACTOR = 9; // Limits a scrub to a tenth of a core, so that it does not delay mail.
-const SCRUB_REST_MS_MAX = 1000;
+const SCRUB_PAUSE_FACTOR = 9; // Limits a scrub to a tenth of a core, so that it does not delay mail.
+const SCRUB_PAUSE_MS_MAX = 1000;
 
 export interface LevelLogOptions extends StoreOptions {
   /** Signs the events appended by this gateway. */
@@ -108,13 +108,13 @@ export abstract class LevelLog implements LocalLog {
 
   scrub(options: { unhurried: boolean }): Promise<ScrubReport> {
     const { signal } = this.closing;
-    const rest = async (tookMs: number): Promise<void> => {
+    const throttle = async (tookMs: number): Promise<void> => {
       signal.throwIfAborted();
       if (!options.unhurried) return;
-      const restMs = Math.min(tookMs * SCRUB_REST_FACTOR, SCRUB_REST_MS_MAX);
-      await wait(restMs, undefined, { signal, ref: false });
+      const pauseMs = Math.min(tookMs * SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MS_MAX);
+      await wait(pauseMs, undefined, { signal, ref: false });
     };
-    return scrubStore(this.store, { folder: this.#options.folder, keys: this.#options.keys, rest });
+    return scrubStore(this.store, { folder: this.#options.folder, keys: this.#options.keys, throttle });
   }
 
   protected localHead(): Head {

@@ -3,7 +3,7 @@
  * returned. A mismatch throws `log-damaged` and is recorded in the store.
  */
 import { checkedEvent, damaged, NO_HASH } from './event-codec.ts';
-import type { LogFacts } from './event-group.ts';
+import type { LogLookups } from './event-group.ts';
 import type { Position, StoredEvent } from './event-log.ts';
 import { eventKey, idKey, readPosition, streamKey, versionOfStreamKey } from './level-keys.ts';
 import type { LevelStore } from './level-store.ts';
@@ -29,15 +29,15 @@ export async function* verifiedPieces(
     store.db.values({ gte: eventKey(at), lte: eventKey(last) }, PIECE_EVENTS);
   try {
     let before = next === 1n ? null : await store.eventAt(next - 1n);
-    let coming = fetch(next);
+    let prefetched = fetch(next);
     while (next <= last) {
-      const records = await coming;
+      const records = await prefetched;
       if (records.length === 0) throw damaged(next, 'is missing');
       const after = next + BigInt(records.length);
       // Prefetch the next chunk while this one is verified and consumed.
       if (after <= last) {
-        coming = fetch(after);
-        coming.catch(() => {}); // The error surfaces when awaited. A reader that stops early ignores it.
+        prefetched = fetch(after);
+        prefetched.catch(() => {}); // The error surfaces when awaited. A reader that stops early ignores it.
       }
       const events: StoredEvent[] = [];
       for (const record of records) {
@@ -48,12 +48,12 @@ export async function* verifiedPieces(
       yield events;
     }
   } catch (error) {
-    throw remembered(store, error, next);
+    throw recordDamage(store, error, next);
   }
 }
 
 /** The store lookups needed to validate an append. */
-export function factsOf(store: LevelStore): LogFacts {
+export function lookupsOf(store: LevelStore): LogLookups {
   return {
     positionsOfIds: (ids) => positionsOfIds(store, ids),
     streamVersion: (stream) => streamVersion(store, stream),
@@ -94,7 +94,7 @@ async function positionsOfIds(store: LevelStore, ids: readonly string[]): Promis
       const position = readPosition(value);
       const event = position === null ? null : await store.eventAt(position);
       if (event?.id !== ids[i])
-        throw remembered(store, damaged(position ?? 0n, 'does not match its id index entry'));
+        throw recordDamage(store, damaged(position ?? 0n, 'does not match its id index entry'));
       return event.position;
     }),
   );
@@ -109,13 +109,13 @@ async function indexedEvent(
   const position = readPosition(value);
   const event = position === null ? null : await store.eventAt(position);
   if (event?.stream !== stream || event.version !== version) {
-    throw remembered(store, damaged(position ?? 0n, `is not version ${version} of its stream`));
+    throw recordDamage(store, damaged(position ?? 0n, `is not version ${version} of its stream`));
   }
   return event;
 }
 
 /** Records the damage that a read found. If LevelDB gives no position, the position being read is used. */
-function remembered(store: LevelStore, error: unknown, at: Position | null = null): unknown {
+function recordDamage(store: LevelStore, error: unknown, at: Position | null = null): unknown {
   const damage = damageOf(error);
   store.noteDamage({ ...damage, position: damage.position ?? at });
   return error;

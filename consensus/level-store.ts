@@ -156,7 +156,7 @@ export class LevelStore {
   }
 
   /** Checks the head file on disk and rewrites it if it is wrong. Returns the problem found, or an empty string. */
-  mendHeadFile(): Promise<string> {
+  repairHeadFile(): Promise<string> {
     return this.exclusive(async () => {
       await this.#headFile?.settled().catch((error) => this.#fail(error));
       if (this.#damage || this.#failure) return '';
@@ -200,8 +200,8 @@ export class LevelStore {
     const path = this.#headPath();
     await this.#headFile?.close();
     this.#headFile = null;
-    const legal = this.#options.headFileTrails ? TRAILS_WRITES_MAX : 1n;
-    const found = await checkAtOpen(this.db, await readHeadFile(path), legal);
+    const allowedLag = this.#options.headFileTrails ? TRAILS_WRITES_MAX : 1n;
+    const found = await checkAtOpen(this.db, await readHeadFile(path), allowedLag);
     this.#damage ??= found.damage;
     this.notices.push(...found.notices);
     if (!this.#damage) this.#headFile = await HeadFile.open(path, found.rewriteHeadFile ? found.state : null);
@@ -256,7 +256,7 @@ export class LevelStore {
   async #commit(change: Change): Promise<void> {
     const { operations, next } = await writeOf(change, this.#state, (key) => this.db.get(key));
     try {
-      this.#headFile!.assertSound();
+      this.#headFile!.throwIfFailed();
       await this.db.write(operations);
       if (this.#options.headFileTrails) this.#headFile!.writeSoon(next);
       else await this.#headFile!.write(next);

@@ -4,10 +4,10 @@
  *
  * A result that depends on the group, including a conflict or a repeat, is delivered only once the group is durable.
  */
-import { AppendQueue, type GroupLimits, type Waiting } from './append-queue.ts';
+import { AppendQueue, type GroupLimits, type PendingAppend } from './append-queue.ts';
 import { StreamVersions, type Validation, validateGroup } from './event-group.ts';
 import type { Appended, Draft, Expect } from './event-log.ts';
-import { factsOf } from './level-read.ts';
+import { lookupsOf } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
 import type { Signer } from './signing.ts';
 import type { Change } from './store-change.ts';
@@ -45,7 +45,7 @@ export class LocalSequencer {
       const group = this.#queue.take(GROUP);
       try {
         const validations = await this.#store.write(() => this.#decide(group));
-        for (const validation of validations) validation.answer();
+        for (const validation of validations) validation.settle();
       } catch (error) {
         this.#versions.clear(); // The cache may hold versions from the failed write.
         for (const waiting of group) waiting.reject(error);
@@ -55,10 +55,10 @@ export class LocalSequencer {
   }
 
   async #decide(
-    group: readonly Waiting[],
+    group: readonly PendingAppend[],
   ): Promise<{ change: Change | null; result: readonly Validation[] }> {
-    const context = { facts: factsOf(this.#store), versions: this.#versions, signer: this.#signer };
-    const { sealed, judgements: validations } = await validateGroup(group, this.#store.state, context);
+    const context = { facts: lookupsOf(this.#store), versions: this.#versions, signer: this.#signer };
+    const { sealed, validations } = await validateGroup(group, this.#store.state, context);
     if (sealed.length === 0) return { change: null, result: validations };
     this.#versions.note(sealed);
     return { change: { events: sealed, side: [] }, result: validations };

@@ -8,7 +8,7 @@
 import { checkedEvent, NO_HASH } from './event-codec.ts';
 import { LogError, type Position } from './event-log.ts';
 import type { HeadFileContent } from './head-file.ts';
-import { type LevelDatabase, UNSETTLED_BYTES } from './level-database.ts';
+import { type LevelDatabase, UNFLUSHED_BYTES } from './level-database.ts';
 import { eventKey, HEAD_KEY, positionOfEventKey, sideRange } from './level-keys.ts';
 import { decodeState, EMPTY_STATE, type LogState, xorDigest } from './log-state.ts';
 import { sideValue, storedCheck } from './side-entry.ts';
@@ -36,7 +36,7 @@ const CHECK_EVENTS = 500; // Events per read while walking backwards.
 export async function checkAtOpen(
   db: LevelDatabase,
   headFile: HeadFileContent | null,
-  trails: bigint,
+  allowedLag: bigint,
 ): Promise<OpenCheck> {
   const stored = await db.get(HEAD_KEY);
   const state = stored === undefined ? EMPTY_STATE : decodeState(stored);
@@ -50,16 +50,16 @@ export async function checkAtOpen(
       rewriteHeadFile: false,
     };
   }
-  const against = compareWithHeadFile(state, last, headFile, trails);
-  const damage = against.damage ?? (await checkEnds(db, state, last)) ?? (await checkVault(db, state));
-  return { ...against, state, damage };
+  const comparison = compareWithHeadFile(state, last, headFile, allowedLag);
+  const damage = comparison.damage ?? (await checkEnds(db, state, last)) ?? (await checkVault(db, state));
+  return { ...comparison, state, damage };
 }
 
 function compareWithHeadFile(
   state: LogState,
   last: Position,
   headFile: HeadFileContent | null,
-  trails: bigint,
+  allowedLag: bigint,
 ): Omit<OpenCheck, 'state'> {
   const bad = (position: Position | null, reason: string): Omit<OpenCheck, 'state'> => ({
     damage: { position, reason },
@@ -91,8 +91,9 @@ function compareWithHeadFile(
   // A file that has lost its newest slot is one more write behind.
   const behind = state.writes - known.writes;
   const notices = headFile.problem ? [`${headFile.problem}; it was rewritten from the log`] : [];
-  const legal = headFile.problem ? trails + 1n : trails;
-  if (behind > legal) notices.push(`the head file is ${behind} writes older than the log: was it restored?`);
+  const lagLimit = headFile.problem ? allowedLag + 1n : allowedLag;
+  if (behind > lagLimit)
+    notices.push(`the head file is ${behind} writes older than the log: was it restored?`);
   return { damage: null, notices, rewriteHeadFile: behind > 0n || headFile.problem !== '' };
 }
 
@@ -122,7 +123,7 @@ async function checkBack(db: LevelDatabase, state: LogState): Promise<Damage | n
   let hash = state.hash;
   let bytes = 0;
   // The walk runs backwards, so with several damaged events it reports the newest.
-  while (expected > 0n && bytes < UNSETTLED_BYTES) {
+  while (expected > 0n && bytes < UNFLUSHED_BYTES) {
     const entries = await db.entries({ gte: eventKey(1n), lte: eventKey(expected) }, CHECK_EVENTS, true);
     if (entries.length === 0) return { position: 1n, reason: `events 1 to ${expected} are missing` };
     for (const [key, record] of entries) {

@@ -26,7 +26,7 @@ export interface ScrubOptions {
   readonly folder: string;
   readonly keys: KeyRing;
   /** Awaited after each chunk, with the time that the chunk took. */
-  readonly rest: (tookMs: number) => Promise<void>;
+  readonly throttle: (tookMs: number) => Promise<void>;
 }
 
 export interface ScrubReport {
@@ -34,22 +34,22 @@ export interface ScrubReport {
   readonly checkedTo: Position;
   readonly damage: Damage | null;
   /** The problem with the head file, if it had to be rewritten; otherwise empty. */
-  readonly mended: string;
+  readonly repaired: string;
 }
 
 export async function scrubStore(store: LevelStore, options: ScrubOptions): Promise<ScrubReport> {
   const checkedTo = store.state.position;
   try {
-    const problem = await tablesProblem(join(options.folder, 'log'), options.rest);
+    const problem = await tablesProblem(join(options.folder, 'log'), options.throttle);
     if (problem) throw new LogError('log-damaged', problem);
     await scrubEvents(store, checkedTo, options);
     await scrubSide(store, 'vault', options);
     await scrubSide(store, 'checkpoints', options);
-    return { checkedTo, damage: null, mended: await store.mendHeadFile() };
+    return { checkedTo, damage: null, repaired: await store.repairHeadFile() };
   } catch (error) {
     const damage = damageOf(error);
     store.noteDamage(damage);
-    return { checkedTo, damage, mended: '' };
+    return { checkedTo, damage, repaired: '' };
   }
 }
 
@@ -58,11 +58,11 @@ async function scrubEvents(store: LevelStore, to: Position, options: ScrubOption
   for await (const chunk of verifiedPieces(store, 1n, to)) {
     for (let at = 0; at < chunk.length; at += SIGNATURES) {
       const events = chunk.slice(at, at + SIGNATURES);
-      const holds = await Promise.all(events.map((event) => verifySignature(event, options.keys)));
-      const forged = events[holds.indexOf(false)];
+      const valid = await Promise.all(events.map((event) => verifySignature(event, options.keys)));
+      const forged = events[valid.indexOf(false)];
       if (forged) throw damaged(forged.position, `is not signed by ${forged.node}`);
       await scrubIndexes(store, events);
-      await options.rest(performance.now() - started);
+      await options.throttle(performance.now() - started);
       started = performance.now();
     }
   }
@@ -82,10 +82,10 @@ async function scrubIndexes(store: LevelStore, events: readonly StoredEvent[]): 
 async function scrubSide(store: LevelStore, space: SideSpace, options: ScrubOptions): Promise<void> {
   // Read the entries and their digest together, between two writes. Read them all at once, because values erased under
   // an open iterator stay in LevelDB's files.
-  const { pieces: chunks, expected } = await store.exclusive(async () => {
+  const { chunks, expected } = await store.exclusive(async () => {
     const chunks: [Buffer, Buffer][][] = [];
     for await (const chunk of store.db.everything(sideRange(space), SIDE_ENTRIES)) chunks.push(chunk);
-    return { pieces: chunks, expected: store.state[space] };
+    return { chunks, expected: store.state[space] };
   });
   let digest: Uint8Array = EMPTY_STATE[space];
   for (const chunk of chunks) {
@@ -95,7 +95,7 @@ async function scrubSide(store: LevelStore, space: SideSpace, options: ScrubOpti
       digest = xorDigest(digest, storedCheck(stored));
       if (space === 'checkpoints') await checkCheckpoint(store, key.readBigUInt64BE(1), value, options.keys);
     }
-    await options.rest(performance.now() - started);
+    await options.throttle(performance.now() - started);
   }
   if (Buffer.compare(digest, expected) !== 0) {
     throw new LogError('log-damaged', `the contents of the ${space} do not match what was written`);
@@ -109,8 +109,8 @@ async function checkCheckpoint(
   keys: KeyRing,
 ): Promise<void> {
   const checkpoint = decodeSignedHead(value);
-  const holds = checkpoint?.position === position && verifySignedHead(checkpoint, keys);
-  if (!holds) throw damaged(position, 'has a checkpoint that is not signed');
+  const valid = checkpoint?.position === position && verifySignedHead(checkpoint, keys);
+  if (!valid) throw damaged(position, 'has a checkpoint that is not signed');
   const event = await store.eventAt(position);
   if (Buffer.compare(event.hash, checkpoint.hash) !== 0)
     throw damaged(position, 'does not match its checkpoint');

@@ -41,7 +41,7 @@ export function snapshotFiles(folder: string, store: LevelStore): SnapshotStore 
       await syncFolder(folder);
     },
     async load(name) {
-      const snapshot = decode(await readIfThere(pathOf(name)));
+      const snapshot = decode(await readIfExists(pathOf(name)));
       return snapshot && (await isOnChain(store, snapshot.at)) ? snapshot : null;
     },
   };
@@ -78,7 +78,7 @@ async function isOnChain(store: LevelStore, at: Head): Promise<boolean> {
   return Buffer.compare(event.hash, at.hash) === 0 && event.generation === at.generation;
 }
 
-async function readIfThere(path: string): Promise<Buffer | null> {
+async function readIfExists(path: string): Promise<Buffer | null> {
   try {
     return await readFile(path);
   } catch (error) {

@@ -44,9 +44,9 @@ export class VaultSpace implements VaultStore {
     const key = keyOf(name);
     return this.#store.write(async () => {
       const stored = await this.#store.db.get(key);
-      const stands = stored ? sideValue(key, stored) : null;
-      if (!stands || Buffer.compare(stands, from) !== 0) {
-        return { change: null, result: stands !== null && Buffer.compare(stands, to) === 0 };
+      const current = stored ? sideValue(key, stored) : null;
+      if (!current || Buffer.compare(current, from) !== 0) {
+        return { change: null, result: current !== null && Buffer.compare(current, to) === 0 };
       }
       return { change: { events: [], side: [{ space: 'vault', key, value: to }] }, result: true };
     });

@@ -8,7 +8,7 @@ import {
 } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { BACKUP_PLAN_STREAM, backupPlanDecider, placeOf } from '#domain/admin/backup/backup-plan.ts';
 import { settingsDecider } from '#domain/admin/setup/settings-record.ts';
-import { KEY_HOME_STREAM, keyHomeDecider } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/key-home.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { UPGRADE_STREAM, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';
@@ -62,7 +62,7 @@ const SETTINGS: readonly Setting[] = [
   setting(REISSUE_STREAM, reissueDecider, (reissue) =>
     reissue.status === 'none' ? null : { state: reissue.status, plan: reissue.plan, people: reissue.people },
   ),
-  setting(KEY_HOME_STREAM, keyHomeDecider, ({ home, move, tokens }) => ({
+  setting(KEY_STORE_STREAM, keyStoreDecider, ({ home, move, tokens }) => ({
     home,
     movingTo: move?.to ?? null,
     tokens: tokens.map(({ node, token, wrappingKey, trusts }) => ({

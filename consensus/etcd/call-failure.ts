@@ -8,7 +8,7 @@ import { status } from '@grpc/grpc-js';
 import { QuorumError } from '../key-value-quorum.ts';
 
 /** Errors that etcd raises before making a proposal (interceptors, admission checks), or gRPC before sending. */
-const SURELY_NOT_APPLIED = [
+const DEFINITELY_NOT_APPLIED = [
   'etcdserver: no leader',
   'etcdserver: not capable',
   'etcdserver: rpc not supported for learner',
@@ -54,7 +54,7 @@ const REFUSALS: readonly (readonly [RefusalReason, RegExp])[] = [
 
 /** `code` and `details` of gRPC's ServiceError. */
 export function failureOf(code: status, details: string): QuorumError | EtcdRefusal {
-  if (SURELY_NOT_APPLIED.some((start) => details.startsWith(start)))
+  if (DEFINITELY_NOT_APPLIED.some((start) => details.startsWith(start)))
     return new QuorumError('unavailable', details);
   switch (code) {
     case status.PERMISSION_DENIED:

@@ -35,9 +35,9 @@ export class EndpointSet {
   /** Uses these credentials for new calls. Calls in flight finish on their existing connections. */
   renew(credentials: ClientCredentials): void {
     if (this.#closed) return;
-    const former = this.#endpoints;
-    this.#endpoints = former.map(({ address }) => new Endpoint(address, credentials));
-    for (const endpoint of former) endpoint.close();
+    const previous = this.#endpoints;
+    this.#endpoints = previous.map(({ address }) => new Endpoint(address, credentials));
+    for (const endpoint of previous) endpoint.close();
   }
 
   call<Q, R>(method: Method<Q, R>, request: Q, options: SetCallOptions): Promise<R> {
@@ -49,25 +49,25 @@ export class EndpointSet {
   /** Calls `send` for each member in turn until one responds. Rejects with a QuorumError or whatever `send` threw. */
   async attempt<R>(
     options: SetCallOptions,
-    ask: (endpoint: Endpoint, timeoutMs: number) => Promise<R>,
+    send: (endpoint: Endpoint, timeoutMs: number) => Promise<R>,
   ): Promise<R> {
     const { timeoutMs, signal, kind } = options;
     const endMs = performance.now() + timeoutMs;
-    let mayBeDone = false;
+    let mayBeApplied = false;
     let last: QuorumError | null = null;
     for (;;) {
       for (const endpoint of this.#inOrder()) {
         const leftMs = endMs - performance.now();
-        const isOver = this.#closed || signal?.aborted === true;
-        if (leftMs <= (last ? LAST_ATTEMPT_MS : 0) || isOver) throw final(last, mayBeDone);
+        const isCancelled = this.#closed || signal?.aborted === true;
+        if (leftMs <= (last ? LAST_ATTEMPT_MS : 0) || isCancelled) throw finalError(last, mayBeApplied);
         try {
-          return await ask(endpoint, kind === 'change' ? leftMs : Math.min(leftMs, ATTEMPT_MS));
+          return await send(endpoint, kind === 'change' ? leftMs : Math.min(leftMs, ATTEMPT_MS));
         } catch (error) {
-          if (!(error instanceof QuorumError) || !isPassing(error)) throw error;
+          if (!(error instanceof QuorumError) || !isTransient(error)) throw error;
           if (!signal?.aborted) endpoint.noteFailure();
           last = new QuorumError(error.code, withAddress(endpoint.address, error.message));
           if (error.code === 'unclear' && kind === 'change') throw last;
-          if (error.code === 'unclear' && kind === 'repeatable') mayBeDone = true;
+          if (error.code === 'unclear' && kind === 'repeatable') mayBeApplied = true;
         }
       }
       const leftMs = endMs - performance.now();
@@ -90,7 +90,7 @@ export class EndpointSet {
 }
 
 /** Replaces gRPC and etcd error messages with ones that an operator can act on. */
-const PLAIN: readonly (readonly [RegExp, string])[] = [
+const OPERATOR_MESSAGES: readonly (readonly [RegExp, string])[] = [
   [
     /^No connection established.*(?:certificate|SSL|TLS|alert)/is,
     'TLS handshake failed: one side does not trust the certificate of the other',
@@ -105,12 +105,15 @@ const PLAIN: readonly (readonly [RegExp, string])[] = [
 
 function withAddress(address: string, message: string): string {
   const text = message.startsWith(`${address}: `) ? message.slice(address.length + 2) : message;
-  const [pattern, words] = PLAIN.find(([known]) => known.test(text)) ?? [];
-  return `${address}: ${pattern && words === '' ? text.replace(pattern, '') : (words ?? text)}`;
+  const [pattern, replacement] = OPERATOR_MESSAGES.find(([known]) => known.test(text)) ?? [];
+  return `${address}: ${pattern && replacement === '' ? text.replace(pattern, '') : (replacement ?? text)}`;
 }
 
-const isPassing = (error: QuorumError): boolean => error.code === 'unavailable' || error.code === 'unclear';
+const isTransient = (error: QuorumError): boolean => error.code === 'unavailable' || error.code === 'unclear';
 
-function final(last: QuorumError | null, mayBeDone: boolean): QuorumError {
-  return new QuorumError(mayBeDone ? 'unclear' : 'unavailable', last?.message ?? 'no member was contacted');
+function finalError(last: QuorumError | null, mayBeApplied: boolean): QuorumError {
+  return new QuorumError(
+    mayBeApplied ? 'unclear' : 'unavailable',
+    last?.message ?? 'no member was contacted',
+  );
 }

@@ -138,10 +138,10 @@ export class Endpoint {
   async stream(path: string, timeoutMs?: number): Promise<Stream> {
     await this.#ready(Math.min(CONNECT_MS, timeoutMs ?? CONNECT_MS));
     const deadline = timeoutMs === undefined ? {} : { deadline: Date.now() + timeoutMs };
-    const as = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     return this.#client.makeBidiStreamRequest<Uint8Array, Uint8Array>(
       path,
-      as,
+      toBuffer,
       (bytes) => bytes,
       metadata(false),
       deadline,
@@ -163,16 +163,16 @@ export class Endpoint {
 
   #probeLater(): void {
     this.#probe = setTimeout(() => {
-      void this.#answers().then((answers) => {
+      void this.#isResponsive().then((responsive) => {
         if (this.#closed) return;
-        if (answers) this.#failing = false;
+        if (responsive) this.#failing = false;
         else this.#probeLater();
       });
     }, PROBE_EVERY_MS);
     this.#probe.unref();
   }
 
-  async #answers(): Promise<boolean> {
+  async #isResponsive(): Promise<boolean> {
     try {
       const { leader } = await this.unary(STATUS, null, { timeoutMs: PROBE_MS, leaderless: true });
       return leader !== 0n;

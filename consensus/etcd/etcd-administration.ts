@@ -67,8 +67,8 @@ export class EtcdAdministration {
       const { added } = await this.change(MEMBER_ADD_LEARNER, { peerUrls: [peerUrl] });
       if (added) return added;
     } catch (error) {
-      const perhapsDone = error instanceof QuorumError && error.code === 'unclear';
-      if (!perhapsDone && !(error instanceof EtcdRefusal && error.reason === 'exists')) throw error;
+      const mayBeApplied = error instanceof QuorumError && error.code === 'unclear';
+      if (!mayBeApplied && !(error instanceof EtcdRefusal && error.reason === 'exists')) throw error;
     }
     const found = (await this.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
     if (!found) throw new QuorumError('unclear', `whether ${peerUrl} was added is not known`);

@@ -16,7 +16,7 @@ import type { KeySpace } from './key-space.ts';
 import { WATCH, type WatchMessage, type WatchResponse } from './watch-messages.ts';
 
 const OPEN_MS = 5_000; // Total across all members.
-const LIFE_EVERY_MS = 1_000;
+const PROBE_EVERY_MS = 1_000;
 const SILENCE_MS = 5_000; // A loaded member responds late. This allows for three elections.
 
 type OnChanges = (changes: readonly WatchChange[], revision: bigint) => void;
@@ -68,17 +68,17 @@ export class EtcdWatch implements Watch {
     }
     this.#stream = stream;
     let fail: (error: Error) => void = () => {};
-    const stands = new Promise<void>((resolve, reject) => {
+    const established = new Promise<void>((resolve, reject) => {
       fail = reject;
-      const life = this.#watchLife(endpoint, stream, timeoutMs, (error) => fail(error));
+      const liveness = this.#monitorLiveness(endpoint, stream, timeoutMs, (error) => fail(error));
       stream.on('data', (bytes: Uint8Array) => {
-        life.seen();
+        liveness.seen();
         if (this.#ended || this.#stream !== stream) return;
         try {
           const response = WATCH.decode(bytes);
-          this.#take(response);
+          this.#handleResponse(response);
           if (response.created) {
-            life.stands();
+            liveness.stands();
             fail = (error) => this.#end(error);
             resolve();
           }
@@ -87,7 +87,7 @@ export class EtcdWatch implements Watch {
         }
       });
       const lost = (error: Error): void => {
-        life.stop();
+        liveness.stop();
         fail(error);
       };
       stream.on('error', (error: ServiceError) => lost(lossOf(error)));
@@ -95,7 +95,7 @@ export class EtcdWatch implements Watch {
       stream.write(WATCH.encode(create));
     });
     try {
-      await stands;
+      await established;
     } catch (error) {
       stream.cancel();
       throw error;
@@ -103,10 +103,10 @@ export class EtcdWatch implements Watch {
   }
 
   /** Reports silence as a failure: after `openMs` until the watch is established, then after SILENCE_MS. */
-  #watchLife(endpoint: Endpoint, stream: Stream, openMs: number, fail: (error: Error) => void) {
+  #monitorLiveness(endpoint: Endpoint, stream: Stream, openMs: number, fail: (error: Error) => void) {
     let lastMs = performance.now();
     let timeoutMs = openMs;
-    let asking = false;
+    let probing = false;
     const seen = (): void => {
       lastMs = performance.now();
     };
@@ -116,22 +116,22 @@ export class EtcdWatch implements Watch {
           clearInterval(timer);
           stream.cancel();
           fail(new QuorumError('unavailable', 'the watch stream is silent'));
-        } else if (asking) void saysSomething(endpoint).then((alive) => alive && seen());
+        } else if (probing) void isResponsive(endpoint).then((alive) => alive && seen());
       },
-      Math.min(LIFE_EVERY_MS, openMs),
+      Math.min(PROBE_EVERY_MS, openMs),
     );
     timer.unref();
     return {
       seen,
       stands: () => {
         timeoutMs = SILENCE_MS;
-        asking = true;
+        probing = true;
       },
       stop: () => clearInterval(timer),
     };
   }
 
-  #take(response: WatchResponse): void {
+  #handleResponse(response: WatchResponse): void {
     if (response.canceled) throw cancelOf(response);
     const changes = response.changes.map((change) => this.#keys.ownChange(change));
     const last = changes.at(-1);
@@ -139,7 +139,7 @@ export class EtcdWatch implements Watch {
   }
 }
 
-async function saysSomething(endpoint: Endpoint): Promise<boolean> {
+async function isResponsive(endpoint: Endpoint): Promise<boolean> {
   try {
     await endpoint.unary(STATUS, null, { timeoutMs: SILENCE_MS, leaderless: true });
     return true;

@@ -9,8 +9,8 @@ import { STATUS } from './cluster-messages.ts';
 import type { Endpoint } from './endpoint.ts';
 
 /** A commit normally completes by then, even between continents. */
-const ASK_AFTER_MS = 300;
-const ASK_EVERY_MS = 150;
+const POLL_AFTER_MS = 300;
+const POLL_EVERY_MS = 150;
 /** Status is served from memory, so a member that misses this timeout is unresponsive. */
 const STATUS_MS = 1_500;
 /** A term observed longer ago than this may not be that of the leader receiving the write. */
@@ -18,11 +18,11 @@ const FRESH_MS = 1_000;
 
 export class LeaderGuard {
   #term = 0n;
-  #heardMs = Number.NEGATIVE_INFINITY;
+  #observedMs = Number.NEGATIVE_INFINITY;
 
   /** Records the Raft term of a response. */
   note(term: bigint): void {
-    this.#heardMs = performance.now();
+    this.#observedMs = performance.now();
     if (term > this.#term) this.#term = term;
   }
 
@@ -32,23 +32,23 @@ export class LeaderGuard {
     signal: AbortSignal | undefined,
     call: (signal: AbortSignal) => Promise<R>,
   ): Promise<R> {
-    const over = new AbortController();
-    const known = performance.now() - this.#heardMs < FRESH_MS ? this.#term : null;
+    const abandon = new AbortController();
+    const known = performance.now() - this.#observedMs < FRESH_MS ? this.#term : null;
     let done = false;
     let timer: NodeJS.Timeout;
-    const ask = async (term: bigint | null): Promise<void> => {
+    const poll = async (term: bigint | null): Promise<void> => {
       const status = await statusOf(endpoint);
       if (done) return;
       if (status === 'denied') return; // An external etcd may deny status requests. The timeout still applies.
       const isGone = !status || status.leader === 0n || (term !== null && status.raftTerm > term);
-      if (isGone) over.abort();
-      else timer = setTimeout(() => void ask(status.raftTerm), ASK_EVERY_MS);
+      if (isGone) abandon.abort();
+      else timer = setTimeout(() => void poll(status.raftTerm), POLL_EVERY_MS);
     };
-    timer = setTimeout(() => void ask(known), ASK_AFTER_MS);
+    timer = setTimeout(() => void poll(known), POLL_AFTER_MS);
     try {
-      return await call(signal ? AbortSignal.any([signal, over.signal]) : over.signal);
+      return await call(signal ? AbortSignal.any([signal, abandon.signal]) : abandon.signal);
     } catch (error) {
-      if (!over.signal.aborted || !(error instanceof QuorumError)) throw error;
+      if (!abandon.signal.aborted || !(error instanceof QuorumError)) throw error;
       throw new QuorumError(error.code, 'abandoned: the leader it was sent to is gone');
     } finally {
       done = true;

@@ -29,7 +29,7 @@ export async function reclaimSpace(
   let beforeBytes = 0;
   let afterBytes = 0;
   const full = new Set<bigint>();
-  const leaderLast = [...known].sort((a, b) => Number(leads(a)) - Number(leads(b)));
+  const leaderLast = [...known].sort((a, b) => Number(isLeader(a)) - Number(isLeader(b)));
   for (const { address, status } of leaderLast) {
     await administration.defragment(address);
     const { dbBytes } = await administration.status(address);
@@ -37,16 +37,16 @@ export async function reclaimSpace(
     afterBytes += dbBytes;
     if (dbBytes >= quotaBytes) full.add(status.memberId);
   }
-  const standing = (await administration.alarms()).filter(
+  const active = (await administration.alarms()).filter(
     ({ kind, memberId }) => kind === 'no-space' && !full.has(memberId),
   );
-  for (const { memberId } of standing) await administration.disarm(memberId, 'no-space');
-  return { beforeBytes, afterBytes, disarmed: standing.length, left };
+  for (const { memberId } of active) await administration.disarm(memberId, 'no-space');
+  return { beforeBytes, afterBytes, disarmed: active.length, left };
 }
 
 type Known = { readonly address: string; readonly status: Awaited<ReturnType<EtcdAdministration['status']>> };
 
-const leads = ({ status }: Known): boolean => status.leader === status.memberId;
+const isLeader = ({ status }: Known): boolean => status.leader === status.memberId;
 
 async function statuses(administration: EtcdAdministration, addresses: readonly string[]) {
   const known: Known[] = [];

@@ -32,18 +32,18 @@ const PATCH_RECOMMENDED = new Map([
 const PATCH_BEFORE_3_6 = 26;
 
 /** Parses the output of `etcd --version` or a bare version (`3.5.33`). Returns null if it contains none. */
-export function readEtcdVersion(output: string): EtcdVersion | null {
+export function parseEtcdVersion(output: string): EtcdVersion | null {
   const found = /^(?:etcd Version: *v?)?(\d{1,4})\.(\d{1,4})\.(\d{1,4})(?:[-+\s]|$)/m.exec(output);
   if (!found) return null;
   return { major: Number(found[1]), minor: Number(found[2]), patch: Number(found[3]) };
 }
 
-export const writeEtcdVersion = ({ major, minor, patch }: EtcdVersion): string =>
+export const formatEtcdVersion = ({ major, minor, patch }: EtcdVersion): string =>
   `${major}.${minor}.${patch}`;
 
 export function checkVersion(version: EtcdVersion): VersionVerdict {
   const { major, minor, patch } = version;
-  const label = `etcd ${writeEtcdVersion(version)}`;
+  const label = `etcd ${formatEtcdVersion(version)}`;
   if (major !== 3 || minor < 4)
     return refused(`${label} is not supported: learners and their promotion need 3.4 or later`);
   if (minor === 4) {
@@ -63,7 +63,7 @@ export function checkVersion(version: EtcdVersion): VersionVerdict {
 
 /** `from` is the version that last wrote the member's data, and `to` is the version about to run on it. */
 export function checkUpgrade(from: EtcdVersion, to: EtcdVersion): VersionVerdict {
-  const label = `${writeEtcdVersion(from)} to ${writeEtcdVersion(to)}`;
+  const label = `${formatEtcdVersion(from)} to ${formatEtcdVersion(to)}`;
   if (from.major !== to.major) return refused(`${label}: cannot change the major version`);
   if (to.minor < from.minor) return refused(`${label}: the older version does not read the newer one's data`);
   if (to.minor > from.minor + 1) return refused(`${label}: one minor version at a time`);

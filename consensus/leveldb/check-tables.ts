@@ -7,14 +7,14 @@ import { tableProblem } from './table.ts';
 /** Describes the first damaged file; empty if all are intact. `throttle` is awaited after each file, as in the scrub. */
 export async function tablesProblem(
   folder: string,
-  rest: (tookMs: number) => Promise<void> = async () => {},
+  throttle: (tookMs: number) => Promise<void> = async () => {},
 ): Promise<string> {
   try {
     for (const name of (await tablesInUse(folder)) ?? []) {
       const started = performance.now();
       const problem = await fileProblem(folder, name);
       if (problem) return `LevelDB file ${name}: ${problem}`;
-      await rest(performance.now() - started);
+      await throttle(performance.now() - started);
     }
     return '';
   } catch (error) {

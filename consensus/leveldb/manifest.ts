@@ -15,18 +15,18 @@ const NUMBER_TAGS: readonly number[] = [2, 3, 4, 9]; // Log number, next file, l
 
 /** Names of the live table files; null if there is no database yet. Throws RangeError if the manifest is damaged. */
 export async function tablesInUse(folder: string): Promise<string[] | null> {
-  const current = await readIfThere(join(folder, 'CURRENT'));
+  const current = await readIfExists(join(folder, 'CURRENT'));
   if (!current) return null;
   const name = current.toString('latin1');
   if (!/^MANIFEST-\d{6,}\n$/.test(name)) throw new RangeError('CURRENT names no manifest');
-  const manifest = await readIfThere(join(folder, name.trim()));
+  const manifest = await readIfExists(join(folder, name.trim()));
   if (!manifest) throw new RangeError(`${name.trim()} is missing`);
   const live = new Set<number>();
   for (const record of recordsOf(manifest)) applyEdit(record, live);
   return [...live].map((number) => `${String(number).padStart(6, '0')}.ldb`);
 }
 
-async function readIfThere(path: string): Promise<Buffer | null> {
+async function readIfExists(path: string): Promise<Buffer | null> {
   try {
     return await readFile(path);
   } catch (error) {

@@ -13,7 +13,7 @@ export class Applier {
   readonly #store: ReplicaStore;
   readonly #versions: StreamVersions;
   readonly #onStored: OnStored;
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
 
   constructor(store: ReplicaStore, versions: StreamVersions, onStored: OnStored) {
     this.#store = store;
@@ -23,14 +23,14 @@ export class Applier {
 
   /** Takes verified, contiguous events. They are durable locally once resolved. Rejects with the store's LogError. */
   apply(events: readonly SealedEvent[]): Promise<void> {
-    const done = this.#turn.then(() => this.#write(events));
-    this.#turn = done.catch(() => {});
+    const done = this.#queue.then(() => this.#write(events));
+    this.#queue = done.catch(() => {});
     return done;
   }
 
   /** Resolves when all events submitted so far are stored or rejected. */
   async idle(): Promise<void> {
-    await this.#turn;
+    await this.#queue;
   }
 
   async #write(events: readonly SealedEvent[]): Promise<void> {

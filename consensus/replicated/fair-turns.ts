@@ -3,9 +3,9 @@
  * transaction, while one that lost the race retries immediately. Otherwise the fastest would starve the rest (measured:
  * 5,205 : 1,440 : 1,430 appends).
  */
-const RIVAL_MS = 250; // A gateway that appended within this time counts as a contender.
+const CONTENDER_MS = 250; // A gateway that appended within this time counts as a contender.
 const PAUSE_MS_MAX = 50; // Far longer than a transaction within one site. Between sites the other gateways need longer anyway.
-const ROUND_TRIP_SHARE = 0.2; // Weight of the newest sample in the moving average.
+const ROUND_TRIP_WEIGHT = 0.2; // Weight of the newest sample in the moving average.
 
 export class FairTurns {
   readonly #node: string;
@@ -24,13 +24,13 @@ export class FairTurns {
   }
 
   noteRoundTrip(tookMs: number): void {
-    this.#roundTripMs += (tookMs - this.#roundTripMs) * ROUND_TRIP_SHARE;
+    this.#roundTripMs += (tookMs - this.#roundTripMs) * ROUND_TRIP_WEIGHT;
   }
 
   /** How long to pause after our own append; 0 without contention. */
   pauseMs(elapsedMs: number): number {
-    let rivals = 0;
-    for (const seenMs of this.#lastSeen.values()) if (elapsedMs - seenMs < RIVAL_MS) rivals += 1;
-    return Math.min(PAUSE_MS_MAX, rivals * this.#roundTripMs * (0.5 + this.#random()));
+    let contenders = 0;
+    for (const seenMs of this.#lastSeen.values()) if (elapsedMs - seenMs < CONTENDER_MS) contenders += 1;
+    return Math.min(PAUSE_MS_MAX, contenders * this.#roundTripMs * (0.5 + this.#random()));
   }
 }

@@ -38,7 +38,7 @@ export async function openHealed(ports: HealingPorts): Promise<LevelStore> {
     if (!(error instanceof LogError)) throw error;
     problem = error.message;
   }
-  const fetched = await rebuilt(ports, store?.db ?? null);
+  const fetched = await tryRebuild(ports, store?.db ?? null);
   if (fetched === null) return store ?? (await LevelStore.open(ports.store));
   await store?.close();
   await finishRebuild(ports.store.folder);
@@ -51,7 +51,7 @@ export async function openHealed(ports: HealingPorts): Promise<LevelStore> {
 export async function heal(store: LevelStore, ports: HealingPorts): Promise<string> {
   const { damage } = store;
   if (!damage || damage.foreign) return '';
-  const fetched = await rebuilt(ports, store.db);
+  const fetched = await tryRebuild(ports, store.db);
   if (fetched === null) return '';
   await store.replaceFiles(() => finishRebuild(ports.store.folder));
   const notice = repairNotice(damage.reason, fetched);
@@ -64,13 +64,13 @@ function repairNotice(problem: string, fetched: number): string {
 }
 
 /** Returns the number of events fetched from elsewhere, or null if the rebuild failed. */
-async function rebuilt(ports: HealingPorts, db: LevelDatabase | null): Promise<number | null> {
+async function tryRebuild(ports: HealingPorts, db: LevelDatabase | null): Promise<number | null> {
   try {
     // Some corrupt bytes make LevelDB abort the process, so it must not read tables with bad checksums.
     const isReadable = db !== null && (await tablesProblem(join(ports.store.folder, 'log'))) === '';
     const local = isReadable ? db : null;
     const goal = await knownHead(ports, local);
-    return goal && (await rebuildLog({ store: ports.store, local, source: elsewhere(ports), goal }));
+    return goal && (await rebuildLog({ store: ports.store, local, source: remoteSource(ports), goal }));
   } catch (error) {
     if (error instanceof LogError || error instanceof QuorumError) return null;
     throw error;
@@ -84,18 +84,18 @@ async function knownHead({ store, view }: HealingPorts, local: LevelDatabase | n
   const inLevel = stored ? decodeState(stored) : null;
   const known = [file, inLevel].filter((state) => state !== null).sort((a, b) => Number(b.writes - a.writes));
   if (known[0]) return known[0];
-  await view.look();
+  await view.refresh();
   return view.head;
 }
 
 /** Reads events from the quorum, and from other gateways for those below its floor. */
-function elsewhere({ quorum, peers, view, timeoutMs }: HealingPorts): PeerLog {
+function remoteSource({ quorum, peers, view, timeoutMs }: HealingPorts): PeerLog {
   const events = new QuorumEvents(quorum, view, timeoutMs);
   return {
     async *segments(from: Position) {
       let next = from;
       try {
-        await view.look();
+        await view.refresh();
         while (view.floor && next > view.floor.position) {
           const found = await events.fetch(next);
           for (const { found: value } of found) {
@@ -109,13 +109,13 @@ function elsewhere({ quorum, peers, view, timeoutMs }: HealingPorts): PeerLog {
       } catch (error) {
         if (!(error instanceof QuorumError)) throw error;
       }
-      yield* askable(peers, next);
+      yield* segmentsOrNone(peers, next);
     },
   };
 }
 
 /** Treats an unreachable gateway as having no events. */
-async function* askable(peers: PeerLog, from: Position): AsyncGenerator<Uint8Array> {
+async function* segmentsOrNone(peers: PeerLog, from: Position): AsyncGenerator<Uint8Array> {
   try {
     yield* peers.segments(from);
   } catch {

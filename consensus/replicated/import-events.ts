@@ -38,8 +38,11 @@ export async function importRecords(ports: ImportPorts, records: AsyncIterable<U
   const applier = new Applier(store, new StreamVersions(), ports.onStored);
   const { changesKeys } = ports;
   const verify = (event: StoredEvent): boolean | Promise<boolean> => verifySignature(event, ports.keys);
-  const goesOn = (): boolean => true;
-  await importSegments({ store, applier, follows: followingEvent, changesKeys, verify, goesOn }, records);
+  const shouldContinue = (): boolean => true;
+  await importSegments(
+    { store, applier, follows: followingEvent, changesKeys, verify, shouldContinue },
+    records,
+  );
 }
 
 /**
@@ -52,7 +55,7 @@ export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuoru
   const replica = new Replica({
     ...{ ...ports, quorum, clock, timing },
     store: levelReplicaStore(local.files),
-    peers: { segments: nobody },
+    peers: { segments: noSegments },
     verify: (event) => verifySignature(event, keys),
     follows: followingEvent,
     mayWrite: () => false,
@@ -76,4 +79,4 @@ export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuoru
   }
 }
 
-async function* nobody(): AsyncGenerator<Uint8Array> {}
+async function* noSegments(): AsyncGenerator<Uint8Array> {}

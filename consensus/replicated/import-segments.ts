@@ -18,7 +18,7 @@ export interface SegmentPorts {
   /** Whether the event is signed by a gateway authorised at its position. */
   readonly verify: (event: StoredEvent) => boolean | Promise<boolean>;
   /** Called with each accepted event. Returns whether to continue. */
-  goesOn(last: StoredEvent): boolean;
+  shouldContinue(last: StoredEvent): boolean;
 }
 
 /** Rejects with `log-damaged` on an invalid signature, with the store's LogError, or with the source's error. */
@@ -26,7 +26,7 @@ export async function importSegments(ports: SegmentPorts, records: AsyncIterable
   let last: Pick<StoredEvent, 'position' | 'hash'> = ports.store.head;
   let chunk: SealedEvent[] = [];
   const flush = async (): Promise<void> => {
-    const good = await signedOf(chunk, ports.verify);
+    const good = await signedPrefix(chunk, ports.verify);
     if (good.length > 0) await ports.applier.apply(good);
     if (good.length < chunk.length)
       throw new LogError('log-damaged', 'a gateway sent an event without a valid signature');
@@ -38,17 +38,17 @@ export async function importSegments(ports: SegmentPorts, records: AsyncIterable
     chunk.push(sealed);
     last = sealed.event;
     if (chunk.length >= PIECE_EVENTS || ports.changesKeys(sealed.event)) await flush();
-    if (!ports.goesOn(sealed.event)) break;
+    if (!ports.shouldContinue(sealed.event)) break;
   }
   await flush();
 }
 
 /** The longest prefix of the events whose signatures are valid. */
-export async function signedOf(
+export async function signedPrefix(
   chained: readonly SealedEvent[],
   verify: (event: StoredEvent) => boolean | Promise<boolean>,
 ): Promise<SealedEvent[]> {
-  const holds = await Promise.all(chained.map(({ event }) => verify(event)));
-  const forged = holds.indexOf(false);
+  const valid = await Promise.all(chained.map(({ event }) => verify(event)));
+  const forged = valid.indexOf(false);
   return forged < 0 ? [...chained] : chained.slice(0, forged);
 }

@@ -28,7 +28,7 @@ export class PairGate {
   #acked: Position = 0n;
   #isAlive = true; // Assumed until the first poll.
   #alone = 0n;
-  #looking: Promise<void> | null = null;
+  #polling: Promise<void> | null = null;
   #cancel: (() => void) | null = null;
   #closed = false;
 
@@ -37,7 +37,7 @@ export class PairGate {
   }
 
   /** Whether the standby was alive at the last poll. */
-  get isTogether(): boolean {
+  get isStandbyAlive(): boolean {
     return this.#isAlive;
   }
 
@@ -51,7 +51,7 @@ export class PairGate {
     if (last <= this.#acked) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#waiting.push({ position: last, resolve });
-    void this.#look();
+    void this.#poll();
     await promise;
     if (last > this.#acked) this.#alone += last - (first > this.#acked ? first - 1n : this.#acked);
   }
@@ -63,14 +63,14 @@ export class PairGate {
     for (const { resolve } of this.#waiting.splice(0)) resolve();
   }
 
-  #look(): Promise<void> {
-    this.#looking ??= this.#ask().finally(() => {
-      this.#looking = null;
+  #poll(): Promise<void> {
+    this.#polling ??= this.#readStandby().finally(() => {
+      this.#polling = null;
     });
-    return this.#looking;
+    return this.#polling;
   }
 
-  async #ask(): Promise<void> {
+  async #readStandby(): Promise<void> {
     const { quorum, standby, clock, timeoutMs } = this.#ports;
     const keys = [ackKey(standby), `alive/${standby}`];
     this.#cancel?.();
@@ -87,7 +87,7 @@ export class PairGate {
       if (!(error instanceof QuorumError)) throw error;
     }
     if (this.#waiting.length > 0 && !this.#closed) {
-      this.#cancel = clock.after(POLL_MS, () => void this.#look());
+      this.#cancel = clock.after(POLL_MS, () => void this.#poll());
     }
   }
 
@@ -101,7 +101,7 @@ export class PairGate {
       }
       this.#release();
       // Also poll while idle, because operators see the standby as down until a poll finds it again.
-      if (this.#waiting.length > 0 || !this.#isAlive) void this.#look();
+      if (this.#waiting.length > 0 || !this.#isAlive) void this.#poll();
     });
     this.#watches.set(key, watch);
     const ended = (): boolean => this.#watches.delete(key);

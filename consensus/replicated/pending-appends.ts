@@ -5,17 +5,17 @@
  * An append in doubt is never reported as failed until the log has moved past the head it was sent at without
  * containing it. Its transaction compared that head, so from then on it cannot succeed.
  */
-import type { AppendQueue, GroupLimits, Waiting } from '../append-queue.ts';
+import type { AppendQueue, GroupLimits, PendingAppend } from '../append-queue.ts';
 import type { Validation } from '../event-group.ts';
 import { LogError } from '../event-log.ts';
 
 export class PendingAppends {
   readonly #queue: AppendQueue;
   /** Deadline of each append on the monotonic clock, in milliseconds. */
-  readonly #deadlines = new WeakMap<Waiting, number>();
+  readonly #deadlines = new WeakMap<PendingAppend, number>();
   /** Appends with an unknown outcome, and the head revision they were sent at. */
-  readonly #doubts = new Map<Waiting, bigint>();
-  #waiting: readonly Waiting[] = [];
+  readonly #doubts = new Map<PendingAppend, bigint>();
+  #waiting: readonly PendingAppend[] = [];
 
   constructor(queue: AppendQueue) {
     this.#queue = queue;
@@ -26,11 +26,11 @@ export class PendingAppends {
   }
 
   /** The unsettled appends, in order. */
-  get waiting(): readonly Waiting[] {
+  get waiting(): readonly PendingAppend[] {
     return this.#waiting;
   }
 
-  giveUntil(waiting: Waiting, deadlineMs: number): void {
+  setDeadline(waiting: PendingAppend, deadlineMs: number): void {
     this.#deadlines.set(waiting, deadlineMs);
   }
 
@@ -40,14 +40,14 @@ export class PendingAppends {
   }
 
   /** Marks appends sent at this head revision as in doubt. Returns those that were not in doubt before. */
-  doubt(waiting: readonly Waiting[], revision: bigint): Waiting[] {
+  markInDoubt(waiting: readonly PendingAppend[], revision: bigint): PendingAppend[] {
     const fresh = waiting.filter((one) => !this.#doubts.has(one));
     for (const one of fresh) this.#doubts.set(one, revision);
     return fresh;
   }
 
   /** Marks appends as definitely not committed. */
-  trust(waiting: readonly Waiting[]): void {
+  clearDoubt(waiting: readonly PendingAppend[]): void {
     for (const one of waiting) this.#doubts.delete(one);
   }
 
@@ -55,7 +55,7 @@ export class PendingAppends {
    * Call after validating at this head revision. An append sent at an older revision that is not in the log can no
    * longer be committed.
    */
-  judged(validations: readonly Validation[], revision: bigint): void {
+  noteValidated(validations: readonly Validation[], revision: bigint): void {
     for (const { waiting, appended } of validations) {
       const sentAt = this.#doubts.get(waiting);
       if (sentAt !== undefined && sentAt !== revision && !appended?.repeated) this.#doubts.delete(waiting);
@@ -64,20 +64,20 @@ export class PendingAppends {
 
   /** Settles those that are still pending. */
   settle(validations: readonly Validation[]): void {
-    const settled = new Set<Waiting>();
-    for (const { waiting, appended, answer: response } of validations) {
+    const settled = new Set<PendingAppend>();
+    for (const { waiting, appended, settle } of validations) {
       if (!this.#waiting.includes(waiting)) continue;
       settled.add(waiting);
       // Found in the log after an unknown outcome, so this append recorded it and it is not a repeat.
       const isOwn = this.#doubts.delete(waiting) && appended?.repeated;
       if (isOwn) waiting.resolve({ ...appended, repeated: false });
-      else response();
+      else settle();
     }
     this.#waiting = this.#waiting.filter((waiting) => !settled.has(waiting));
   }
 
   /** Rejects the given appends (default: all) with the error, or with `unresolved` if they are in doubt. */
-  reject(error: unknown, given: readonly Waiting[] = this.#waiting): void {
+  reject(error: unknown, given: readonly PendingAppend[] = this.#waiting): void {
     const rejected = new Set(given);
     for (const waiting of rejected) {
       const isInDoubt = this.#doubts.delete(waiting);
@@ -89,14 +89,14 @@ export class PendingAppends {
   /** For appends that the quorum committed but that cannot be read locally. */
   leaveUnresolved(reason: string): void {
     for (const waiting of this.#waiting) waiting.reject(unresolved(reason));
-    this.trust(this.#waiting);
+    this.clearDoubt(this.#waiting);
     this.#waiting = [];
   }
 
   /** Rejects appends that are past their deadline, including those still in the queue. */
   expire(nowMs: number, error: LogError): void {
-    const isOver = (waiting: Waiting): boolean => nowMs >= this.#deadlines.get(waiting)!;
-    this.reject(error, [...this.#waiting.filter(isOver), ...this.#queue.remove(isOver)]);
+    const isExpired = (waiting: PendingAppend): boolean => nowMs >= this.#deadlines.get(waiting)!;
+    this.reject(error, [...this.#waiting.filter(isExpired), ...this.#queue.remove(isExpired)]);
   }
 }
 

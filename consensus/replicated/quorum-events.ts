@@ -9,7 +9,7 @@ import { EVENTS, eventKey, FLOOR, HEAD, positionOf } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 
 export const FETCH_EVENTS = 100; // At most 1 MiB of short forms and inline bodies, as one append wrote them.
-const KEPT_EVENTS_MAX = 2000; // How many events the watch may buffer ahead of the tail. Any more are fetched again later.
+const BUFFERED_EVENTS_MAX = 2000; // How many events the watch may buffer ahead of the tail. Any more are fetched again later.
 
 /** The value of an event key, with the position parsed from the key. */
 export interface FoundEvent {
@@ -21,7 +21,7 @@ export class QuorumEvents {
   readonly #quorum: KeyValueQuorum;
   readonly #view: QuorumView;
   readonly #timeoutMs: number;
-  readonly #brought = new Map<Position, KeyValue>();
+  readonly #buffer = new Map<Position, KeyValue>();
 
   constructor(quorum: KeyValueQuorum, view: QuorumView, timeoutMs: number) {
     this.#quorum = quorum;
@@ -31,25 +31,25 @@ export class QuorumEvents {
 
   /** Buffers an event delivered by the watch or in a response. */
   keep(position: Position, found: KeyValue): void {
-    const known = this.#brought.get(position);
+    const known = this.#buffer.get(position);
     if (known && known.modRevision >= found.modRevision) return;
-    if (known || this.#brought.size < KEPT_EVENTS_MAX) this.#brought.set(position, found);
+    if (known || this.#buffer.size < BUFFERED_EVENTS_MAX) this.#buffer.set(position, found);
   }
 
   /** Discards buffered events up to and including a position. */
   drop(to: Position): void {
-    for (const position of this.#brought.keys()) if (position <= to) this.#brought.delete(position);
+    for (const position of this.#buffer.keys()) if (position <= to) this.#buffer.delete(position);
   }
 
   dropAll(): void {
-    this.#brought.clear();
+    this.#buffer.clear();
   }
 
   /** Contiguous buffered events starting at `from`; empty if that one is not buffered. */
-  brought(from: Position, to: Position): FoundEvent[] {
+  buffered(from: Position, to: Position): FoundEvent[] {
     const events: FoundEvent[] = [];
     for (let position = from; position <= to && events.length < FETCH_EVENTS; position += 1n) {
-      const found = this.#brought.get(position);
+      const found = this.#buffer.get(position);
       if (!found) break;
       events.push({ position, found });
     }

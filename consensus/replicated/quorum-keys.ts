@@ -56,7 +56,7 @@ export function encodeMeta({ clusterId, generation }: Meta): Uint8Array {
 
 /** Returns null if the value is malformed or has an unknown format. */
 export function decodeMeta(value: Uint8Array): Meta | null {
-  const { clusterId, gen, format, chain } = parsed(value);
+  const { clusterId, gen, format, chain } = parseObject(value);
   if (format !== 1 || chain !== 'sha256' || typeof clusterId !== 'string' || !isCount(gen)) return null;
   return { clusterId, generation: gen };
 }
@@ -66,7 +66,7 @@ export function encodeHead(head: Head): Uint8Array {
 }
 
 export function decodeHead(value: Uint8Array): Head | null {
-  const { seq, hash, gen } = parsed(value);
+  const { seq, hash, gen } = parseObject(value);
   if (!isCount(seq) || !isCount(gen) || typeof hash !== 'string' || !/^[0-9a-f]{64}$/.test(hash)) return null;
   return { position: BigInt(seq), hash: Buffer.from(hash, 'hex'), generation: gen };
 }
@@ -82,7 +82,7 @@ export function encodeAck(ack: Ack): Uint8Array {
 
 export function decodeAck(value: Uint8Array): Ack | null {
   const head = decodeHead(value);
-  const { atMs } = parsed(value);
+  const { atMs } = parseObject(value);
   return head && isCount(atMs) ? { ...head, atMs } : null;
 }
 
@@ -97,7 +97,7 @@ function json(value: object): Uint8Array {
 }
 
 /** Returns an empty object for anything that is not a JSON object. */
-function parsed(value: Uint8Array): Record<string, unknown> {
+function parseObject(value: Uint8Array): Record<string, unknown> {
   try {
     const found: unknown = JSON.parse(Buffer.from(value).toString('utf8'));
     return typeof found === 'object' && found !== null ? (found as Record<string, unknown>) : {};

@@ -15,7 +15,7 @@ import { type Head, LogError, type Position, type StoredEvent } from '../event-l
 import { type KeyValueQuorum, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
 import type { PeerLog } from '../peer-log.ts';
 import type { Applier } from './applier.ts';
-import { importSegments, signedOf } from './import-segments.ts';
+import { importSegments, signedPrefix } from './import-segments.ts';
 import type { FoundEvent, QuorumEvents } from './quorum-events.ts';
 import { EVENTS, FLOOR, HEAD, positionOf, TAIL_RANGE } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
@@ -87,7 +87,7 @@ export class QuorumTail {
 
   async #poll(): Promise<void> {
     const { view, tamper, clock, pollMs } = this.#ports;
-    const revision = await view.look();
+    const revision = await view.refresh();
     if (this.#closed) return;
     if (revision !== null && !this.#watch) this.#startWatch(revision + 1n);
     await this.advance();
@@ -97,7 +97,7 @@ export class QuorumTail {
 
   #startWatch(from: bigint): void {
     const { quorum, tamper } = this.#ports;
-    const watch = quorum.watch({ ...TAIL_RANGE, from }, (changes) => this.#heed(changes));
+    const watch = quorum.watch({ ...TAIL_RANGE, from }, (changes) => this.#onChanges(changes));
     this.#watch = watch;
     const ended = (): void => {
       if (this.#watch === watch) this.#watch = null; // The next poll starts a new watch.
@@ -106,13 +106,13 @@ export class QuorumTail {
     tamper.sweep();
   }
 
-  #heed(changes: readonly WatchChange[]): void {
+  #onChanges(changes: readonly WatchChange[]): void {
     if (this.#closed) return;
     const { view, store, events, tamper } = this.#ports;
     for (const { type, value } of changes) {
       if (value.key === HEAD) {
         if (type === 'put') view.noteHead(value);
-        else void view.look();
+        else void view.refresh();
       } else if (value.key === FLOOR) {
         if (type === 'put') view.noteFloor(value);
       } else {
@@ -141,42 +141,42 @@ export class QuorumTail {
   async #step(): Promise<boolean> {
     const { view, store, events, applier } = this.#ports;
     await applier.idle(); // Our own append may be storing these events right now.
-    const own = store.head;
+    const local = store.head;
     const head = view.head;
     if (!head) return false;
-    if (own.position >= head.position) return this.#compareHeads(own, head);
-    events.drop(own.position);
-    const next = own.position + 1n;
-    if (await this.#take(own, events.brought(next, head.position))) return true;
+    if (local.position >= head.position) return this.#compareHeads(local, head);
+    events.drop(local.position);
+    const next = local.position + 1n;
+    if (await this.#storeValid(local, events.buffered(next, head.position))) return true;
     events.dropAll();
-    if (await this.#take(own, await events.fetch(next))) return true;
-    return this.#catchUp(own, head);
+    if (await this.#storeValid(local, await events.fetch(next))) return true;
+    return this.#catchUp(local, head);
   }
 
   /** Stores the valid prefix of the events. Returns false if nothing was stored. */
-  async #take(own: Head, found: readonly FoundEvent[]): Promise<boolean> {
-    const accepted = await this.#accepted(own, found);
+  async #storeValid(local: Head, found: readonly FoundEvent[]): Promise<boolean> {
+    const accepted = await this.#validPrefix(local, found);
     if (accepted.length === 0) return false;
     await this.#store(accepted);
     for (const [i] of accepted.entries()) {
       const { position, found: value } = found[i]!;
-      this.#ports.tamper.know(position, value.modRevision);
+      this.#ports.tamper.markVerified(position, value.modRevision);
     }
-    return this.#ports.store.head.position > own.position;
+    return this.#ports.store.head.position > local.position;
   }
 
-  #compareHeads(own: Head, head: Head): false {
-    if (own.position > head.position) {
-      this.#block(own.position, `the quorum ends at ${head.position}, this gateway has ${own.position}`);
-    } else if (Buffer.compare(own.hash, head.hash) !== 0) {
-      this.#block(own.position, `event ${own.position} differs from the one in the quorum`);
+  #compareHeads(local: Head, head: Head): false {
+    if (local.position > head.position) {
+      this.#block(local.position, `the quorum ends at ${head.position}, this gateway has ${local.position}`);
+    } else if (Buffer.compare(local.hash, head.hash) !== 0) {
+      this.#block(local.position, `event ${local.position} differs from the one in the quorum`);
     } else this.#blocked = null;
     return false;
   }
 
-  async #accepted(own: Head, found: readonly FoundEvent[]): Promise<SealedEvent[]> {
+  async #validPrefix(local: Head, found: readonly FoundEvent[]): Promise<SealedEvent[]> {
     const chained: SealedEvent[] = [];
-    let prev = own.hash;
+    let prev = local.hash;
     for (const { position, found: value } of found) {
       const record = await this.#ports.events.recordOf(value);
       const sealed = record && this.#ports.follows(record, position, prev);
@@ -185,7 +185,7 @@ export class QuorumTail {
       prev = sealed.event.hash;
       if (this.#ports.changesKeys(sealed.event)) break;
     }
-    return signedOf(chained, this.#ports.verify);
+    return signedPrefix(chained, this.#ports.verify);
   }
 
   async #store(accepted: readonly SealedEvent[]): Promise<void> {
@@ -194,16 +194,19 @@ export class QuorumTail {
   }
 
   /** Fetches from other gateways the events that are missing or invalid in the quorum. */
-  async #catchUp(own: Head, head: Head): Promise<boolean> {
+  async #catchUp(local: Head, head: Head): Promise<boolean> {
     const { peers, view, store, applier, follows, changesKeys, verify } = this.#ports;
-    const next = own.position + 1n;
-    const goesOn = ({ position }: StoredEvent): boolean => !this.#closed && position < head.position;
+    const next = local.position + 1n;
+    const shouldContinue = ({ position }: StoredEvent): boolean => !this.#closed && position < head.position;
     try {
-      await importSegments({ store, applier, follows, changesKeys, verify, goesOn }, peers.segments(next));
+      await importSegments(
+        { store, applier, follows, changesKeys, verify, shouldContinue },
+        peers.segments(next),
+      );
     } catch (error) {
       if (error instanceof LogError && error.code !== 'log-damaged') throw error;
     }
-    if (store.head.position > own.position) {
+    if (store.head.position > local.position) {
       this.#blocked = null;
       this.#ports.tamper.suspect(next, null); // Unless it is below the floor, the quorum should have had it.
       return true;

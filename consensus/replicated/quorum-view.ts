@@ -35,11 +35,11 @@ export class QuorumView {
   #fenced: string | null = null;
   #lost = 'the quorum was not reached yet';
   /** When there was last no problem. */
-  #soundMs: number;
+  #healthyAtMs: number;
 
   constructor(options: QuorumViewOptions) {
     this.#options = options;
-    this.#soundMs = options.clock.elapsedMs();
+    this.#healthyAtMs = options.clock.elapsedMs();
   }
 
   /** The newest head; null before the first poll and when fenced. */
@@ -80,18 +80,18 @@ export class QuorumView {
   }
 
   /** How long the problem has lasted, in milliseconds; 0 if there is none. */
-  get troubledMs(): number {
-    return this.problem === '' ? 0 : this.#options.clock.elapsedMs() - this.#soundMs;
+  get problemDurationMs(): number {
+    return this.problem === '' ? 0 : this.#options.clock.elapsedMs() - this.#healthyAtMs;
   }
 
   /** Records that a majority has responded. */
   noteContact(): void {
     this.#lost = '';
-    this.#noteSound();
+    this.#noteHealthy();
   }
 
   /** Reads the current generation, head and floor from the quorum. Returns the revision, or null if there is no response. */
-  async look(): Promise<bigint | null> {
+  async refresh(): Promise<bigint | null> {
     const { quorum, lookTimeoutMs } = this.#options;
     const knownBefore = this.#head?.revision ?? 0n;
     try {
@@ -103,9 +103,9 @@ export class QuorumView {
       this.noteContact();
       this.#noteMeta(meta);
       if (floor) this.noteFloor(floor);
-      if (revision < knownBefore) this.#alter('the quorum has lost changes that it had acknowledged');
+      if (revision < knownBefore) this.#noteAltered('the quorum has lost changes that it had acknowledged');
       else if (head) this.noteHead(head);
-      else if (meta) this.#alter('the head is gone from the quorum');
+      else if (meta) this.#noteAltered('the head is gone from the quorum');
       return revision;
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
@@ -119,15 +119,15 @@ export class QuorumView {
     const known = this.#head;
     if (this.#fenced !== null || (known && modRevision <= known.revision)) return;
     const head = decodeHead(value);
-    if (!head) this.#alter('the head in the quorum cannot be read');
+    if (!head) this.#noteAltered('the head in the quorum cannot be read');
     else if (known && head.position < known.position) {
-      this.#alter(`the head in the quorum went back from ${known.position} to ${head.position}`);
+      this.#noteAltered(`the head in the quorum went back from ${known.position} to ${head.position}`);
     } else if (known && head.position === known.position && Buffer.compare(head.hash, known.hash) !== 0) {
-      this.#alter(`the head in the quorum is another event ${head.position}`);
+      this.#noteAltered(`the head in the quorum is another event ${head.position}`);
     } else {
       this.#altered = '';
       this.#head = { ...head, revision: modRevision };
-      this.#noteSound();
+      this.#noteHealthy();
     }
   }
 
@@ -138,7 +138,7 @@ export class QuorumView {
   }
 
   noteHeadGone(): void {
-    this.#alter('the head was deleted from the quorum');
+    this.#noteAltered('the head was deleted from the quorum');
   }
 
   noteFloor({ value, modRevision }: KeyValue): void {
@@ -153,8 +153,8 @@ export class QuorumView {
   #noteMeta(found: KeyValue | undefined): void {
     const meta = found && decodeMeta(found.value);
     const { clusterId, generation } = this.#options;
-    if (!found) this.#alter('the quorum holds no log yet');
-    else if (!meta) this.#alter("the quorum's log has a format that this version does not support");
+    if (!found) this.#noteAltered('the quorum holds no log yet');
+    else if (!meta) this.#noteAltered("the quorum's log has a format that this version does not support");
     else if (meta.clusterId !== clusterId)
       this.#fence(`the quorum belongs to another cluster, ${meta.clusterId}`);
     else if (meta.generation < generation) {
@@ -167,7 +167,7 @@ export class QuorumView {
     }
   }
 
-  #alter(what: string): void {
+  #noteAltered(what: string): void {
     this.#altered = what;
   }
 
@@ -176,7 +176,7 @@ export class QuorumView {
     this.#head = null; // Nothing of that history may be followed.
   }
 
-  #noteSound(): void {
-    if (this.problem === '') this.#soundMs = this.#options.clock.elapsedMs();
+  #noteHealthy(): void {
+    if (this.problem === '') this.#healthyAtMs = this.#options.clock.elapsedMs();
   }
 }

@@ -34,10 +34,15 @@ export interface RebuildOptions {
 }
 
 /** Returns the number of events fetched from `source`. Rejects with a LogError if the goal cannot be reached. */
-export async function rebuildLog({ store: given, local, source, goal }: RebuildOptions): Promise<number> {
-  const folder = join(given.folder, 'rebuilt');
+export async function rebuildLog({
+  store: storeOptions,
+  local,
+  source,
+  goal,
+}: RebuildOptions): Promise<number> {
+  const folder = join(storeOptions.folder, 'rebuilt');
   await rm(folder, { recursive: true, force: true });
-  const store = await LevelStore.open({ ...given, folder });
+  const store = await LevelStore.open({ ...storeOptions, folder });
   let fetched = 0;
   try {
     while (store.state.position < goal.position) {
@@ -88,7 +93,7 @@ async function copyEvents(store: LevelStore, local: LevelDatabase, goal: Head): 
     const { position } = store.state;
     if (position >= goal.position) return;
     const range = { gte: eventKey(position + 1n), lte: eventKey(goal.position) };
-    const records = await readable(() => local.values(range, PIECE_EVENTS), []);
+    const records = await readOr(() => local.values(range, PIECE_EVENTS), []);
     if ((await add(store, records)) < records.length || records.length === 0) return;
   }
 }
@@ -98,7 +103,7 @@ async function fetchEvents(
   store: LevelStore,
   source: PeerLog,
   goal: Head,
-  onePiece: boolean,
+  singleChunk: boolean,
 ): Promise<number> {
   let fetched = 0;
   let chunk: Buffer[] = [];
@@ -108,7 +113,7 @@ async function fetchEvents(
     if (chunk.length < PIECE_EVENTS && !isLast) continue;
     const added = await add(store, chunk);
     fetched += added;
-    if (added < chunk.length || isLast || onePiece) return fetched;
+    if (added < chunk.length || isLast || singleChunk) return fetched;
     chunk = [];
   }
   return fetched + (await add(store, chunk));
@@ -134,11 +139,11 @@ async function add(store: LevelStore, records: readonly Buffer[]): Promise<numbe
 async function copySide(store: LevelStore, local: LevelDatabase, space: SideSpace): Promise<void> {
   const chunks = local.everything(sideRange(space), SIDE_ENTRIES);
   for (;;) {
-    const next = await readable(() => chunks.next(), { done: true as const, value: undefined });
+    const next = await readOr(() => chunks.next(), { done: true as const, value: undefined });
     if (next.done) return;
     const side: SideChange[] = [];
     for (const [key, stored] of next.value) {
-      const value = await readable(async () => sideValue(key, stored), null);
+      const value = await readOr(async () => sideValue(key, stored), null);
       if (value) side.push({ space, key, value });
     }
     await store.write(async () => ({ change: { events: [], side }, result: undefined }));
@@ -146,11 +151,11 @@ async function copySide(store: LevelStore, local: LevelDatabase, space: SideSpac
 }
 
 /** Returns `fallback` if LevelDB or a checksum reports damage. */
-async function readable<T>(read: () => Promise<T>, otherwise: T): Promise<T> {
+async function readOr<T>(read: () => Promise<T>, fallback: T): Promise<T> {
   try {
     return await read();
   } catch (error) {
-    if (error instanceof LogError) return otherwise;
+    if (error instanceof LogError) return fallback;
     throw error;
   }
 }

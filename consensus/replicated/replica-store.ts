@@ -3,12 +3,12 @@
  * simulations can run the replication core on an in-memory log.
  */
 import { checkedEvent, encodeCanonical, recordOf } from '../event-codec.ts';
-import type { LogFacts, SealedEvent } from '../event-group.ts';
+import type { LogLookups, SealedEvent } from '../event-group.ts';
 import type { Head, Position, StoredEvent } from '../event-log.ts';
-import { factsOf } from '../level-read.ts';
+import { lookupsOf } from '../level-read.ts';
 import type { LevelStore } from '../level-store.ts';
 
-export interface ReplicaStore extends LogFacts {
+export interface ReplicaStore extends LogLookups {
   /** The last locally durable event. */
   readonly head: Head;
   /** Rejects with a LogError if the store currently accepts no writes. */
@@ -22,7 +22,7 @@ export interface ReplicaStore extends LogFacts {
 
 export function levelReplicaStore(store: LevelStore): ReplicaStore {
   return {
-    ...factsOf(store),
+    ...lookupsOf(store),
     get head() {
       return store.state;
     },

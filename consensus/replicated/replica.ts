@@ -89,7 +89,7 @@ export class Replica {
   /** The quorum's current head. Rejects with `no-quorum` or `fenced`. */
   async quorumHead(): Promise<Head> {
     const { view } = this;
-    await view.look();
+    await view.refresh();
     if (view.fenced !== '') throw new LogError('fenced', view.fenced);
     if (!view.head || view.problem !== '') throw new LogError('no-quorum', view.problem);
     const { position, hash, generation } = view.head;

@@ -121,8 +121,8 @@ export class ReplicatedEventLog extends LevelLog {
     const store = await openHealed(healing);
     const log = new ReplicatedEventLog(options, await LevelLog.partsOf(store, options), healing);
     await log.#replica.start();
-    const compared = log.#mirror.start();
-    if (log.#replica.problem === '') await compared; // Without a quorum the sync fails and is retried later.
+    const vaultSynced = log.#mirror.start();
+    if (log.#replica.problem === '') await vaultSynced; // Without a quorum the sync fails and is retried later.
     log.#acks.start();
     log.#watchDamage();
     return log;
@@ -164,7 +164,7 @@ export class ReplicatedEventLog extends LevelLog {
     const report = await super.scrub(options);
     if (!report.damage) return report;
     const repaired = await this.#heal();
-    return repaired === '' ? report : { ...(await super.scrub(options)), mended: repaired };
+    return repaired === '' ? report : { ...(await super.scrub(options)), repaired };
   }
 
   /** Settles pending appends, ends subscriptions and closes the files. The caller closes the quorum. */
@@ -200,7 +200,7 @@ export class ReplicatedEventLog extends LevelLog {
   #notice(): string {
     const pair = this.#pair;
     const alone =
-      pair && !pair.isTogether
+      pair && !pair.isStandbyAlive
         ? `the standby is away; ${pair.alone} events are stored on this gateway only`
         : '';
     return [this.#replica.tamper.warning, this.#mirror.refused, alone]

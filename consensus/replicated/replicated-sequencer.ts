@@ -10,7 +10,7 @@
  *
  * An append with an unknown outcome is never reported as failed while the head it was built for is still current.
  */
-import { AppendQueue, type GroupLimits, type Waiting } from '../append-queue.ts';
+import { AppendQueue, type GroupLimits, type PendingAppend } from '../append-queue.ts';
 import type { LogClock } from '../checkpoints.ts';
 import { type SealedEvent, type StreamVersions, type Validation, validateGroup } from '../event-group.ts';
 import {
@@ -66,7 +66,7 @@ export interface SequencerPorts {
 interface Attempt {
   readonly head: QuorumHead;
   readonly sealed: readonly SealedEvent[];
-  readonly judgements: readonly Validation[];
+  readonly validations: readonly Validation[];
 }
 
 export class ReplicatedSequencer {
@@ -88,10 +88,10 @@ export class ReplicatedSequencer {
   append(batch: readonly Draft[], expect: Expect, signal?: AbortSignal): Promise<Appended> {
     const { view, timing } = this.#ports;
     if (view.fenced !== '') return Promise.reject(new LogError('fenced', view.fenced));
-    if (view.troubledMs >= timing.appendTimeoutMs)
+    if (view.problemDurationMs >= timing.appendTimeoutMs)
       return Promise.reject(new LogError('no-quorum', view.problem));
     return this.#queue.add({ batch, expect, signal }, (waiting) => {
-      this.#pending.giveUntil(waiting, this.#ports.clock.elapsedMs() + timing.appendTimeoutMs);
+      this.#pending.setDeadline(waiting, this.#ports.clock.elapsedMs() + timing.appendTimeoutMs);
       this.#running ??= this.#run();
     });
   }
@@ -110,32 +110,32 @@ export class ReplicatedSequencer {
   }
 
   async #run(): Promise<void> {
-    const waits = (): boolean => !this.#pending.isEmpty || this.#queue.length > 0;
-    while (waits()) {
+    const hasPending = (): boolean => !this.#pending.isEmpty || this.#queue.length > 0;
+    while (hasPending()) {
       this.#pending.fill(GROUP);
       try {
         await this.#round();
       } catch (error) {
-        await this.#failed(error);
+        await this.#onFailure(error);
       }
-      if (waits()) this.#giveUp();
+      if (hasPending()) this.#expire();
     }
     this.#running = null;
   }
 
   async #round(): Promise<void> {
     await this.#ports.store.admit();
-    const attempt = await this.#judge();
+    const attempt = await this.#validate();
     if (!attempt) return this.#catchUp();
-    this.#pending.judged(attempt.judgements, attempt.head.revision);
-    this.#pending.settle(attempt.judgements.filter((validation) => validation.lasting));
+    this.#pending.noteValidated(attempt.validations, attempt.head.revision);
+    this.#pending.settle(attempt.validations.filter((validation) => validation.isFinal));
     if (attempt.sealed.length > 0) await this.#send(attempt);
     else if (!this.#pending.isEmpty) await this.#confirm(attempt);
     this.#failures = 0;
   }
 
   /** Validates the pending appends. Returns null unless the local log ends at the quorum's head. */
-  #judge(): Promise<Attempt | null> {
+  #validate(): Promise<Attempt | null> {
     const { store, view, tail, versions, signer } = this.#ports;
     return store.exclusive(async () => {
       const head = view.head;
@@ -143,13 +143,13 @@ export class ReplicatedSequencer {
       const { position, hash } = store.head;
       if (!this.#ports.mayWrite(position + 1n)) throw new LogError('fenced', REMOVED);
       const base = { position, hash, generation: view.generation };
-      const judged = await validateGroup(this.#upToNewKeys(), base, { facts: store, versions, signer });
-      return { head, ...judged };
+      const validated = await validateGroup(this.#upToKeyChange(), base, { facts: store, versions, signer });
+      return { head, ...validated };
     });
   }
 
   /** Ends the group after an event that may change the key ring, since it could revoke this gateway's right to write. */
-  #upToNewKeys(): readonly Waiting[] {
+  #upToKeyChange(): readonly PendingAppend[] {
     const at = this.#pending.waiting.findIndex(({ batch }) => batch.some(this.#ports.changesKeys));
     return this.#pending.waiting.slice(0, at === -1 ? undefined : at + 1);
   }
@@ -162,9 +162,9 @@ export class ReplicatedSequencer {
   }
 
   /** These rejections may be based on a stale local log. They are final only if the head has not moved. */
-  async #confirm({ head, judgements: validations }: Attempt): Promise<void> {
+  async #confirm({ head, validations }: Attempt): Promise<void> {
     const { view } = this.#ports;
-    if ((await view.look()) === null) throw new QuorumError('unavailable', view.problem);
+    if ((await view.refresh()) === null) throw new QuorumError('unavailable', view.problem);
     if (view.head?.revision === head.revision) this.#pending.settle(validations);
     else await this.#catchUp();
   }
@@ -172,7 +172,7 @@ export class ReplicatedSequencer {
   async #send(attempt: Attempt): Promise<void> {
     const { clock, timing, turns, view } = this.#ports;
     const { events, blobs } = putsOf(attempt.sealed);
-    const blobsStand = await this.#blobs.put(blobs, { timeoutMs: timing.txnTimeoutMs });
+    const blobCompares = await this.#blobs.put(blobs, { timeoutMs: timing.txnTimeoutMs });
     const last = attempt.sealed.at(-1)!.event;
     const { position } = attempt.head;
     const missed = { key: eventKey(position + 1n), end: eventKey(position + 1n + BigInt(FETCH_EVENTS)) };
@@ -185,7 +185,7 @@ export class ReplicatedSequencer {
           compare: [
             { key: HEAD, modRevision: attempt.head.revision },
             { key: META, modRevision: view.metaRevision },
-            ...blobsStand,
+            ...blobCompares,
           ],
           success: [...events, { type: 'put', key: HEAD, value: encodeHead(last) }],
           failure: [{ key: HEAD }, missed].map((range) => ({ type: 'range' as const, ...range })),
@@ -195,23 +195,23 @@ export class ReplicatedSequencer {
     } catch (error) {
       const code = error instanceof QuorumError ? error.code : null;
       if (code !== 'unclear' && code !== 'no-space') throw error;
-      const own = attempt.judgements.filter(({ appended }) => appended && !appended.repeated);
+      const own = attempt.validations.filter(({ appended }) => appended && !appended.repeated);
       const sent = own.map(({ waiting }) => waiting);
-      const doubted = this.#pending.doubt(sent, attempt.head.revision);
+      const doubted = this.#pending.markInDoubt(sent, attempt.head.revision);
       if (code === 'unclear') throw error;
-      return this.#refusedForSpace(attempt, doubted, error as QuorumError);
+      return this.#onNoSpace(attempt, doubted, error as QuorumError);
     }
     view.noteContact();
     turns.noteRoundTrip(clock.elapsedMs() - startedMs);
-    if (response.succeeded) await this.#recorded(attempt, response.revision);
-    else await this.#outrun(attempt, response);
+    if (response.succeeded) await this.#onCommitted(attempt, response.revision);
+    else await this.#onConflict(attempt, response);
   }
 
-  async #recorded({ sealed, judgements: validations }: Attempt, revision: bigint): Promise<void> {
+  async #onCommitted({ sealed, validations }: Attempt, revision: bigint): Promise<void> {
     const { view, applier, tamper, turns, clock } = this.#ports;
     const { position, hash, generation } = sealed.at(-1)!.event;
     view.noteOwnHead({ position, hash, generation, revision });
-    for (const { event } of sealed) tamper.know(event.position, revision);
+    for (const { event } of sealed) tamper.markVerified(event.position, revision);
     this.#blobs.forget();
     try {
       await applier.apply(sealed);
@@ -226,7 +226,7 @@ export class ReplicatedSequencer {
   }
 
   /** Another gateway appended first. Its events are in the response. */
-  async #outrun({ head }: Attempt, { results }: TxnResult): Promise<void> {
+  async #onConflict({ head }: Attempt, { results }: TxnResult): Promise<void> {
     const { view, events, tail } = this.#ports;
     const [found, missed] = results.map((result) => (result.type === 'range' ? result.values : []));
     for (const value of missed ?? []) {
@@ -237,7 +237,7 @@ export class ReplicatedSequencer {
     // The head is unchanged, so the generation changed or a blob was deleted.
     if (found?.[0]?.modRevision === head.revision) {
       this.#blobs.forget();
-      await view.look();
+      await view.refresh();
     }
     await tail.advance();
   }
@@ -246,22 +246,22 @@ export class ReplicatedSequencer {
    * A full store may report `no-space` for a write it has just applied, so the write failed only if the head is
    * unchanged. Appends in doubt from an earlier attempt stay in doubt.
    */
-  async #refusedForSpace(
+  async #onNoSpace(
     { head }: Attempt,
-    doubted: readonly Waiting[],
+    doubted: readonly PendingAppend[],
     refusal: QuorumError,
   ): Promise<void> {
     const { view, tail } = this.#ports;
-    if ((await view.look()) === null) throw new QuorumError('unavailable', view.problem);
+    if ((await view.refresh()) === null) throw new QuorumError('unavailable', view.problem);
     if (view.head?.revision !== head.revision) {
       await tail.advance();
       return;
     }
-    this.#pending.trust(doubted);
+    this.#pending.clearDoubt(doubted);
     throw refusal;
   }
 
-  async #failed(error: unknown): Promise<void> {
+  async #onFailure(error: unknown): Promise<void> {
     const { view } = this.#ports;
     if (error instanceof LogError) return this.#pending.reject(error);
     if (!(error instanceof QuorumError)) {
@@ -273,12 +273,12 @@ export class ReplicatedSequencer {
     else if (view.fenced !== '') this.#pending.reject(new LogError('fenced', view.fenced));
     if (this.#pending.isEmpty || this.#closed) return;
     await this.#pause(this.#backoffMs());
-    await view.look();
+    await view.refresh();
     await this.#ports.tail.advance();
   }
 
   /** Rejects appends that have timed out. When closing, each append gets only one attempt. */
-  #giveUp(): void {
+  #expire(): void {
     const { clock, view, tail } = this.#ports;
     const reason = view.problem || (tail.blocked?.reason ?? 'the quorum did not accept the append in time');
     const error = new LogError('no-quorum', reason);
@@ -289,8 +289,8 @@ export class ReplicatedSequencer {
   #backoffMs(): number {
     const { backoffMsMin, backoffMsMax } = this.#ports.timing;
     this.#failures += 1;
-    const most = Math.min(backoffMsMax, backoffMsMin * 2 ** (this.#failures - 1));
-    return most * (0.5 + this.#ports.random() / 2);
+    const ceilingMs = Math.min(backoffMsMax, backoffMsMin * 2 ** (this.#failures - 1));
+    return ceilingMs * (0.5 + this.#ports.random() / 2);
   }
 
   #pause(delayMs: number): Promise<void> {

@@ -47,17 +47,17 @@ export class ReplicatedVault implements VaultStore {
 
   async put(name: string, value: Uint8Array, options: { onlyIfAbsent?: boolean } = {}): Promise<Uint8Array> {
     checkName(name);
-    const stands = await this.#asLogError(() =>
-      this.#untilClear(() => this.#putOnce(name, value, options.onlyIfAbsent ?? false)),
+    const stored = await this.#asLogError(() =>
+      this.#withRetries(() => this.#putOnce(name, value, options.onlyIfAbsent ?? false)),
     );
-    await this.#ports.local.put(name, stands);
-    return stands;
+    await this.#ports.local.put(name, stored);
+    return stored;
   }
 
   async replace(name: string, from: Uint8Array, to: Uint8Array): Promise<boolean> {
     checkName(name);
-    const stands = await this.#asLogError(() => this.#untilClear(() => this.#replaceOnce(name, from, to)));
-    if (stands !== 'replaced') return false;
+    const stored = await this.#asLogError(() => this.#withRetries(() => this.#replaceOnce(name, from, to)));
+    if (stored !== 'replaced') return false;
     const check = checkOfEntry(name, from);
     await this.#ports.local.put(ERASED + check, this.#erasureOf(check));
     await this.#ports.local.put(name, to);
@@ -70,7 +70,7 @@ export class ReplicatedVault implements VaultStore {
 
   async delete(name: string): Promise<void> {
     checkName(name);
-    const erasures = await this.#asLogError(() => this.#untilClear(() => this.#eraseOnce(name)));
+    const erasures = await this.#asLogError(() => this.#withRetries(() => this.#eraseOnce(name)));
     // Store the erasures first, so that a generation starting at this moment has them too.
     for (const { check, value } of erasures) await this.#ports.local.put(ERASED + check, value);
     await this.#ports.local.delete(name);
@@ -157,15 +157,15 @@ export class ReplicatedVault implements VaultStore {
   }
 
   /** All operations here are idempotent, so an unknown outcome is simply retried. */
-  async #untilClear<T>(once: () => Promise<T | null>): Promise<T> {
+  async #withRetries<T>(once: () => Promise<T | null>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
         const done = await once();
         if (done !== null) return done;
         if (attempt === ATTEMPTS_MAX) throw new QuorumError('unclear', 'the entry keeps changing');
       } catch (error) {
-        const mayStand = error instanceof QuorumError && ['unclear', 'no-space'].includes(error.code);
-        if (!mayStand || attempt === ATTEMPTS_MAX) throw error;
+        const mayBeApplied = error instanceof QuorumError && ['unclear', 'no-space'].includes(error.code);
+        if (!mayBeApplied || attempt === ATTEMPTS_MAX) throw error;
       }
     }
   }

@@ -49,7 +49,7 @@ export async function setDivergedAside(
       throw new LogError('log-damaged', 'the other gateways share no event with this one');
     if (fork.position === last) return null;
     const divergence = { generation, first: fork.position + 1n, last };
-    await keep(store, options.folder, divergence);
+    await saveDiverged(store, options.folder, divergence);
     await rebuildLog({ store: options, local: store.db, source: NONE, goal: fork });
     await store.close();
     await finishRebuild(options.folder);
@@ -103,7 +103,7 @@ async function hasEvent(peers: PeerLog, own: StoredEvent): Promise<boolean> {
 }
 
 /** Writes the diverged events durably before anything is removed from the log. */
-async function keep(store: LevelStore, folder: string, divergence: Divergence): Promise<void> {
+async function saveDiverged(store: LevelStore, folder: string, divergence: Divergence): Promise<void> {
   // The log's own directory keeps others out, and its ACL can admit a backup user.
   await mkdir(join(folder, FOLDER), { recursive: true, mode: 0o750 });
   const path = pathOf(folder, divergence);

@@ -42,7 +42,7 @@ export class TamperWatch {
   }
 
   /** Records that the value at this revision matches the local event. */
-  know(position: Position, revision: bigint): void {
+  markVerified(position: Position, revision: bigint): void {
     this.#known.delete(position);
     this.#known.set(position, revision);
     if (this.#known.size > KNOWN_MAX) this.#known.delete(this.#known.keys().next().value!);
@@ -103,48 +103,48 @@ export class TamperWatch {
   async #checkAll(): Promise<void> {
     for (const [position, value] of this.#suspects) {
       if (this.#closed) return;
-      const own = await this.#ports.store.eventAt(position);
-      if (!(value && (await this.#isOwn(value, own)))) await this.#confirm(position, own);
+      const local = await this.#ports.store.eventAt(position);
+      if (!(value && (await this.#matchesLocal(value, local)))) await this.#confirm(position, local);
       this.#suspects.delete(position);
     }
   }
 
-  async #isOwn(found: KeyValue, own: StoredEvent): Promise<boolean> {
+  async #matchesLocal(found: KeyValue, local: StoredEvent): Promise<boolean> {
     if (found.value.length === 0) return false;
     const record = recordOfValue(found.value, null) ?? (await this.#ports.events.recordOf(found));
-    if (!record?.equals(recordOfEvent(own))) return false;
-    const known = this.#known.get(own.position);
+    if (!record?.equals(recordOfEvent(local))) return false;
+    const known = this.#known.get(local.position);
     // A gateway rewrites an event only to restore it.
     if (known !== undefined && known !== found.modRevision) {
-      this.#tell(own.position, 'deleted or altered', ', and another gateway has put it back');
+      this.#warn(local.position, 'deleted or altered', ', and another gateway has put it back');
     }
-    this.know(own.position, found.modRevision);
+    this.markVerified(local.position, found.modRevision);
     return true;
   }
 
   /** Watch notifications are unreliable, so read the quorum directly before reporting and repairing. */
-  async #confirm(position: Position, own: StoredEvent): Promise<void> {
+  async #confirm(position: Position, local: StoredEvent): Promise<void> {
     const { quorum, view, timeoutMs } = this.#ports;
     const success = [FLOOR, eventKey(position)].map((key) => ({ type: 'range' as const, key }));
     const { results } = await quorum.txn({ compare: [], success }, { timeoutMs });
     const [floor, found] = results.map((result) => (result.type === 'range' ? result.values[0] : undefined));
     if (floor) view.noteFloor(floor);
     if (!view.floor || position <= view.floor.position) return;
-    if (found && (await this.#isOwn(found, own))) return;
-    this.#tell(position, found ? 'altered' : 'deleted');
-    await this.#mend(own, found?.modRevision ?? 0n);
+    if (found && (await this.#matchesLocal(found, local))) return;
+    this.#warn(position, found ? 'altered' : 'deleted');
+    await this.#restore(local, found?.modRevision ?? 0n);
   }
 
-  #tell(position: Position, what: string, since = ''): void {
+  #warn(position: Position, what: string, since = ''): void {
     this.#warning = `event ${position} was ${what} in the quorum by someone other than the gateways${since}`;
   }
 
-  async #mend(own: StoredEvent, revision: bigint): Promise<void> {
+  async #restore(local: StoredEvent, revision: bigint): Promise<void> {
     const { quorum, timeoutMs } = this.#ports;
-    const { events, blobs } = putsOf([{ event: own, record: recordOfEvent(own) }]);
+    const { events, blobs } = putsOf([{ event: local, record: recordOfEvent(local) }]);
     await new BlobWriter(quorum).put(blobs, { timeoutMs });
-    const compare = [{ key: eventKey(own.position), modRevision: revision }];
+    const compare = [{ key: eventKey(local.position), modRevision: revision }];
     const { succeeded, revision: repaired } = await quorum.txn({ compare, success: events }, { timeoutMs });
-    if (succeeded) this.know(own.position, repaired);
+    if (succeeded) this.markVerified(local.position, repaired);
   }
 }

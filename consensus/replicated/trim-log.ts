@@ -31,7 +31,7 @@ import {
 } from './quorum-keys.ts';
 import { decodeCheckpoint } from './shared-checkpoints.ts';
 
-const KEPT_EVENTS = 20_000n; // Lets a gateway catch up from the quorum after a short outage. About 20 MB.
+const RETAINED_EVENTS = 20_000n; // Lets a gateway catch up from the quorum after a short outage. About 20 MB.
 const SILENT_MS = 7 * 86_400_000; // A gateway that is silent for longer must catch up from a peer.
 const PAGE_EVENTS = 100; // Even with a blob each, this fits the operation limit of one transaction.
 
@@ -73,11 +73,11 @@ export interface TrimReport {
 }
 
 export async function trimLog(options: TrimOptions): Promise<TrimReport> {
-  const check = await lookAt(options);
-  if (!check) return { floor: 0n, removed: 0, heldBy: 'head or floor cannot be read' };
-  const { floor, next, heldBy } = check;
+  const plan = await planTrim(options);
+  if (!plan) return { floor: 0n, removed: 0, heldBy: 'head or floor cannot be read' };
+  const { floor, next, heldBy } = plan;
   const rises = next.position > floor.position;
-  if (rises && !(await raise(check.floorValue, next, options))) {
+  if (rises && !(await raise(plan.floorValue, next, options))) {
     return { floor: floor.position, removed: 0, heldBy: 'another gateway is trimming' };
   }
   const { position: lowest } = rises ? next : floor;
@@ -90,12 +90,12 @@ export async function trimLog(options: TrimOptions): Promise<TrimReport> {
 
 /** Reports what the quorum retains and why, without changing it. Returns null if that cannot be read. */
 export async function trimState(rules: TrimRules): Promise<TrimState | null> {
-  const check = await lookAt(rules);
-  if (!check) return null;
-  return { head: check.head.position, floor: check.floor.position, heldBy: check.heldBy };
+  const plan = await planTrim(rules);
+  if (!plan) return null;
+  return { head: plan.head.position, floor: plan.floor.position, heldBy: plan.heldBy };
 }
 
-interface Look {
+interface TrimPlan {
   readonly head: Head;
   readonly floor: Head;
   readonly floorValue: KeyValue;
@@ -104,7 +104,7 @@ interface Look {
   readonly heldBy: string;
 }
 
-async function lookAt(rules: TrimRules): Promise<Look | null> {
+async function planTrim(rules: TrimRules): Promise<TrimPlan | null> {
   const { quorum, timeoutMs } = rules;
   const ranges = [{ key: HEAD }, { key: FLOOR }, { key: ACKS, end: prefixEnd(ACKS) }];
   const success = ranges.map((range) => ({ type: 'range' as const, ...range }));
@@ -129,7 +129,7 @@ async function lookAt(rules: TrimRules): Promise<Look | null> {
 function limitOf(
   head: Head,
   acks: readonly KeyValue[],
-  { gateways, nowMs, keptEvents = KEPT_EVENTS, silentMs = SILENT_MS }: TrimRules,
+  { gateways, nowMs, keptEvents = RETAINED_EVENTS, silentMs = SILENT_MS }: TrimRules,
 ): { position: Position; heldBy: string } {
   let limit = { position: head.position - keptEvents, heldBy: '' };
   for (const { key, value } of acks) {
@@ -153,16 +153,17 @@ async function newFloor(limit: Position, floor: Position, options: TrimRules): P
     if (position === null) continue;
     const signed = [...decodeCheckpoint(value, position, options).values()];
     const first = signed.find(({ node }) => options.gateways.includes(node));
-    const alike = signed.filter(
+    const agreeing = signed.filter(
       ({ node, hash }) => options.gateways.includes(node) && Buffer.compare(hash, first!.hash) === 0,
     );
-    if (first && alike.length * 2 > options.gateways.length && (await stands(first, options))) return first;
+    if (first && agreeing.length * 2 > options.gateways.length && (await matchesQuorum(first, options)))
+      return first;
   }
   return none;
 }
 
 /** A checkpoint can become the floor only if it matches the event in the quorum. */
-async function stands({ position, hash }: Head, { quorum, timeoutMs }: TrimRules): Promise<boolean> {
+async function matchesQuorum({ position, hash }: Head, { quorum, timeoutMs }: TrimRules): Promise<boolean> {
   const { values } = await quorum.range({ key: eventKey(position) }, { timeoutMs });
   const found = values[0] && hashOfValue(values[0].value);
   return found !== undefined && found !== null && Buffer.compare(found, hash) === 0;
@@ -215,27 +216,27 @@ async function removeOrphans(floor: Position, options: TrimOptions): Promise<voi
     ({ key, modRevision }) => key.endsWith('/0') && modRevision < (first?.modRevision ?? 0n),
   );
   if (old.length === 0) return;
-  const named = await namedBlobs(floor, options);
+  const referenced = await referencedBlobs(floor, options);
   for (const { key, modRevision } of old) {
-    if (named.has(key)) continue;
+    if (referenced.has(key)) continue;
     const prefix = key.slice(0, -1);
     await guarded(options, [{ key, modRevision }], [{ type: 'delete', key: prefix, end: prefixEnd(prefix) }]);
   }
 }
 
-async function namedBlobs(floor: Position, { quorum, timeoutMs }: TrimOptions): Promise<Set<string>> {
-  const named = new Set<string>();
+async function referencedBlobs(floor: Position, { quorum, timeoutMs }: TrimOptions): Promise<Set<string>> {
+  const referenced = new Set<string>();
   let key = eventKey(floor + 1n);
   for (let more = true; more; ) {
     const page = await quorum.range({ key, end: prefixEnd(EVENTS), limit: PAGE_EVENTS }, { timeoutMs });
     for (const { value } of page.values) {
       const blob = blobOf(value);
-      if (blob) named.add(pieceKey(blob, 0));
+      if (blob) referenced.add(pieceKey(blob, 0));
     }
     more = page.more;
     key = `${page.values.at(-1)?.key ?? key}\0`;
   }
-  return named;
+  return referenced;
 }
 
 async function compactAll({ quorum, timeoutMs }: TrimOptions): Promise<void> {

@@ -66,8 +66,8 @@ export function valueOfEntry(key: string, stored: Uint8Array, context: VaultCont
   const node = bytes.toString('utf8', 5, nodeEnd);
   const value = bytes.subarray(valueAt);
   const message = messageOf({ clusterId: context.clusterId, node, key, value });
-  const holds = verifyMessageSignature(node, message, bytes.subarray(nodeEnd, valueAt), context.keys);
-  return holds ? value : null;
+  const isValid = verifyMessageSignature(node, message, bytes.subarray(nodeEnd, valueAt), context.keys);
+  return isValid ? value : null;
 }
 
 function messageOf(entry: { clusterId: string; node: string; key: string; value: Uint8Array }): Buffer {

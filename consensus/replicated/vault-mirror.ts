@@ -36,7 +36,7 @@ export interface MirrorPorts extends VaultPorts {
 export class VaultMirror {
   readonly #ports: MirrorPorts;
   #watch: Watch | null = null;
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
   #cancel: (() => void) | null = null;
   #closed = false;
   #refused = '';
@@ -61,7 +61,7 @@ export class VaultMirror {
     this.#closed = true;
     this.#cancel?.();
     this.#watch?.stop();
-    await this.#turn;
+    await this.#queue;
   }
 
   async #compareAndFollow(): Promise<void> {
@@ -75,10 +75,10 @@ export class VaultMirror {
       if (!(error instanceof QuorumError) && !(error instanceof LogError)) throw error;
       nextMs = RETRY_MS;
     }
-    if (!this.#closed) this.#plan(nextMs);
+    if (!this.#closed) this.#schedule(nextMs);
   }
 
-  #plan(delayMs: number): void {
+  #schedule(delayMs: number): void {
     this.#cancel?.();
     this.#cancel = this.#ports.clock.after(
       delayMs,
@@ -88,36 +88,37 @@ export class VaultMirror {
 
   #follow(from: bigint): void {
     const watch = this.#ports.quorum.watch({ ...RANGE, from }, (changes) => {
-      void this.#serially(() => this.#heed(changes));
+      void this.#serially(() => this.#onChanges(changes));
     });
     this.#watch = watch;
     const ended = (): void => {
       if (this.#watch === watch) this.#watch = null;
-      if (!this.#closed) this.#plan(RETRY_MS);
+      if (!this.#closed) this.#schedule(RETRY_MS);
     };
     watch.done.then(ended, ended);
   }
 
-  async #heed(changes: readonly WatchChange[]): Promise<void> {
+  async #onChanges(changes: readonly WatchChange[]): Promise<void> {
     try {
       // Apply erasures first, because they determine how the other changes are handled.
       const isErasure = ({ value }: WatchChange): boolean =>
         localName(value.key)?.startsWith(ERASED) ?? false;
-      for (const { type, value } of changes.filter(isErasure)) if (type === 'put') await this.#take(value);
-      for (const { value } of changes.filter((change) => !isErasure(change))) await this.#settle(value.key);
-      await this.#eraseRest();
+      for (const { type, value } of changes.filter(isErasure))
+        if (type === 'put') await this.#applyEntry(value);
+      for (const { value } of changes.filter((change) => !isErasure(change))) await this.#syncKey(value.key);
+      await this.#eraseRemaining();
     } catch (error) {
       if (!(error instanceof QuorumError) && !(error instanceof LogError)) throw error;
-      if (!this.#closed) this.#plan(RETRY_MS);
+      if (!this.#closed) this.#schedule(RETRY_MS);
     }
   }
 
   /** Syncs one key from its current value in the quorum, since a watch notification may be stale. */
-  async #settle(key: string): Promise<void> {
+  async #syncKey(key: string): Promise<void> {
     const { values } = await this.#ports.quorum.range({ key }, this.#ports);
     const [found] = values;
-    if (found) await this.#take(found);
-    else await this.#missing(key);
+    if (found) await this.#applyEntry(found);
+    else await this.#onMissing(key);
   }
 
   async #compare(): Promise<void> {
@@ -130,18 +131,18 @@ export class VaultMirror {
       );
       for (const found of page.values) {
         seen.add(found.key);
-        await this.#take(found);
+        await this.#applyEntry(found);
       }
       more = page.more && page.values.length > 0;
       next = `${page.values.at(-1)?.key ?? next}\0`;
     }
-    const missing = await this.#ownNames((name) => !seen.has(quorumKey(name)));
-    for (const name of missing) await this.#settle(quorumKey(name));
-    await this.#eraseRest();
+    const missing = await this.#localNames((name) => !seen.has(quorumKey(name)));
+    for (const name of missing) await this.#syncKey(quorumKey(name));
+    await this.#eraseRemaining();
   }
 
   /** Copies a quorum entry to the local vault if a gateway signed it and it has not been erased. */
-  async #take(found: KeyValue): Promise<void> {
+  async #applyEntry(found: KeyValue): Promise<void> {
     const { local } = this.#ports;
     const name = localName(found.key);
     if (name === null) return;
@@ -155,7 +156,7 @@ export class VaultMirror {
       if (known) return;
       await local.put(name, found.value);
       this.#erased.add(name.slice(ERASED.length));
-    } else if (await local.get(ERASED + checkOfEntry(name, value))) await this.#bar(found, name);
+    } else if (await local.get(ERASED + checkOfEntry(name, value))) await this.#removeErased(found, name);
     else if (!known || Buffer.compare(known, value) !== 0) {
       await local.put(name, value);
       if (known) this.#erased.delete(checkOfEntry(name, known));
@@ -163,7 +164,7 @@ export class VaultMirror {
   }
 
   /** Removes an erased entry that has reappeared, from both the quorum and the local vault. */
-  async #bar({ key, modRevision }: KeyValue, name: string): Promise<void> {
+  async #removeErased({ key, modRevision }: KeyValue, name: string): Promise<void> {
     const { local, quorum } = this.#ports;
     await quorum.txn({ compare: [{ key, modRevision }], success: [{ type: 'delete', key }] }, this.#ports);
     const known = await local.get(name);
@@ -171,13 +172,13 @@ export class VaultMirror {
   }
 
   /** Erases local entries that a new erasure names but no change touched. They were restored before the erasure arrived here. */
-  async #eraseRest(): Promise<void> {
+  async #eraseRemaining(): Promise<void> {
     if (this.#erased.size === 0) return;
     const { local, quorum } = this.#ports;
     const erased = new Set(this.#erased);
-    for (const name of await this.#ownNames((_, check) => erased.has(check))) {
+    for (const name of await this.#localNames((_, check) => erased.has(check))) {
       const { values } = await quorum.range({ key: quorumKey(name) }, this.#ports);
-      if (values[0]) await this.#take(values[0]);
+      if (values[0]) await this.#applyEntry(values[0]);
       const known = await local.get(name);
       if (known && erased.has(checkOfEntry(name, known))) await local.delete(name);
     }
@@ -185,7 +186,7 @@ export class VaultMirror {
   }
 
   /** Collects the names first, because values deleted under an open iterator stay in LevelDB's files. */
-  async #ownNames(isWanted: (name: string, check: string) => boolean): Promise<string[]> {
+  async #localNames(isWanted: (name: string, check: string) => boolean): Promise<string[]> {
     const names: string[] = [];
     for await (const chunk of this.#ports.store.db.everything(sideRange('vault'), PAGE_KEYS)) {
       for (const [key, stored] of chunk) {
@@ -197,7 +198,7 @@ export class VaultMirror {
   }
 
   /** Handles a key missing from the quorum: deletes it locally if it was erased, and otherwise restores it. */
-  async #missing(key: string): Promise<void> {
+  async #onMissing(key: string): Promise<void> {
     const { local, quorum } = this.#ports;
     const name = localName(key);
     const known = name === null ? null : await local.get(name);
@@ -216,13 +217,13 @@ export class VaultMirror {
 
   async #isErased(erasure: string): Promise<boolean> {
     const { values } = await this.#ports.quorum.range({ key: erasure }, this.#ports);
-    if (values[0]) await this.#take(values[0]);
+    if (values[0]) await this.#applyEntry(values[0]);
     return (await this.#ports.local.get(localName(erasure)!)) !== null;
   }
 
   #serially(run: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(run);
-    this.#turn = done;
+    const done = this.#queue.then(run);
+    this.#queue = done;
     return done;
   }
 }

@@ -1,7 +1,7 @@
 /** The image's bill of materials: Sealgate's components, the Debian packages, and a custom etcd if there is one. */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkVersion, readEtcdVersion, writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { checkVersion, parseEtcdVersion, formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { billText, type Component, installedBill, withDebianPackages } from '../debian/bill-of-materials.ts';
 import { sha256Of } from '../debian/provenance.ts';
 import { ROOT, runTool } from '../debian/run-tool.ts';
@@ -10,12 +10,12 @@ const STATUS = 'var/lib/dpkg/status';
 
 /** Describes a custom etcd binary. Throws if the gateway does not support its version. */
 export function ownEtcd(program: string): Component {
-  const found = readEtcdVersion(runTool(ROOT, program, '--version'));
+  const found = parseEtcdVersion(runTool(ROOT, program, '--version'));
   if (!found) throw new Error(`${program} does not report an etcd version`);
   const verdict = checkVersion(found);
   if (verdict.verdict === 'refused') throw new Error(verdict.reason);
   if (verdict.verdict === 'warned') console.error(verdict.reason);
-  const version = writeEtcdVersion(found);
+  const version = formatEtcdVersion(found);
   const purl = `pkg:generic/etcd@${version}`;
   return {
     ...{ 'bom-ref': purl, type: 'application', name: 'etcd', version, purl },

@@ -177,7 +177,7 @@ interface RenewedMember {
  * Members that have not completed the current step. Witnesses are listed separately because they are updated by hand,
  * after the gateways.
  */
-export function waitedFor<Member extends RenewedMember>({
+export function pendingMembers<Member extends RenewedMember>({
   renewal,
   members,
 }: {
@@ -201,7 +201,7 @@ export function renewalForWitness<
 >(state: State): State | null {
   const { renewal } = state;
   if (renewal === null || renewal.step === 'issue') return state;
-  if (waitedFor(state).gateways.length > 0) return null;
+  if (pendingMembers(state).gateways.length > 0) return null;
   return renewal.step === 'retire'
     ? state
     : evolveRenewal(state, { type: 'NodeAuthoritiesAdvanced', step: 'issue', at: 0 });

@@ -19,7 +19,7 @@ import {
   type DepartureRefusal,
   decideDeparture,
   evolveDeparture,
-  isUnderWay,
+  isInProgress,
 } from './departure.ts';
 import type { GatewayRole } from './gateway-role.ts';
 import { type RoleChange, rolesAfterAdmission, rolesAfterRemoval } from './voters.ts';
@@ -107,7 +107,7 @@ function decide(command: ClusterCommand, cluster: Cluster): Decision<ClusterEven
     case 'CompleteDeparture': {
       const { node, begun: started, at } = command;
       const { departure } = cluster;
-      if (!isUnderWay(departure, node, started) || departure.aim !== 'out') return accept();
+      if (!isInProgress(departure, node, started) || departure.aim !== 'out') return accept();
       return remove({ type: 'RemoveMember', node, toPair: departure.toPair, at }, cluster);
     }
     case 'BeginDeparture':

@@ -72,7 +72,7 @@ export function decideDeparture(
     case 'CallOffDeparture':
       return departure?.node === node ? accept({ type: 'DepartureCalledOff', node, at }) : accept();
     case 'GiveUpDeparture':
-      if (!isUnderWay(departure, node, command.begun)) return accept();
+      if (!isInProgress(departure, node, command.begun)) return accept();
       return accept({ type: 'DepartureGivenUp', node, why: command.why, at });
   }
 }
@@ -96,7 +96,7 @@ function begin(
   return accept({ type: 'DepartureBegun', node, aim, toPair, at });
 }
 
-export function isUnderWay(
+export function isInProgress(
   departure: Departure | null,
   node: string,
   started: Instant,

@@ -9,9 +9,9 @@
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
-export const KEY_HOME_STREAM = 'cluster-key';
+export const KEY_STORE_STREAM = 'cluster-key';
 
-export type KeyHome = 'software' | 'token';
+export type KeyStoreKind = 'software' | 'token';
 
 export interface GatewayToken {
   readonly node: string;
@@ -31,60 +31,65 @@ export interface GatewayToken {
 export interface KeyMove {
   /** Starts at 1 and identifies the key replacement that performs this move. */
   readonly number: number;
-  readonly to: KeyHome;
+  readonly to: KeyStoreKind;
   readonly at: Instant;
 }
 
-export interface KeyHomeState {
-  readonly home: KeyHome;
+export interface KeyStoreState {
+  readonly home: KeyStoreKind;
   readonly move: KeyMove | null;
   /** The number of moves started so far. */
   readonly moves: number;
   readonly tokens: readonly GatewayToken[];
 }
 
-export type KeyHomeCommand =
+export type KeyStoreCommand =
   | ({ readonly type: 'TellToken'; readonly at: Instant } & GatewayToken)
   | {
       readonly type: 'BeginKeyMove';
-      readonly to: KeyHome;
+      readonly to: KeyStoreKind;
       /** Node ids of the gateways that process mail. */
       readonly gateways: readonly string[];
       readonly at: Instant;
     }
   | { readonly type: 'EndKeyMove'; readonly number: number; readonly at: Instant };
 
-export type KeyHomeEvent =
+export type KeyStoreEvent =
   | ({ readonly type: 'GatewayTokenTold'; readonly at: Instant } & GatewayToken)
   | {
       readonly type: 'ClusterKeyMoveBegun';
       readonly number: number;
-      readonly to: KeyHome;
+      readonly to: KeyStoreKind;
       readonly at: Instant;
     }
-  | { readonly type: 'ClusterKeyMoved'; readonly number: number; readonly to: KeyHome; readonly at: Instant };
+  | {
+      readonly type: 'ClusterKeyMoved';
+      readonly number: number;
+      readonly to: KeyStoreKind;
+      readonly at: Instant;
+    };
 
-export type KeyHomeRefusal = 'already-lives-there' | 'not-ready';
+export type KeyStoreRefusal = 'already-lives-there' | 'not-ready';
 
-export const keyHomeDecider: Decider<KeyHomeCommand, KeyHomeEvent, KeyHomeState, KeyHomeRefusal> = {
+export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreState, KeyStoreRefusal> = {
   zero: { home: 'software', move: null, moves: 0, tokens: [] },
   decide,
   evolve,
-  schemas: { GatewayTokenTold: 1, ClusterKeyMoveBegun: 1, ClusterKeyMoved: 1 },
+  schemas: { GatewayTokenTold: 1, ClusterKeyMoveBegun: 1, ClusterKeyMoved: 1 }, // legacy name
 };
 
-function decide(command: KeyHomeCommand, state: KeyHomeState): Decision<KeyHomeEvent, KeyHomeRefusal> {
+function decide(command: KeyStoreCommand, state: KeyStoreState): Decision<KeyStoreEvent, KeyStoreRefusal> {
   const { at } = command;
   switch (command.type) {
     case 'TellToken': {
       const { node, token, wrappingKey, lacks } = command;
       const trusts = [...command.trusts].sort();
-      const told = state.tokens.find((one) => one.node === node);
+      const published = state.tokens.find((one) => one.node === node);
       const isKnown =
-        told?.token === token &&
-        told.wrappingKey === wrappingKey &&
-        sameNames(told.trusts, trusts) &&
-        told.lacks?.mechanism === lacks?.mechanism;
+        published?.token === token &&
+        published.wrappingKey === wrappingKey &&
+        sameNames(published.trusts, trusts) &&
+        published.lacks?.mechanism === lacks?.mechanism;
       return isKnown
         ? accept()
         : accept({ type: 'GatewayTokenTold', node, token, wrappingKey, trusts, ...(lacks && { lacks }), at });
@@ -104,7 +109,7 @@ function decide(command: KeyHomeCommand, state: KeyHomeState): Decision<KeyHomeE
   }
 }
 
-function evolve(state: KeyHomeState, event: KeyHomeEvent): KeyHomeState {
+function evolve(state: KeyStoreState, event: KeyStoreEvent): KeyStoreState {
   switch (event.type) {
     case 'GatewayTokenTold': {
       const { node, token, wrappingKey, trusts, lacks } = event;
@@ -132,14 +137,16 @@ export type MissingForTokens =
   | { readonly node: string; readonly missing: 'trust'; readonly of: string };
 
 export function missingForTokens(
-  { tokens }: Pick<KeyHomeState, 'tokens'>,
+  { tokens }: Pick<KeyStoreState, 'tokens'>,
   gateways: readonly string[],
 ): MissingForTokens[] {
-  const told = new Map(tokens.map((token) => [token.node, token]));
+  const published = new Map(tokens.map((token) => [token.node, token]));
   return gateways.flatMap((node): MissingForTokens[] => {
-    const token = told.get(node);
+    const token = published.get(node);
     if (!token) return [{ node, missing: 'token' }];
-    const others = gateways.flatMap((of) => told.get(of) ?? []).filter((other) => !isSameToken(token, other));
+    const others = gateways
+      .flatMap((of) => published.get(of) ?? [])
+      .filter((other) => !isSameToken(token, other));
     const { lacks } = token;
     if (lacks && (lacks.to === 'seal' || others.length > 0))
       return [{ node, missing: 'mechanism', mechanism: lacks.mechanism }];
@@ -151,7 +158,7 @@ export function missingForTokens(
 }
 
 /** True if what the token lacks is a protection attribute, so that anyone with its PIN could extract the cluster key. */
-export const isGuard = (mechanism: string): boolean => mechanism.startsWith('CKA_');
+export const isProtectionAttribute = (mechanism: string): boolean => mechanism.startsWith('CKA_');
 
 /**
  * True for a network HSM shared by several gateways, which no key needs to leave. A cloned token has the same key but
@@ -162,7 +169,7 @@ export const isSameToken = (a: GatewayToken, b: GatewayToken): boolean =>
 
 /** Tokens that only removed gateways used and that the token of `node` still trusts. */
 export function surplusTrust(
-  { tokens }: Pick<KeyHomeState, 'tokens'>,
+  { tokens }: Pick<KeyStoreState, 'tokens'>,
   gateways: readonly string[],
 ): { readonly node: string; readonly of: GatewayToken }[] {
   const present = tokens.filter(({ node }) => gateways.includes(node));
@@ -176,7 +183,7 @@ export function surplusTrust(
  * The series of the cluster's internal secrets (spool, status header). It changes with every removal and every move, so
  * that no secret known to a removed gateway or an old disk copy stays in use.
  */
-export const secretSeries = ({ moves }: Pick<KeyHomeState, 'moves'>, removals: number): number =>
+export const secretSeries = ({ moves }: Pick<KeyStoreState, 'moves'>, removals: number): number =>
   moves + removals;
 
 const sameNames = (a: readonly string[], b: readonly string[]): boolean =>

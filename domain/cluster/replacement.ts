@@ -46,7 +46,7 @@ export const replacementDecider: Decider<
 > = {
   zero: null,
   decide,
-  evolve: (_, event) => (event.type === 'ReplacementBegun' ? partsOf(event) : null),
+  evolve: (_, event) => (event.type === 'ReplacementBegun' ? replacementFields(event) : null),
   /** Version 2 of ReplacementBegun adds `withoutDrain`. */
   schemas: { ReplacementBegun: 2, ReplacementEnded: 1 },
 };
@@ -69,13 +69,13 @@ function begin(
   command: Extract<ReplacementCommand, { type: 'BeginReplacement' }>,
   running: Replacement | null,
 ): Decision<ReplacementEvent, ReplacementRefusal> {
-  if (running === null) return accept({ type: 'ReplacementBegun', ...partsOf(command) });
+  if (running === null) return accept({ type: 'ReplacementBegun', ...replacementFields(command) });
   if (running.node !== command.node) return refuse('another-replacement');
   const { withoutDrain, at } = command;
   if (running.withoutDrain === withoutDrain) return accept();
   return accept({ type: 'ReplacementBegun', ...running, withoutDrain, at });
 }
 
-function partsOf({ node, name, role, voters, known, withoutDrain, at }: Replacement): Replacement {
+function replacementFields({ node, name, role, voters, known, withoutDrain, at }: Replacement): Replacement {
   return { node, name, role, voters, known, withoutDrain: withoutDrain ?? null, at };
 }

@@ -135,13 +135,13 @@ function decide(command: UpgradeCommand, upgrade: Upgrade | null): Decided {
   const { at } = command;
   const turn = turnOf(upgrade);
   if (command.type === 'BeginUpgrade') {
-    const { version, gateways, patienceMs, withoutDrain } = command;
+    const { version, gateways, patienceMs, withoutDrain } = command; // legacy name
     if (turn !== null)
       return upgrade?.state === 'running' && upgrade.version === version
         ? accept()
         : refuse('another-upgrade');
     if (gateways.length === 0) return refuse('nothing-to-upgrade');
-    return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at });
+    return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at }); // legacy name
   }
   if (upgrade === null || turn === null)
     return command.type === 'ResumeUpgrade' ? refuse('no-upgrade') : accept();
@@ -180,8 +180,8 @@ const completed = (left: number, at: Instant): UpgradeEvent[] =>
 function evolve(upgrade: Upgrade | null, event: UpgradeEvent): Upgrade | null {
   const counted = { revision: (upgrade?.revision ?? 0) + 1, at: event.at };
   if (event.type === 'UpgradeBegun') {
-    const { version, gateways, patienceMs, withoutDrain } = event;
-    const request = { version, gateways, patienceMs, withoutDrain };
+    const { version, gateways, patienceMs, withoutDrain } = event; // legacy name
+    const request = { version, gateways, patienceMs, withoutDrain }; // legacy name
     return { ...request, state: 'running', done: 0, step: 'wait', way: null, cause: '', ...counted };
   }
   if (upgrade === null) return null;

@@ -54,10 +54,10 @@ export function rolesAfterAdmission(
 
 /** Promotes one member to voter. Any other standby is no longer needed and becomes an ordinary gateway. */
 function promotion(others: readonly Member[], promoted: Member): RoleChange[] {
-  const relieved = others.filter(({ node, role }) => role === 'standby' && node !== promoted.node);
+  const formerStandbys = others.filter(({ node, role }) => role === 'standby' && node !== promoted.node);
   return [
     { node: promoted.node, role: 'voter' },
-    ...relieved.map(({ node }): RoleChange => ({ node, role: 'gateway' })),
+    ...formerStandbys.map(({ node }): RoleChange => ({ node, role: 'gateway' })),
   ];
 }
 
@@ -76,10 +76,10 @@ export function rolesAfterRemoval(
   if (replacement && voters.length === 0) return 'only-voter';
   if (replacement) return [{ node: replacement.node, role: 'voter' }];
   if (voters.length === 0) return 'last-gateway';
-  if (voters.length === VOTERS_MAX - 1) return fewer(voters, VOTERS_USUAL);
+  if (voters.length === VOTERS_MAX - 1) return reduceVoters(voters, VOTERS_USUAL);
   if (!toPair) return 'three-to-two';
   if (voters.some(({ role }) => role === 'witness')) return 'three-to-two'; // A pair has no witness, so the witness must be removed first.
-  return fewer(voters, 1);
+  return reduceVoters(voters, 1);
 }
 
 /** A single voter needs a standby, which receives every change before it is acknowledged. */
@@ -89,7 +89,7 @@ function nextStandby(staying: readonly Member[]): RoleChange[] {
 }
 
 /** Keeps the oldest members as voters. If only one voter remains, the demoted one becomes its standby. */
-function fewer(voters: readonly Member[], count: number): RoleChange[] {
+function reduceVoters(voters: readonly Member[], count: number): RoleChange[] {
   const gateways = voters.filter(({ role }) => role === 'voter');
   const kept = count - (voters.length - gateways.length);
   return gateways

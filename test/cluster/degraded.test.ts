@@ -46,7 +46,7 @@ describe('a pair without a third box', () => {
       cluster,
       voter,
       'one-copy',
-      /Event log notice: the standby is away; [1-9]\d* events stand on this gateway only/,
+      /Event log notice: the standby is away; [1-9]\d* events are stored on this gateway only/,
     );
     assert.ok(told.ready);
     assert.ok(told.alarms.includes('log-notice'), String(told.alarms));

@@ -79,7 +79,7 @@ describe('an external etcd', () => {
     await assert.rejects(examineForInit(nobody, CLUSTER_ID), /readwrite \/tenants\/sealgate\//);
     const elsewhere = { ...external, endpoints: ['localhost:1'] };
     await assert.rejects(examineForInit(elsewhere, CLUSTER_ID), /cannot be used/);
-    await assert.rejects(examineForJoin(external), /nothing of a cluster lies there/);
+    await assert.rejects(examineForJoin(external), /no cluster data found/);
   });
 
   it('is the database of a cluster where nobody votes', async () => {

@@ -88,7 +88,7 @@ describe('a member that is removed', () => {
     assert.equal(three.code, 1);
     assert.match(three.error, /Two voting members would be left/);
     const there = cluster.first.admin.change('cluster.remove', { member: 'gw-3', reason: 'test' });
-    await assert.rejects(there, /gw-3 is there and has not given away its mails/);
+    await assert.rejects(there, /gw-3 is running and has not handed over its messages/);
     const unknown = await cli(settingsFile, 'cluster', 'remove', 'gw-9', '--reason', 'test');
     assert.match(unknown.error, /There is no member/);
   });

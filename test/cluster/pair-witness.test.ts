@@ -184,7 +184,7 @@ describe('a pair of gateways', () => {
     mkdirSync(join(data, 'member', 'snap'), { recursive: true });
     await second.start();
     await until(
-      () => second.output().includes('the data of the engine are lost'),
+      () => second.output().includes('the etcd data is lost'),
       WITHIN_MS,
       () => cluster.output(),
     );

@@ -146,7 +146,7 @@ describe('a pair without a third box', () => {
     const { warnings } = await cluster.settled(first, (status) =>
       status.warnings.some((warning) => warning.includes('the standby is away')),
     );
-    assert.match(warnings.join(), /the standby is away; \d+ events stand on this gateway only/);
+    assert.match(warnings.join(), /the standby is away; \d+ events are stored on this gateway only/);
     await mailPasses(first, 'without-the-standby');
     waiting.alone = await acceptMessage(first, 'alone', RECIPIENTS);
     await cluster.settled(first, ({ uncopied }) => uncopied[0]?.ids.includes(waiting.alone) ?? false);

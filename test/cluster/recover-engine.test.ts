@@ -12,7 +12,7 @@ import { decodeHead, HEAD } from '#consensus/replicated/quorum-keys.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { octetsOf, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/etcd/member-keys.ts';
+import { jsonBytes, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/etcd/member-keys.ts';
 import { dies, killAll } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -46,7 +46,7 @@ async function knownTo(on: Gateway, node: string): Promise<{ head: bigint; claim
 /** As a gateway does that adopts the mails of one that is gone. */
 async function takenOver(by: Gateway, node: string): Promise<void> {
   const quorum = engineOf(by);
-  const value = octetsOf({ epoch: EPOCH, owner: readClusterFile(by.layout)!.node } satisfies SpoolClaim);
+  const value = jsonBytes({ epoch: EPOCH, owner: readClusterFile(by.layout)!.node } satisfies SpoolClaim);
   await quorum.txn({ compare: [], success: [{ type: 'put', key: SPOOL + node, value }] });
   quorum.close();
 }

@@ -64,12 +64,12 @@ describe('a gateway that is not let in', () => {
     const [address, token] = await cluster.token('gateway');
     await refused(byCommand(address, 'SG1.nonsense'), /not a token: sealgate cluster token/);
     const wrong = `${token.slice(0, -1)}${token.endsWith('A') ? 'Q' : 'A'}`;
-    await refused(byCommand(address, wrong), /does not know this token .*copy it whole/);
+    await refused(byCommand(address, wrong), /does not know this token .*copy the whole token/);
     const parts = token.split('.');
     parts[1] = 'ab'.repeat(32);
     await refused(
       byCommand(address, parts.join('.')),
-      /belongs to another cluster .* Nothing was said to it/,
+      /belongs to another cluster .* Nothing was sent to it/,
     );
     await refused(byCommand('localhost:1', token), /No member of a cluster answers on localhost:1/);
   });

@@ -25,7 +25,7 @@ export class ClusterError extends Error {
 }
 
 /** Operator messages for the cluster decider's refusal codes. */
-const SENTENCES: Readonly<Record<string, string>> = {
+const REFUSAL_MESSAGES: Readonly<Record<string, string>> = {
   'already-formed': 'This gateway is a member of a cluster already.',
   'not-formed': 'This gateway is not a member of a cluster: sealgate cluster init, or join.',
   'name-taken':
@@ -42,7 +42,7 @@ const SENTENCES: Readonly<Record<string, string>> = {
   'three-to-two':
     'Two voting members would be left. Either replace it by another gateway (sealgate cluster replace), or remove it with --to-pair: then one gateway votes and the other one is its standby. Remove a witness before that.',
   'only-voter':
-    'This is the only gateway that votes: without it no changes could be made. Let a third gateway in first (sealgate cluster token). Then three vote, and this one can go with --to-pair. Without a third machine: stop it permanently, and run this on a remaining gateway: sealgate cluster recover',
+    'This is the only gateway that votes: without it no changes could be made. Let a third gateway in first (sealgate cluster token). Then three vote, and this one can go with --to-pair. Without a third machine: stop it for good, and type on a gateway that stays: sealgate cluster recover',
   'external-engine':
     'This cluster uses an external etcd, so no gateway votes. Let it join with role auto or gateway.',
   'last-gateway': 'The cluster cannot go on without this gateway.',
@@ -53,6 +53,6 @@ const SENTENCES: Readonly<Record<string, string>> = {
     'The cluster has begun a new generation meanwhile. Check its status: sealgate cluster',
 };
 
-export function refusedBecause(word: string): ClusterError {
-  return new ClusterError(word === 'removed-member' ? 'removed' : 'refused', SENTENCES[word] ?? word);
+export function refusedBecause(code: string): ClusterError {
+  return new ClusterError(code === 'removed-member' ? 'removed' : 'refused', REFUSAL_MESSAGES[code] ?? code);
 }

@@ -31,14 +31,14 @@ type Push = (chunk: SentPiece) => Promise<void>;
  * Runs one call at a time, because outsiders can trigger it. Callers that arrive meanwhile share the next call, so no
  * result is stale.
  */
-function shared<T>(ask: () => Promise<T>): () => Promise<T> {
+function coalesced<T>(call: () => Promise<T>): () => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
   let next: Promise<T> | null = null;
   return () => {
     if (next !== null) return next;
     next = last.then(() => {
       next = null;
-      return ask();
+      return call();
     });
     last = next.catch(() => {});
     return next;
@@ -51,11 +51,11 @@ export function ledgerService(
   onFault: IpcService['onFault'],
 ): IpcService {
   const { clusterId, node, publicKey } = identity;
-  const quorumHead = shared(() => log.head('quorum'));
+  const quorumHead = coalesced(() => log.head('quorum'));
   return {
     calls: {
       append: ({ batch, expect }: LedgerCalls['append']) => append(batch, expect),
-      read: (request: LedgerCalls['read']) => readPiece(log, request),
+      read: (request: LedgerCalls['read']) => readChunk(log, request),
       head: (level: LedgerCalls['head']) => (level === 'quorum' ? quorumHead() : log.head('local')),
       status: () => log.status(),
       identity: () => ({ clusterId, node, publicKey }),
@@ -91,7 +91,7 @@ export function ledgerService(
 }
 
 /** Collects events into chunks. */
-class Piece {
+class EventChunk {
   events: StoredEvent[] = [];
   #bytes = 0;
   readonly #asRecords: boolean;
@@ -116,11 +116,11 @@ class Piece {
 }
 
 /** The first events of [from, from + limit). Returns fewer if they are large, and none only at the end of the log. */
-async function readPiece(
+async function readChunk(
   log: LocalLog,
   { from, limit, asRecords }: LedgerCalls['read'],
 ): Promise<SentEvents> {
-  const chunk = new Piece(asRecords);
+  const chunk = new EventChunk(asRecords);
   if (limit <= 0) return chunk.take();
   for await (const event of log.read(from, from + BigInt(limit) - 1n)) if (chunk.add(event)) break;
   return chunk.take();
@@ -131,7 +131,7 @@ async function pushStream(
   { stream, asRecords }: LedgerStreams['readStream'],
   push: Push,
 ): Promise<void> {
-  const chunk = new Piece(asRecords);
+  const chunk = new EventChunk(asRecords);
   for await (const event of log.readStream(stream)) {
     if (chunk.add(event)) await push({ events: chunk.take(), caughtUp: false });
   }
@@ -146,7 +146,7 @@ async function pushTail(
   push: Push,
   signal: AbortSignal,
 ): Promise<void> {
-  const chunk = new Piece(asRecords);
+  const chunk = new EventChunk(asRecords);
   if (from > log.status().localHead) await push({ events: chunk.take(), caughtUp: true });
   let behind = log.status().localHead - from > LONG_TAIL_EVENTS;
   const subscription = log.subscribe(from, async (event) => {

@@ -108,20 +108,20 @@ function watchStatus(events: LocalLog, log: Log): NodeJS.Timeout {
 function scrubRegularly(events: LocalLog, log: Log): { stop(): void } {
   let timer: NodeJS.Timeout | null = null;
   let stopped = false;
-  const plan = (delayMs: number): void => {
+  const schedule = (delayMs: number): void => {
     timer = setTimeout(() => void run(), delayMs).unref();
   };
   const run = async (): Promise<void> => {
     try {
-      const { checkedTo, damage, mended: repaired } = await events.scrub({ unhurried: true });
+      const { checkedTo, damage, repaired } = await events.scrub({ unhurried: true });
       if (repaired) log.warn({ notice: repaired }, 'event log: repaired by the scrub');
       if (!damage) log.info({ checkedTo: String(checkedTo) }, 'event log scrubbed, no damage found');
     } catch (error) {
       if (!stopped) log.warn({ error: (error as Error).message }, 'scrub of the event log was interrupted');
     }
-    if (!stopped) plan(SCRUB_EVERY_MS);
+    if (!stopped) schedule(SCRUB_EVERY_MS);
   };
-  plan(SCRUB_FIRST_MS);
+  schedule(SCRUB_FIRST_MS);
   return {
     stop() {
       stopped = true;

@@ -51,7 +51,7 @@ export const joinRequestSchema = z.strictObject({
 });
 export type JoinRequest = z.infer<typeof joinRequestSchema>;
 
-export const joinAnswerSchema = z.strictObject({
+export const joinResponseSchema = z.strictObject({
   v: z.literal(1),
   clusterId: z.uuid(),
   generation: z.number().int().positive(),
@@ -70,7 +70,7 @@ export const joinAnswerSchema = z.strictObject({
     .default([]),
   members: z.array(knownMember),
 });
-export type JoinAnswer = z.infer<typeof joinAnswerSchema>;
+export type JoinResponse = z.infer<typeof joinResponseSchema>;
 
 /** Why a gateway is not admitted. The joiner turns the code into a message with advice. */
 export const JOIN_REFUSALS = [
@@ -117,5 +117,5 @@ export interface NewToken {
 
 /** The response to a join request. */
 export type Admission =
-  | { readonly kind: 'admitted'; readonly answer: JoinAnswer }
+  | { readonly kind: 'admitted'; readonly answer: JoinResponse }
   | { readonly kind: 'refused'; readonly refusal: JoinRefusal; readonly detail: string };

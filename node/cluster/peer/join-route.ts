@@ -15,17 +15,17 @@ import { jsonBody, jsonReply, type PeerReply, type PeerRoute } from '#node/clust
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const JOINS_MAX = 8;
-const WRONG_MS = 1000;
+const WRONG_TOKEN_DELAY_MS = 1000;
 
 export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, log: Log): PeerRoute {
-  let underWay = 0;
+  let inFlight = 0;
   return {
     method: 'POST',
     prefix: 'join',
     open: true,
     async handle({ body }) {
-      if (underWay >= JOINS_MAX) return { status: 503 };
-      underWay += 1;
+      if (inFlight >= JOINS_MAX) return { status: 503 };
+      inFlight += 1;
       try {
         const request = joinRequestSchema.safeParse(await jsonBody(body, JOIN_BODY_BYTES_MAX));
         if (!request.success) return refusal('malformed');
@@ -35,15 +35,15 @@ export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, log: Log): Peer
           return jsonReply(admission.answer);
         }
         log.warn({ member: request.data.node, refusal: admission.refusal }, 'a member was not admitted');
-        if (admission.refusal === 'wrong-token') await wait(WRONG_MS);
+        if (admission.refusal === 'wrong-token') await wait(WRONG_TOKEN_DELAY_MS);
         return refusal(admission.refusal, admission.detail);
       } finally {
-        underWay -= 1;
+        inFlight -= 1;
       }
     },
   };
 }
 
-function refusal(word: JoinRefusal, detail = ''): PeerReply {
-  return jsonReply({ refusal: word, detail }, 403);
+function refusal(code: JoinRefusal, detail = ''): PeerReply {
+  return jsonReply({ refusal: code, detail }, 403);
 }

@@ -12,7 +12,7 @@ import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-wire.ts';
 
-const MORE_MS = 500; // In case `peer` itself is down.
+const MARGIN_MS = 500; // In case `peer` itself is down.
 
 export interface OthersClient {
   /** `withinMs` overrides PEER_QUERY_TIMEOUT_MS. */
@@ -27,24 +27,27 @@ export function othersClient(layout: Layout): OthersClient {
   const ipc = ipcClient(layout.othersSocket, tokenFileOf(layout.othersSocket));
   return {
     trace: (node, query, withinMs = PEER_QUERY_TIMEOUT_MS) =>
-      inTime(ipc.call('trace', { node, question: query, withinMs } satisfies OthersCalls['trace']), withinMs),
+      withTimeout(
+        ipc.call('trace', { node, question: query, withinMs } satisfies OthersCalls['trace']),
+        withinMs,
+      ),
     waiting: (node, query, withinMs) =>
-      inTime(
+      withTimeout(
         ipc.call('waiting', { node, question: query, withinMs } satisfies OthersCalls['waiting']),
         withinMs,
       ),
     drain: (node) =>
-      inTime(ipc.call('drain', { node } satisfies OthersCalls['drain']), PEER_QUERY_TIMEOUT_MS),
+      withTimeout(ipc.call('drain', { node } satisfies OthersCalls['drain']), PEER_QUERY_TIMEOUT_MS),
     uncopied: (node) =>
-      inTime(ipc.call('uncopied', { node } satisfies OthersCalls['uncopied']), UNCOPIED_TIMEOUT_MS),
+      withTimeout(ipc.call('uncopied', { node } satisfies OthersCalls['uncopied']), UNCOPIED_TIMEOUT_MS),
     close: () => ipc.close(),
   };
 }
 
-async function inTime<T>(request: Promise<T | null>, limitMs: number): Promise<T | null> {
+async function withTimeout<T>(request: Promise<T | null>, limitMs: number): Promise<T | null> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<null>((resolve) => {
-    timer = setTimeout(resolve, limitMs + MORE_MS, null);
+    timer = setTimeout(resolve, limitMs + MARGIN_MS, null);
   });
   try {
     return await Promise.race([request.catch(() => null), late]);

@@ -17,26 +17,26 @@ import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
 
 const BODY_BYTES_MAX = 16 * 1024 * 1024; // Enough to sign a CRL with 400,000 serial numbers.
-const UNDER_WAY_MAX = 256; // Requests beyond what an HSM can handle within the timeout are rejected immediately.
+const IN_FLIGHT_MAX = 256; // Requests beyond what an HSM can handle within the timeout are rejected immediately.
 
-export interface ResidentKeyRoute {
+export interface HsmKeyRoute {
   readonly route: PeerRoute;
   close(): void;
 }
 
-export function residentKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): ResidentKeyRoute {
+export function hsmKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): HsmKeyRoute {
   const keys = ipcClient(layout.keysGatewaysSocket, tokenFileOf(layout.keysGatewaysSocket));
-  let underWay = 0;
+  let inFlight = 0;
   return {
     route: {
       method: 'POST',
       prefix: 'resident-key',
       async handle({ from, body }) {
-        if (underWay >= UNDER_WAY_MAX) return jsonReply({ code: 'unavailable', message: 'too busy' }, 409);
-        underWay += 1;
+        if (inFlight >= IN_FLIGHT_MAX) return jsonReply({ code: 'unavailable', message: 'too busy' }, 409);
+        inFlight += 1;
         try {
           const bytes = await wholeBody(body, BODY_BYTES_MAX);
-          const operation = bytes && messageIn(bytes);
+          const operation = bytes && decodeFrame(bytes);
           if (!operation) return { status: 400 };
           const response = await keys.call<HsmResult>('operateFor', { gateway: from, operation });
           return { status: 200, body: encodeFrame({ answer: response }) };
@@ -44,7 +44,7 @@ export function residentKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): Re
           const { code, message } = error as Error & { readonly code?: string };
           return jsonReply({ code: code === 'disconnected' ? 'unavailable' : code, message }, 409);
         } finally {
-          underWay -= 1;
+          inFlight -= 1;
         }
       },
     },
@@ -53,7 +53,7 @@ export function residentKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): Re
 }
 
 /** The other current gateways, live ones first because trying a dead one costs seconds. */
-export function gatewaysToAsk(
+export function candidateGateways(
   view: {
     readonly self: string;
     readonly members: readonly Pick<ClusterMember, 'node' | 'role' | 'alive'>[];
@@ -67,25 +67,25 @@ export function gatewaysToAsk(
  * Tries the gateways in turn until one succeeds. `members` lists all other gateways. Rejects with KeysError:
  * `unavailable` if none can do it now, otherwise the problem with the request.
  */
-export async function askResidentKey(
+export async function requestHsmOperation(
   client: Pick<PeerClient, 'request'>,
   members: readonly string[],
   { gateways, operation }: ForwardRequest,
 ): Promise<HsmResult> {
   const untilMs = performance.now() + operationTimeoutMs(operation);
-  const request = gateways === null ? members : members.filter((node) => gateways.includes(node));
+  const candidates = gateways === null ? members : members.filter((node) => gateways.includes(node));
   const body = encodeFrame(operation);
   const reasons: string[] = [];
   let lacking = 0; // HSMs that cannot do this with the key. Another one might.
-  for (const [index, node] of request.entries()) {
+  for (const [index, node] of candidates.entries()) {
     // Split the remaining time, so that one that hangs leaves some for the others.
-    const timeoutMs = Math.max(1, Math.round((untilMs - performance.now()) / (request.length - index)));
+    const timeoutMs = Math.max(1, Math.round((untilMs - performance.now()) / (candidates.length - index)));
     try {
       const response = await client.request(node, { method: 'POST', path: '/resident-key', body, timeoutMs });
-      if (response.status === 200) return (messageIn(response.body) as { answer: HsmResult }).answer;
+      if (response.status === 200) return (decodeFrame(response.body) as { answer: HsmResult }).answer;
       const { code, message } = response.status === 409 ? JSON.parse(response.body.toString('utf8')) : {};
       if (code === 'wrong-key-type') lacking += 1;
-      if (code === 'malformed' || lacking === request.length) throw new KeysError(code, message);
+      if (code === 'malformed' || lacking === candidates.length) throw new KeysError(code, message);
       reasons.push(`${node}: ${message ?? `status ${response.status}`}`); // An older version responds with 404.
     } catch (error) {
       if (error instanceof KeysError) throw error;
@@ -97,7 +97,7 @@ export async function askResidentKey(
 }
 
 /** Returns null if the bytes are not a frame. */
-function messageIn(bytes: Buffer): unknown {
+function decodeFrame(bytes: Buffer): unknown {
   let found: unknown = null;
   try {
     frameReader((message) => {

@@ -27,7 +27,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { generationRoutes } from './generation-routes.ts';
 import { joinRoute } from './join-route.ts';
 import type { OthersCalls } from './others-wire.ts';
-import { askResidentKey, gatewaysToAsk, residentKeyRoute } from './resident-key-route.ts';
+import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './resident-key-route.ts';
 import { requestTrace, traceRoute } from './trace-routes.ts';
 import { requestWaiting, waitingRoute } from './waiting-routes.ts';
 
@@ -52,9 +52,9 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const shadow = shutdown.add(await startShadow({ settings, layout, log, cluster, ledger, client }));
   const copies = shutdown.add(traceCopies(layout.traceCopies));
   const pushing = pushTraces({ folder: layout.trace, client, view: current, log });
-  const questions = shutdown.add(traceRoute(layout));
+  const traceQueries = shutdown.add(traceRoute(layout));
   const waiting = shutdown.add(waitingRoute(layout));
-  const residentKeys = shutdown.add(residentKeyRoute(layout));
+  const hsmKeys = shutdown.add(hsmKeyRoute(layout));
   const others = await ipcServer(layout.othersSocket, {
     calls: {
       trace: (request: OthersCalls['trace']) => requestTrace(client, request),
@@ -62,7 +62,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       drain: ({ node }: OthersCalls['drain']) => requestDrain(client, node),
       uncopied: ({ node }: OthersCalls['uncopied']) => fetchUncopied(client, node),
       residentKey: (request: OthersCalls['residentKey']) =>
-        askResidentKey(client, gatewaysToAsk(current()), request),
+        requestHsmOperation(client, candidateGateways(current()), request),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });
@@ -77,9 +77,9 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       segmentsRoute(ledger),
       joinRoute(cluster, log),
       copies.route,
-      questions.route,
+      traceQueries.route,
       waiting.route,
-      residentKeys.route,
+      hsmKeys.route,
       ...shadow.routes,
     ],
     isMember: (node) => current()?.members.some((member) => member.node === node) ?? false,

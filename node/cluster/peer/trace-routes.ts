@@ -10,7 +10,7 @@ import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-wire.ts';
 
-const QUESTION_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.
+const QUERY_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.
 
 export interface TraceRoute {
   readonly route: PeerRoute;
@@ -25,7 +25,7 @@ export function traceRoute(layout: Layout): TraceRoute {
       prefix: 'trace',
       async handle({ query }) {
         const request = query.get('q') ?? '';
-        if (request === '' || request.length > QUESTION_CHARS_MAX) return { status: 400 };
+        if (request === '' || request.length > QUERY_CHARS_MAX) return { status: 400 };
         try {
           const response = await web.call<string>('answer', { question: request });
           const headers = { 'content-type': 'application/json' };

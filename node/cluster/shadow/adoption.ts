@@ -24,7 +24,7 @@ import type { OwnerNotes } from './owner-notes.ts';
 import type { Progress } from './shadow-protocol.ts';
 import type { SpoolState } from './takeover.ts';
 
-const AT_ONCE = 200; // Messages per sync.
+const BATCH_SIZE = 200; // Messages per sync.
 const ADMIT_TRIES = 25; // For a handover. With the pauses, this takes half of the owner's timeout.
 const ADMIT_PAUSE_MS = 100;
 
@@ -41,7 +41,7 @@ export interface AdoptionPorts {
   readonly store: CopyStore;
   readonly notesOf: (owner: string) => OwnerNotes;
   /** Requests a grant from the claimant of the owner's spool. Returns null if it does not respond. */
-  readonly askGrant: (
+  readonly requestGrant: (
     claimant: string,
     owner: string,
     epoch: number,
@@ -102,13 +102,13 @@ export function adoption(ports: AdoptionPorts): Adoption {
     const notes = notesOf(owner);
     mkdirSync(layout.spoolReady, { recursive: true, mode: FOLDER_MODE });
     ready ??= FolderSync.open(layout.spoolReady);
-    for (let at = 0; at < ids.length; at += AT_ONCE) {
-      const batch = ids.slice(at, at + AT_ONCE);
+    for (let at = 0; at < ids.length; at += BATCH_SIZE) {
+      const batch = ids.slice(at, at + BATCH_SIZE);
       await notes.noteAdopted(batch, claim, ports.self());
-      const acts = await Promise.all(batch.map(ports.actsOn));
+      const actions = await Promise.all(batch.map(ports.actsOn));
       const messages = batch.map((spoolId, n): Progress => {
         const { recipients = [], left = [] } = notes.progressOf(spoolId) ?? {};
-        const { deleted, deletedQueueIds, released } = acts[n]!;
+        const { deleted, deletedQueueIds, released } = actions[n]!;
         return {
           spoolId,
           recipients: [...recipients, ...deleted],
@@ -117,7 +117,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
       });
       ports.onAdopting(messages);
       for (const [n, message] of messages.entries()) {
-        const { bounced } = acts[n]!;
+        const { bounced } = actions[n]!;
         if (message.recipients.length + message.left.length + bounced.length > 0)
           writeDone(layout, message, bounced);
         store.moveOut(
@@ -134,14 +134,14 @@ export function adoption(ports: AdoptionPorts): Adoption {
   }
 
   /** Returns the copies from this epoch that this gateway may adopt, and discards those granted to others. */
-  async function decided(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
+  async function adoptable(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
     const held = [...heldOf(owner, epoch)];
     const notes = notesOf(owner);
     const own = held.filter((id) => notes.adopterOf(id) === ports.self());
-    const open = held.filter((id) => notes.adopterOf(id) === null);
-    if (open.length === 0 || state.owner === owner) return own;
-    if (state.owner === ports.self()) return [...own, ...open];
-    const grant = await ports.askGrant(state.owner, owner, state.epoch, open, epoch);
+    const undecided = held.filter((id) => notes.adopterOf(id) === null);
+    if (undecided.length === 0 || state.owner === owner) return own;
+    if (state.owner === ports.self()) return [...own, ...undecided];
+    const grant = await ports.requestGrant(state.owner, owner, state.epoch, undecided, epoch);
     if (grant === null) return own;
     await store.discard(owner, grant.taken);
     return [...own, ...grant.granted];
@@ -149,7 +149,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
 
   return {
     async adopt(owner, epoch, state) {
-      const ids = await decided(owner, epoch, state);
+      const ids = await adoptable(owner, epoch, state);
       if (ids.length === 0) return;
       const messages = await serially(() => moveAdmitted(owner, epoch, ids, state.epoch));
       if (messages > 0) log.warn({ owner, epoch, mails: messages }, 'messages of another gateway adopted');

@@ -4,13 +4,13 @@
  */
 import type { z } from 'zod';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { claimedAnswerSchema, IDS_MAX } from './shadow-protocol.ts';
-import { ASK_MS } from './timing.ts';
+import { claimedResponseSchema, IDS_MAX } from './shadow-protocol.ts';
+import { QUERY_TIMEOUT_MS } from './timing.ts';
 
 export async function callGateway<T>(
   client: Pick<PeerClient, 'request'>,
   node: string,
-  what: string,
+  operation: string,
   body: object,
   response: z.ZodType<T>,
   onDeposed: (epoch: number, owner: string) => void = () => {},
@@ -18,13 +18,13 @@ export async function callGateway<T>(
   try {
     const { status, body: bytes } = await client.request(node, {
       method: 'POST',
-      path: `/shadow/${what}`,
+      path: `/shadow/${operation}`,
       body: Buffer.from(JSON.stringify(body)),
-      timeoutMs: ASK_MS,
+      timeoutMs: QUERY_TIMEOUT_MS,
     });
     if (status !== 200 && status !== 409) return null;
     const value: unknown = JSON.parse(bytes.toString('utf8'));
-    const claimed = status === 409 ? claimedAnswerSchema.safeParse(value) : null;
+    const claimed = status === 409 ? claimedResponseSchema.safeParse(value) : null;
     if (claimed?.success) onDeposed(claimed.data.epoch, claimed.data.owner);
     if (status === 409) return null;
     const checked = response.safeParse(value);
@@ -37,11 +37,11 @@ export async function callGateway<T>(
 /** Makes the same call for many ids, in batches. Returns null if any batch gets no response. */
 export async function callInBatches<T>(
   ids: readonly string[],
-  askPiece: (chunk: readonly string[]) => Promise<readonly T[] | null>,
+  callBatch: (chunk: readonly string[]) => Promise<readonly T[] | null>,
 ): Promise<T[] | null> {
   const all: T[] = [];
   for (let at = 0; at < ids.length; at += IDS_MAX) {
-    const response = await askPiece(ids.slice(at, at + IDS_MAX));
+    const response = await callBatch(ids.slice(at, at + IDS_MAX));
     if (response === null) return null;
     all.push(...response);
   }

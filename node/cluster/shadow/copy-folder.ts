@@ -22,7 +22,7 @@ import { writeSynced } from '#node/storage/spool/synced-file.ts';
 
 const SPARE_BYTES_MAX = 128 * 1024; // Covers most messages. SPARES_MAX of them take at most 128 MB, typically about 16 MB.
 const SPARES_MAX = 1024; // Covers a few seconds in which arrivals outpace deliveries.
-const REST_MS = 60_000;
+const SPARE_TTL_MS = 60_000;
 const WRITE_BYTES = 1024 * 1024; // Write buffer for a streamed copy. Eight large messages at once need about 16 MB.
 
 const writeAt = promisify(write);
@@ -42,7 +42,10 @@ export class CopyFolder {
   /** Oldest first. */
   #spares: Spare[] = [];
   #serial = 0;
-  readonly #timer = setInterval(() => void this.#removeSpares(performance.now() - REST_MS), REST_MS).unref();
+  readonly #timer = setInterval(
+    () => void this.#removeSpares(performance.now() - SPARE_TTL_MS),
+    SPARE_TTL_MS,
+  ).unref();
 
   /** The directory must exist and contain no drafts. */
   constructor(path: string) {
@@ -54,7 +57,7 @@ export class CopyFolder {
     // Sealed messages come in size steps. Overwriting a file of the same size syncs only data, no metadata.
     const at = this.#spares.findIndex(({ sizeBytes, isUsable }) => isUsable && sizeBytes === bytes.length);
     const [spare] = at === -1 ? [] : this.#spares.splice(at, 1);
-    if (spare && (await writtenOver(spare.path, bytes))) return spare.path;
+    if (spare && (await overwriteSpare(spare.path, bytes))) return spare.path;
     const path = this.#newDraft();
     await writeSynced(path, bytes);
     return path;
@@ -128,7 +131,7 @@ export class CopyFolder {
 }
 
 /** Overwrites a spare. Deletes it and returns false if it is no longer a plain file of that size, or the write was short. */
-async function writtenOver(path: string, bytes: Buffer): Promise<boolean> {
+async function overwriteSpare(path: string, bytes: Buffer): Promise<boolean> {
   let fd: number | null = null;
   let isWritten = false;
   try {

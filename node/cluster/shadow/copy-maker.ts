@@ -14,8 +14,8 @@ import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { type CopyRequest, copyRequests } from './copy-requests.ts';
 import { holdersFor } from './holder-choice.ts';
-import { claimedAnswerSchema, STILL_HERE } from './shadow-protocol.ts';
-import { COPY_BYTES_PER_MS, COPY_MS, HOLDER_MS, REJECTED_MS, REST_MS } from './timing.ts';
+import { claimedResponseSchema, STILL_HERE } from './shadow-protocol.ts';
+import { BACKOFF_MS, COPY_BYTES_PER_MS, COPY_MS, HOLDER_MS, REJECTED_MS } from './timing.ts';
 
 const PAUSE_MS = 100; // Pause between rounds through the holders.
 const POSTPONED_MAX = 100_000;
@@ -37,7 +37,7 @@ export interface CopyMakerPorts {
    * True while the node has unacknowledged discards. They are retried until it responds, so this also shows when a
    * silent holder is back.
    */
-  readonly owesAnswer: (node: string) => boolean;
+  readonly hasPendingDiscards: (node: string) => boolean;
   readonly onDeposed: (epoch: number, owner: string) => void;
 }
 
@@ -63,7 +63,7 @@ export interface CopyMaker {
 export function copyMaker(ports: CopyMakerPorts): CopyMaker {
   const { nowNs } = ports;
   const request = copyRequests(ports.client);
-  const restingUntil = new Map<string, bigint>();
+  const backoffUntil = new Map<string, bigint>();
   const rejectsUntil = new Map<string, bigint>();
   const silentSince = new Map<string, bigint>();
   /** By `<node> <spoolId>`: messages that the holder still had in its own spool. */
@@ -71,10 +71,10 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
   const after = (ms: number): bigint => nowNs() + BigInt(ms) * MS;
   const isPostponed = (node: string, spoolId: string): boolean =>
     nowNs() < (postponed.get(`${node} ${spoolId}`)?.untilNs ?? 0n);
-  const isResting = (node: string): boolean => nowNs() < (restingUntil.get(node) ?? 0n);
+  const isBackingOff = (node: string): boolean => nowNs() < (backoffUntil.get(node) ?? 0n);
 
-  function isWorthAsking(node: string, purpose: CopyPurpose): boolean {
-    if (!ports.owesAnswer(node)) silentSince.delete(node);
+  function isWorthTrying(node: string, purpose: CopyPurpose): boolean {
+    if (!ports.hasPendingDiscards(node)) silentSince.delete(node);
     if (purpose === 'require') return true;
     if (nowNs() < (rejectsUntil.get(node) ?? 0n)) return false;
     const sinceNs = silentSince.get(node);
@@ -84,7 +84,9 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
   function candidates(purpose: CopyPurpose): string[] {
     const view = ports.view();
     if (view === null) return [];
-    return holdersFor(view, isResting).filter((node) => ports.mayHold(node) && isWorthAsking(node, purpose));
+    return holdersFor(view, isBackingOff).filter(
+      (node) => ports.mayHold(node) && isWorthTrying(node, purpose),
+    );
   }
 
   async function put(
@@ -98,7 +100,7 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
       if (response.status === 204) return ports.epoch() === epoch ? 'copied' : 'deposed';
       if (response.status === STILL_HERE) return 'still-there';
       if (response.status === 409) {
-        const state = claimedAnswerSchema.safeParse(JSON.parse(response.body.toString('utf8')));
+        const state = claimedResponseSchema.safeParse(JSON.parse(response.body.toString('utf8')));
         if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
       }
       return response.status === 500 ? 'failed' : 'rejected'; // An internal error may occur after the copy was stored.
@@ -110,7 +112,7 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
 
   function postpone(key: string): void {
     if (postponed.size >= POSTPONED_MAX) postponed.clear();
-    const waitMs = Math.min(2 * (postponed.get(key)?.waitMs ?? REJECTED_MS / 2), REST_MS);
+    const waitMs = Math.min(2 * (postponed.get(key)?.waitMs ?? REJECTED_MS / 2), BACKOFF_MS);
     postponed.set(key, { untilNs: after(waitMs), waitMs });
   }
 
@@ -133,20 +135,23 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
         tried.add(node);
         const beganNs = nowNs();
         const timeoutMs = Math.min(HOLDER_MS + forSizeMs, leftMs());
-        const end = await put({ node, spoolId, sizeBytes, timeoutMs, isOwned: purpose === 'repair' }, body);
-        if (end === 'copied' && ports.mayHold(node)) {
-          for (const failures of [restingUntil, rejectsUntil, silentSince]) failures.delete(node);
+        const outcome = await put(
+          { node, spoolId, sizeBytes, timeoutMs, isOwned: purpose === 'repair' },
+          body,
+        );
+        if (outcome === 'copied' && ports.mayHold(node)) {
+          for (const failures of [backoffUntil, rejectsUntil, silentSince]) failures.delete(node);
           postponed.delete(`${node} ${spoolId}`);
           return { holder: node };
         }
-        if (end === 'deposed') return end;
-        if (end === 'still-there') {
+        if (outcome === 'deposed') return outcome;
+        if (outcome === 'still-there') {
           postpone(`${node} ${spoolId}`);
           continue;
         }
-        if (end !== 'rejected') ports.discard(node, spoolId);
-        restingUntil.set(node, after(REST_MS));
-        if (end !== 'silent') rejectsUntil.set(node, after(REJECTED_MS));
+        if (outcome !== 'rejected') ports.discard(node, spoolId);
+        backoffUntil.set(node, after(BACKOFF_MS));
+        if (outcome !== 'silent') rejectsUntil.set(node, after(REJECTED_MS));
         else if (!silentSince.has(node)) silentSince.set(node, beganNs);
       }
       return { holder: null };

@@ -8,12 +8,12 @@ import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { holdersFor } from './holder-choice.ts';
 
-const ASK_EVERY_MS = 2000;
-const ASK_MS = 3000;
+const PROBE_EVERY_MS = 2000;
+const PROBE_TIMEOUT_MS = 3000;
 
 export interface CopyReach {
   /** Cheap. Call it periodically. */
-  look(): void;
+  poll(): void;
   readonly nobody: boolean;
 }
 
@@ -23,35 +23,35 @@ export function copyReach(ports: {
   readonly nowNs: () => bigint;
 }): CopyReach {
   let nobody = false;
-  let askedNs: bigint | null = null;
-  let asking = false;
+  let probedNs: bigint | null = null;
+  let probing = false;
 
-  async function ask(nodes: readonly string[]): Promise<void> {
-    const query = { method: 'GET', path: '/generation', timeoutMs: ASK_MS };
-    const there = nodes.map((node) =>
+  async function probe(nodes: readonly string[]): Promise<void> {
+    const query = { method: 'GET', path: '/generation', timeoutMs: PROBE_TIMEOUT_MS };
+    const reachable = nodes.map((node) =>
       ports.client.request(node, query).then(
         ({ status }) => status === 200,
         () => false,
       ),
     );
-    nobody = !(await Promise.all(there)).includes(true);
+    nobody = !(await Promise.all(reachable)).includes(true);
   }
 
   return {
-    look() {
+    poll() {
       const view = ports.view();
-      if (view === null || asking) return;
+      if (view === null || probing) return;
       const nodes = holdersFor(view, () => false);
       if (view.quorum || nodes.length === 0) {
         nobody = nodes.length === 0;
         return;
       }
       const nowNs = ports.nowNs();
-      if (askedNs !== null && nowNs - askedNs < BigInt(ASK_EVERY_MS) * 1_000_000n) return;
-      askedNs = nowNs;
-      asking = true;
-      void ask(nodes).finally(() => {
-        asking = false;
+      if (probedNs !== null && nowNs - probedNs < BigInt(PROBE_EVERY_MS) * 1_000_000n) return;
+      probedNs = nowNs;
+      probing = true;
+      void probe(nodes).finally(() => {
+        probing = false;
       });
     },
     get nobody() {

@@ -32,29 +32,29 @@ export interface CopyRequest {
 
 export type CopyResponse = Pick<PeerResponse, 'status' | 'body'>;
 
-interface Waiting {
+interface QueuedCopy {
   readonly copy: CopyRequest;
   readonly bytes: Uint8Array;
   resolve(response: CopyResponse | Promise<CopyResponse>): void;
 }
 
 /** The queue for one holder and epoch. */
-interface Line {
-  waiting: Waiting[];
+interface HolderQueue {
+  waiting: QueuedCopy[];
   waitingBytes: number;
   underWay: number;
   cancel: (() => void) | null;
 }
 
-const OLDER_MS = 60_000; // How long to send copies singly to a holder whose version does not support batches.
+const NO_BATCHING_MS = 60_000; // How long to send copies singly to a holder whose version does not support batches.
 
 export function copyRequests(
   client: Pick<PeerClient, 'request'>,
 ): (copy: CopyRequest) => Promise<CopyResponse> {
-  const lines = new Map<string, Line>();
-  const olderUntilMs = new Map<string, number>();
+  const queues = new Map<string, HolderQueue>();
+  const noBatchingUntilMs = new Map<string, number>();
 
-  function alone({
+  function sendSingle({
     node,
     epoch,
     spoolId,
@@ -72,7 +72,7 @@ export function copyRequests(
   }
 
   /** Returns the responses in the order of the group. */
-  async function together(group: readonly Waiting[]): Promise<(CopyResponse | Promise<CopyResponse>)[]> {
+  async function sendBatch(group: readonly QueuedCopy[]): Promise<(CopyResponse | Promise<CopyResponse>)[]> {
     const { node, epoch } = group[0]!.copy;
     const body = Buffer.concat(group.map(({ bytes }) => bytes));
     const copies = group.map(({ copy, bytes }) => `${copy.spoolId} ${bytes.length}`).join(',');
@@ -84,8 +84,8 @@ export function copyRequests(
       timeoutMs: HOLDER_MS + Math.ceil(body.length / COPY_BYTES_PER_MS),
     });
     if (response.status === 404) {
-      olderUntilMs.set(node, performance.now() + OLDER_MS);
-      return group.map(({ copy }) => alone(copy));
+      noBatchingUntilMs.set(node, performance.now() + NO_BATCHING_MS);
+      return group.map(({ copy }) => sendSingle(copy));
     }
     if (response.status !== 204) return group.map(() => response);
     const statuses = (response.headers[STATUSES_HEADER] ?? '').split(',').map(Number);
@@ -93,46 +93,46 @@ export function copyRequests(
     return group.map((_, n) => ({ status: statuses[n] || 500, body: response.body }));
   }
 
-  function send(key: string, line: Line): void {
-    const group = line.waiting;
-    line.cancel?.();
-    Object.assign(line, { waiting: [], waitingBytes: 0, cancel: null });
-    line.underWay += 1;
-    const answers = group.length === 1 ? alone(group[0]!.copy).then((one) => [one]) : together(group);
-    for (const [n, { resolve }] of group.entries()) resolve(answers.then((all) => all[n]!));
+  function send(key: string, queue: HolderQueue): void {
+    const group = queue.waiting;
+    queue.cancel?.();
+    Object.assign(queue, { waiting: [], waitingBytes: 0, cancel: null });
+    queue.underWay += 1;
+    const responses = group.length === 1 ? sendSingle(group[0]!.copy).then((one) => [one]) : sendBatch(group);
+    for (const [n, { resolve }] of group.entries()) resolve(responses.then((all) => all[n]!));
     const ended = (): void => {
-      line.underWay -= 1;
-      if (line.waiting.length > 0) send(key, line);
-      else if (line.underWay === 0) lines.delete(key);
+      queue.underWay -= 1;
+      if (queue.waiting.length > 0) send(key, queue);
+      else if (queue.underWay === 0) queues.delete(key);
     };
-    answers.then(ended, ended);
+    responses.then(ended, ended);
   }
 
-  function plan(key: string, line: Line): void {
-    if (line.underWay > 0) {
-      const timer = setTimeout(send, GATHER_MS, key, line);
-      line.cancel = () => clearTimeout(timer);
+  function schedule(key: string, queue: HolderQueue): void {
+    if (queue.underWay > 0) {
+      const timer = setTimeout(send, GATHER_MS, key, queue);
+      queue.cancel = () => clearTimeout(timer);
     } else {
-      const immediate = setImmediate(send, key, line); // Also collects the copies added during this turn of the event loop.
-      line.cancel = () => clearImmediate(immediate);
+      const immediate = setImmediate(send, key, queue); // Also collects the copies added during this turn of the event loop.
+      queue.cancel = () => clearImmediate(immediate);
     }
   }
 
   return (copy) => {
     const { node, epoch, body: bytes, sizeBytes, timeoutMs } = copy;
-    const isOlder = performance.now() < (olderUntilMs.get(node) ?? 0);
+    const cannotBatch = performance.now() < (noBatchingUntilMs.get(node) ?? 0);
     const isSmall =
       bytes instanceof Uint8Array && bytes.length === sizeBytes && sizeBytes <= COPIES_BYTES_MAX;
-    if (!isSmall || isOlder || copy.isOwned || timeoutMs < HOLDER_MS) return alone(copy);
+    if (!isSmall || cannotBatch || copy.isOwned || timeoutMs < HOLDER_MS) return sendSingle(copy);
     const key = `${node} ${epoch}`;
-    const line = lines.get(key) ?? { waiting: [], waitingBytes: 0, underWay: 0, cancel: null };
-    lines.set(key, line);
-    if (line.waiting.length === COPIES_MAX || line.waitingBytes + sizeBytes > COPIES_BYTES_MAX)
-      send(key, line);
+    const queue = queues.get(key) ?? { waiting: [], waitingBytes: 0, underWay: 0, cancel: null };
+    queues.set(key, queue);
+    if (queue.waiting.length === COPIES_MAX || queue.waitingBytes + sizeBytes > COPIES_BYTES_MAX)
+      send(key, queue);
     return new Promise((resolve) => {
-      line.waiting.push({ copy, bytes, resolve });
-      line.waitingBytes += sizeBytes;
-      if (line.cancel === null) plan(key, line);
+      queue.waiting.push({ copy, bytes, resolve });
+      queue.waitingBytes += sizeBytes;
+      if (queue.cancel === null) schedule(key, queue);
     });
   };
 }

@@ -109,7 +109,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   }
 
   /** Owners that have returned and asked what was adopted, with their epoch at that time. No more of their messages are granted. */
-  const askedUnder = new Map<string, number>();
+  const returnedUnder = new Map<string, number>();
 
   /**
    * Handles a returning owner's query. Every copy here from before its new epoch counts as adopted, even if it has not
@@ -120,7 +120,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     { since, epoch, ids }: z.infer<typeof adoptedSchema>,
   ): Promise<PeerReply> {
     const notes = notesOf(owner);
-    askedUnder.set(owner, epoch);
+    returnedUnder.set(owner, epoch);
     const held = new Set<string>();
     for (const one of store.epochsOf(owner)) if (one.epoch < epoch) for (const id of one.ids) held.add(id);
     const open = ids.filter((id) => held.has(id));
@@ -128,7 +128,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     const adopted = notes.adoptedSince(since, ids);
     const byNode = Map.groupBy(adopted, (id) => notes.adopterOf(id) ?? '');
     byNode.delete(ports.self());
-    const granted = [...byNode].map(([node, its]) => ({ node, ids: its }));
+    const granted = [...byNode].map(([node, theirs]) => ({ node, ids: theirs }));
     return jsonReply({ ids: adopted, claimants: notes.claimantsSince(since), granted });
   }
 
@@ -138,9 +138,9 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     { of, epoch, ids }: z.infer<typeof grantSchema>,
     copyEpoch: number,
   ): Promise<PeerReply> {
-    const state = takeover.standOf(of);
+    const state = takeover.stateOf(of);
     const isMine = state !== null && state.owner === ports.self() && state.epoch === epoch;
-    if (!isMine || (askedUnder.get(of) ?? 0) > epoch) return { status: 503 };
+    if (!isMine || (returnedUnder.get(of) ?? 0) > epoch) return { status: 503 };
     const notes = notesOf(of);
     const held = new Set<string>();
     for (const one of store.epochsOf(of)) for (const id of one.ids) held.add(id);
@@ -179,25 +179,25 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   const POSTS: Record<string, (request: PeerRequest) => Promise<PeerReply>> = {
     copies: putAll,
     discard: (request) =>
-      answered(request, discardSchema, async ({ epoch, ids }) => {
+      withJsonBody(request, discardSchema, async ({ epoch, ids }) => {
         const refused = refusal(request.from, epoch);
         if (refused !== null) return refused;
         const notes = notesOf(request.from);
         // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
-        const its = ids.filter((id) => notes.adopterOf(id) !== ports.self());
-        await store.discard(request.from, its);
-        notes.forgetProgress(its);
+        const theirs = ids.filter((id) => notes.adopterOf(id) !== ports.self());
+        await store.discard(request.from, theirs);
+        notes.forgetProgress(theirs);
         return NO_CONTENT;
       }),
     progress: (request) =>
-      answered(request, progressBodySchema, async ({ epoch, progress }) => {
+      withJsonBody(request, progressBodySchema, async ({ epoch, progress }) => {
         const refused = refusal(request.from, epoch);
         if (refused !== null) return refused;
         await notesOf(request.from).addProgress(progress);
         return NO_CONTENT;
       }),
     held: (request) =>
-      answered(request, heldSchema, async ({ epoch }) => {
+      withJsonBody(request, heldSchema, async ({ epoch }) => {
         const refused = refusal(request.from, epoch);
         if (refused !== null) return refused;
         if (request.path[1] === 'all') {
@@ -209,19 +209,21 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
         return jsonReply({ ids: [...(held?.ids ?? [])] });
       }),
     'not-claimed': (request) =>
-      answered(request, notClaimedSchema, async ({ epoch, forMs }) => {
+      withJsonBody(request, notClaimedSchema, async ({ epoch, forMs }) => {
         const refused = refusal(request.from, epoch);
         if (refused !== null) return refused;
         if (takeover.isClaiming(request.from)) return jsonReply({ promised: false });
         promises.give(request.from, forMs);
         return jsonReply({ promised: true });
       }),
-    adopted: (request) => answered(request, adoptedSchema, (query) => adoptedOf(request.from, query)),
+    adopted: (request) => withJsonBody(request, adoptedSchema, (query) => adoptedOf(request.from, query)),
     grant: (request) =>
-      answered(request, grantSchema, (query) => grantTo(request.from, query, Number(request.path[1]) || -1)),
-    'taken-over': (request) => answered(request, takenOverSchema, takenOver),
+      withJsonBody(request, grantSchema, (query) =>
+        grantTo(request.from, query, Number(request.path[1]) || -1),
+      ),
+    'taken-over': (request) => withJsonBody(request, takenOverSchema, takenOver),
     take: (request) =>
-      answered(request, takeSchema, async ({ epoch, ids }) => {
+      withJsonBody(request, takeSchema, async ({ epoch, ids }) => {
         const refused = refusal(request.from, epoch);
         if (refused !== null) return refused;
         return jsonReply({ taken: await adoption.take(request.from, ids) });
@@ -234,8 +236,8 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
       method: 'POST',
       prefix: 'shadow',
       handle: async (request) => {
-        const [what = ''] = request.path;
-        const post = Object.hasOwn(POSTS, what) ? POSTS[what] : undefined;
+        const [operation = ''] = request.path;
+        const post = Object.hasOwn(POSTS, operation) ? POSTS[operation] : undefined;
         return post ? post(request) : { status: 404 };
       },
     },
@@ -260,10 +262,10 @@ function copiesIn({ headers }: PeerRequest): { id: string; start: number; end: n
   return copies.length <= COPIES_MAX && start <= COPIES_BYTES_MAX ? copies : null;
 }
 
-async function answered<T>(
+async function withJsonBody<T>(
   { body }: { body: Readable },
   schema: z.ZodType<T>,
-  response: (request: T) => Promise<PeerReply>,
+  handle: (request: T) => Promise<PeerReply>,
 ): Promise<PeerReply> {
   const bytes = await wholeBody(body, BODY_BYTES_MAX);
   if (bytes === null) return { status: 413 };
@@ -274,5 +276,5 @@ async function answered<T>(
     return { status: 400 };
   }
   const request = schema.safeParse(value);
-  return request.success ? response(request.data) : { status: 400 };
+  return request.success ? handle(request.data) : { status: 400 };
 }

@@ -19,7 +19,7 @@ import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/storage/spool/spool-id.t
 import { CopyFolder } from './copy-folder.ts';
 
 /** A copy up to this size is buffered and written at once. Larger ones are streamed. */
-const GATHER_BYTES_MAX = 512 * 1024;
+const BUFFERED_BYTES_MAX = 512 * 1024;
 const FREE_CHECK_MS = 500;
 const OWNER = /^[a-z0-9-]{1,80}$/;
 
@@ -173,9 +173,9 @@ export class CopyStore {
 }
 
 async function draftIn(folder: CopyFolder, body: CopyBody, sizeBytes: number): Promise<string> {
-  const isComing = body instanceof Readable;
-  if (isComing && sizeBytes > GATHER_BYTES_MAX) return folder.streamedDraftOf(exactly(body, sizeBytes));
-  const bytes = await (isComing ? wholeBody(body, sizeBytes) : body);
+  const isStream = body instanceof Readable;
+  if (isStream && sizeBytes > BUFFERED_BYTES_MAX) return folder.streamedDraftOf(exactly(body, sizeBytes));
+  const bytes = await (isStream ? wholeBody(body, sizeBytes) : body);
   if (bytes?.length !== sizeBytes)
     throw new CopyError('cut-off', `did not receive the declared ${sizeBytes} bytes`);
   return folder.draftOf(bytes);

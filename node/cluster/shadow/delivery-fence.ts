@@ -15,9 +15,9 @@ import type { ProgressClient } from './progress-client.ts';
 const POLL_MS = 500; // Poll interval for an open fence. It states its own expiry, which nothing can bring forward.
 const CLOSED_POLL_MS = 100;
 const STEP_MS_MAX = 1000; // Caps each step, so that time spent suspended does not count as waiting.
-const ASKED_AGAIN_MS = 1000;
-const GO_MS = 2000; // How long a `go` verdict is valid, since the message may then have been taken over. Less than the lease margin.
-const ASK_IDS_MAX = 5000;
+const REQUERY_MS = 1000;
+const GO_VALID_MS = 2000; // How long a `go` verdict is valid, since the message may then have been taken over. Less than the lease margin.
+const QUERY_IDS_MAX = 5000;
 
 export interface DeliveryFence {
   /**
@@ -35,13 +35,13 @@ export interface DeliveryFence {
 
 export interface DeliveryFencePorts {
   readonly path: string;
-  readonly news: Pick<ProgressClient, 'verdicts' | 'extension' | 'tellDoubtful'>;
+  readonly news: Pick<ProgressClient, 'verdicts' | 'extension' | 'reportDoubtful'>;
   readonly nowNs: () => bigint;
   readonly log: Log;
 }
 
 export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
-  const { path, news: notification, nowNs, log } = ports;
+  const { path, news: progress, nowNs, log } = ports;
   let knownBoot: string | null = null;
   const boot = (): string => {
     knownBoot ??= bootId();
@@ -50,11 +50,11 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
   let fence: WrittenFence | null = null;
   let extension: Extension | null = null;
   let extending = false;
-  let lookedMs = Number.NEGATIVE_INFINITY;
+  let checkedMs = Number.NEGATIVE_INFINITY;
   let failing = false;
-  const answers = new Map<string, { verdict: Verdict; atMs: number }>();
+  const cachedVerdicts = new Map<string, { verdict: Verdict; atMs: number }>();
   const wanted = new Set<string>();
-  let asking = false;
+  let querying = false;
   let closedMs = 0;
   let tickedMs = performance.now();
 
@@ -65,14 +65,14 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
 
   async function extend(): Promise<void> {
     extending = true;
-    extension = (await notification.extension()) ?? extension;
+    extension = (await progress.extension()) ?? extension;
     extending = false;
   }
 
   function check(): void {
     const nowMs = performance.now();
-    if (nowMs - lookedMs < (isInTime() ? POLL_MS : CLOSED_POLL_MS)) return;
-    lookedMs = nowMs;
+    if (nowMs - checkedMs < (isInTime() ? POLL_MS : CLOSED_POLL_MS)) return;
+    checkedMs = nowMs;
     try {
       fence = readFence(path, boot);
       failing = false;
@@ -84,23 +84,23 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     }
   }
 
-  function request(spoolId: string): Verdict {
-    const known = answers.get(spoolId);
+  function verdictFromPeer(spoolId: string): Verdict {
+    const known = cachedVerdicts.get(spoolId);
     if (known?.verdict === 'drop') return 'drop';
     const ageMs = performance.now() - (known?.atMs ?? Number.NEGATIVE_INFINITY);
-    if (known?.verdict === 'go' && ageMs < GO_MS) return 'go';
-    if (ageMs >= ASKED_AGAIN_MS) wanted.add(spoolId);
+    if (known?.verdict === 'go' && ageMs < GO_VALID_MS) return 'go';
+    if (ageMs >= REQUERY_MS) wanted.add(spoolId);
     return 'wait';
   }
 
-  async function ask(): Promise<void> {
-    asking = true;
-    const ids = [...wanted].slice(0, ASK_IDS_MAX);
+  async function fetchVerdicts(): Promise<void> {
+    querying = true;
+    const ids = [...wanted].slice(0, QUERY_IDS_MAX);
     for (const id of ids) wanted.delete(id);
-    const verdicts = await notification.verdicts(ids);
+    const verdicts = await progress.verdicts(ids);
     const atMs = performance.now();
-    for (const [n, id] of ids.entries()) answers.set(id, { verdict: verdicts?.[n] ?? 'wait', atMs });
-    asking = false;
+    for (const [n, id] of ids.entries()) cachedVerdicts.set(id, { verdict: verdicts?.[n] ?? 'wait', atMs });
+    querying = false;
   }
 
   check(); // Fetch the first extension before the first message.
@@ -109,13 +109,13 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
       check();
       if (failing) return 'wait';
       if (fence === null) return 'go';
-      if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return request(spoolId);
+      if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return verdictFromPeer(spoolId);
       if (isInTime()) return 'go';
-      const verdict = request(spoolId);
+      const verdict = verdictFromPeer(spoolId);
       return verdict === 'wait' && closedMs >= fence.graceMs ? 'doubtful' : verdict;
     },
-    forget: (spoolId) => void answers.delete(spoolId),
-    countDoubtful: () => notification.tellDoubtful(1),
+    forget: (spoolId) => void cachedVerdicts.delete(spoolId),
+    countDoubtful: () => progress.reportDoubtful(1),
     tick() {
       check();
       const nowMs = performance.now();
@@ -123,9 +123,9 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
       tickedMs = nowMs;
       const isOpen = !failing && isInTime();
       closedMs = isOpen ? 0 : closedMs + stepMs;
-      if (isOpen && (fence === null || fence.askUnless === '')) answers.clear();
-      if (wanted.size > 0 && !asking) void ask();
-      return isOpen || answers.size > 0;
+      if (isOpen && (fence === null || fence.askUnless === '')) cachedVerdicts.clear();
+      if (wanted.size > 0 && !querying) void fetchVerdicts();
+      return isOpen || cachedVerdicts.size > 0;
     },
   };
 }

@@ -15,7 +15,7 @@ export class DrainHolds {
   readonly #path: string;
   readonly #queueIds: Set<string>;
   /** Holds requested since this process started. A command can be lost in a crash, so it is repeated after a restart. */
-  readonly #asked = new Set<string>();
+  readonly #requested = new Set<string>();
 
   constructor(layout: Layout, path: string) {
     this.#layout = layout;
@@ -31,12 +31,12 @@ export class DrainHolds {
   }
 
   put(queueIds: readonly string[]): void {
-    const open = queueIds.filter((id) => !this.#asked.has(id));
+    const open = queueIds.filter((id) => !this.#requested.has(id));
     if (open.length === 0) return;
     for (const id of open) this.#queueIds.add(id);
     this.#save();
     for (const id of open) {
-      this.#asked.add(id);
+      this.#requested.add(id);
       this.#command('hold', id);
     }
   }
@@ -53,7 +53,7 @@ export class DrainHolds {
     const free = [...this.#queueIds].filter(isWanted);
     for (const id of free) {
       this.#queueIds.delete(id);
-      this.#asked.delete(id);
+      this.#requested.delete(id);
     }
     if (free.length > 0) this.#save();
   }

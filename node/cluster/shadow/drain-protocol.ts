@@ -4,7 +4,7 @@ import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Drain } from './drain.ts';
 
-const ANSWER_MS = 3000; // The gateway has to count files.
+const TIMEOUT_MS = 3000; // The gateway has to count files.
 
 /** Fetches a gateway's drain state. Returns null if it does not respond. */
 export async function requestDrain(
@@ -15,7 +15,7 @@ export async function requestDrain(
     const { status, body } = await client.request(node, {
       method: 'GET',
       path: '/drain',
-      timeoutMs: ANSWER_MS,
+      timeoutMs: TIMEOUT_MS,
     });
     if (status !== 200) return null;
     return drainStateSchema.parse(JSON.parse(body.toString('utf8')));

@@ -21,7 +21,7 @@ export class DrainTrigger {
   }
 
   /** Call periodically as well as on changes, because of the timeout. */
-  look({
+  update({
     self,
     members,
     quorum,

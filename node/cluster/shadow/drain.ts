@@ -35,24 +35,24 @@ const POLL_MS = 500;
 const SETTLE_MS = 1000; // `receive` rereads its policy several times within this period (spool-policy.ts).
 /** Time allowed for a first delivery attempt. A message that the next hop accepts immediately needs no handover. */
 const FIRST_ATTEMPT_MS = 5000;
-const HEIRS_MS = 30_000; // How long to wait for the takeover of a removed holder.
-const AT_ONCE = 500; // Messages per request. The holder moves each file and syncs several times.
+const SUCCESSORS_WAIT_MS = 30_000; // How long to wait for the takeover of a removed holder.
+const BATCH_SIZE = 500; // Messages per request. The holder moves each file and syncs several times.
 /** At this run level, a message that `protect` or `send` has started stays where it is and cannot be handed over. */
 const STOPPED = 'its run level is "stopped": set it to "draining", under System or by sealgate system level';
 
-const handingSchema = z.object({ v: z.literal(1), holder: z.string(), ids: z.array(z.string()) });
-type Handing = Omit<z.infer<typeof handingSchema>, 'v'>;
+const handoverSchema = z.object({ v: z.literal(1), holder: z.string(), ids: z.array(z.string()) });
+type Handover = Omit<z.infer<typeof handoverSchema>, 'v'>;
 
 export interface DrainPorts {
   readonly layout: Layout;
   readonly registry: MessageRegistry;
-  readonly news: Pick<HolderNotifier, 'progress' | 'flush'>;
+  readonly notifier: Pick<HolderNotifier, 'progress' | 'flush'>;
   /** Returns the messages that the holder has adopted, or null if it does not respond. */
-  readonly askTake: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
+  readonly requestTake: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   /** Returns the messages that other gateways own after the removal of `holder`, or null if not all of them know yet. */
-  readonly askHeirs: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
+  readonly querySuccessors: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   /** Drops messages that now belong to another gateway. */
-  readonly letGo: (ids: readonly string[]) => Promise<void>;
+  readonly relinquish: (ids: readonly string[]) => Promise<void>;
   /** Triggers a search for messages that finished without a notification. */
   readonly compareSoon: () => void;
   /** Counts messages that another gateway may deliver too. */
@@ -73,27 +73,27 @@ export interface DrainPorts {
 export class Drain {
   readonly #ports: DrainPorts;
   readonly #marker: string;
-  readonly #handingFile: string;
-  #handing: Handing | null;
+  readonly #handoverFile: string;
+  #handover: Handover | null;
   #draining: boolean;
   #sinceMs = performance.now();
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  #polledMs = Number.NEGATIVE_INFINITY;
   #holderRemovedMs: number | null = null;
   #handedOver = 0;
   #waitsFor = '';
   /** Messages that were idle at the last poll. */
-  #resting = new Set<string>();
+  #idle = new Set<string>();
   readonly #holds: DrainHolds;
   readonly #runLevel: ReturnType<typeof followRunLevel>;
 
   constructor(ports: DrainPorts) {
     this.#ports = ports;
     this.#marker = join(ports.layout.shadow, 'draining');
-    this.#handingFile = join(ports.layout.shadow, 'handing.json');
+    this.#handoverFile = join(ports.layout.shadow, 'handing.json');
     this.#draining = existsSync(this.#marker);
     this.#holds = new DrainHolds(ports.layout, join(ports.layout.shadow, 'on-hold.json'));
     this.#runLevel = followRunLevel(ports.layout, ports.log);
-    this.#handing = readHanding(this.#handingFile);
+    this.#handover = readHandover(this.#handoverFile);
   }
 
   get isDraining(): boolean {
@@ -101,8 +101,8 @@ export class Drain {
   }
 
   /** The message's handover has been requested but not yet confirmed. */
-  isHanding(id: string): boolean {
-    return this.#handing?.ids.includes(id) ?? false;
+  isHandingOver(id: string): boolean {
+    return this.#handover?.ids.includes(id) ?? false;
   }
 
   /** The queue entry is on hold for the handover only. */
@@ -117,7 +117,7 @@ export class Drain {
     this.#draining = true;
     this.#sinceMs = performance.now();
     this.#handedOver = 0;
-    this.#resting.clear();
+    this.#idle.clear();
     this.#ports.log.warn('draining: handing over messages and accepting no new mail');
     this.#ports.onChange();
   }
@@ -154,41 +154,42 @@ export class Drain {
 
   /** Call periodically. Rejects with file system errors. */
   async tick(): Promise<void> {
-    if (performance.now() - this.#lookedMs < POLL_MS) return;
-    if (this.#handing !== null) await this.#settle(this.#handing);
-    if (!this.#draining) this.#holds.release((queueId) => !this.isHanding(spoolIdIn(queueId) ?? ''));
-    else if (this.#handing === null) await this.#look();
-    this.#lookedMs = performance.now();
+    if (performance.now() - this.#polledMs < POLL_MS) return;
+    if (this.#handover !== null) await this.#settle(this.#handover);
+    if (!this.#draining) this.#holds.release((queueId) => !this.isHandingOver(spoolIdIn(queueId) ?? ''));
+    else if (this.#handover === null) await this.#poll();
+    this.#polledMs = performance.now();
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { layout, registry } = this.#ports;
     const places = await messageLocations(layout);
     if (!this.#ports.copiesOff()) this.#putOnHold();
     const isEmpty = places.line.size + places.queued.size + places.held.size === 0;
     if (isEmpty && registry.counts().mirrored > 0) this.#ports.compareSoon();
-    const before = this.#resting;
-    this.#resting = restingMails(layout, places);
-    const ready = [...this.#resting.intersection(before)];
+    const before = this.#idle;
+    this.#idle = idleMessages(layout, places);
+    const ready = [...this.#idle.intersection(before)];
     const byHolder = Object.groupBy(ready, (id) => registry.get(id)?.holder ?? '');
-    const { '': bare = [], ...copied } = byHolder;
-    this.#waitsFor = this.#reason(bare.length, places);
-    for (const [holder, ids = []] of Object.entries(copied)) await this.#hand(holder, ids.slice(0, AT_ONCE));
+    const { '': uncopied = [], ...copied } = byHolder;
+    this.#waitsFor = this.#reason(uncopied.length, places);
+    for (const [holder, ids = []] of Object.entries(copied))
+      await this.#handOver(holder, ids.slice(0, BATCH_SIZE));
   }
 
   #cannotMove(id: string): boolean {
     return !this.#ports.registry.get(id)?.holder && this.#ports.lacksOriginal(id);
   }
 
-  #reason(bare: number, { queued, held }: MessageLocations): string {
+  #reason(uncopied: number, { queued, held }: MessageLocations): string {
     const stuck = [...queued.union(held)].filter((id) => this.#cannotMove(id)).length;
     if (stuck > 0 && !this.#ports.copiesOff()) return cannotBeCopied(stuck);
-    if (bare === 0) return '';
+    if (uncopied === 0) return '';
     if (this.#ports.copiesOff())
-      return `${bare} mails have no copy, since spool.shadow is off: they leave by themselves`;
+      return `${uncopied} mails have no copy, since spool.shadow is off: they leave by themselves`;
     return this.#ports.canCopy()
-      ? `${bare} mails get a copy on another gateway first`
-      : `no other gateway takes ${bare} mails`;
+      ? `${uncopied} mails get a copy on another gateway first`
+      : `no other gateway takes ${uncopied} mails`;
   }
 
   /** Deferred entries are put on hold immediately, since their retry may be hours away. New ones get time for a first attempt. */
@@ -201,8 +202,8 @@ export class Drain {
     this.#holds.release(stays);
   }
 
-  async #hand(holder: string, ids: readonly string[]): Promise<void> {
-    const { layout, registry, news: notification } = this.#ports;
+  async #handOver(holder: string, ids: readonly string[]): Promise<void> {
+    const { layout, registry, notifier } = this.#ports;
     const waiting = waitingMessages(layout);
     const quarantined = quarantinedParts(layout);
     const onHold = addressesOnHold(layout, (queueId) => this.isHolding(queueId));
@@ -213,13 +214,13 @@ export class Drain {
       const progress = registry.progressOf(id);
       if (progress === null) continue;
       registry.progressSent(progress);
-      notification.progress(holder, progress);
+      notifier.progress(holder, progress);
     }
-    if (!(await notification.flush(holder))) return this.#waitFor(holder);
-    const handing = { holder, ids: [...ids] };
-    writeHanding(this.#handingFile, handing);
-    this.#handing = handing;
-    await this.#settle(handing);
+    if (!(await notifier.flush(holder))) return this.#waitFor(holder);
+    const handover = { holder, ids: [...ids] };
+    writeHandover(this.#handoverFile, handover);
+    this.#handover = handover;
+    await this.#settle(handover);
   }
 
   #waitFor(holder: string): void {
@@ -227,20 +228,20 @@ export class Drain {
   }
 
   /** The removed holder may have taken the messages and passed them on. Returns null to retry. */
-  async #takenFromRemoved({ holder, ids }: Handing): Promise<readonly string[] | null> {
+  async #takenFromRemoved({ holder, ids }: Handover): Promise<readonly string[] | null> {
     this.#holderRemovedMs ??= performance.now();
-    const taken = await this.#ports.askHeirs(holder, ids);
-    if (taken === null && performance.now() - this.#holderRemovedMs < HEIRS_MS) return null;
+    const taken = await this.#ports.querySuccessors(holder, ids);
+    if (taken === null && performance.now() - this.#holderRemovedMs < SUCCESSORS_WAIT_MS) return null;
     this.#holderRemovedMs = null;
     return taken ?? [];
   }
 
-  async #settle(handing: Handing): Promise<void> {
-    const { registry, askTake, isMember, letGo, onDoubtful, log } = this.#ports;
-    const { holder, ids } = handing;
-    const response = await askTake(holder, ids);
+  async #settle(handover: Handover): Promise<void> {
+    const { registry, requestTake, isMember, relinquish, onDoubtful, log } = this.#ports;
+    const { holder, ids } = handover;
+    const response = await requestTake(holder, ids);
     if (response === null && isMember(holder)) return this.#waitFor(holder);
-    const taken = response ?? (await this.#takenFromRemoved(handing));
+    const taken = response ?? (await this.#takenFromRemoved(handover));
     if (taken === null) return this.#waitFor(holder);
     if (response === null && taken.length < ids.length) {
       log.warn(
@@ -249,38 +250,38 @@ export class Drain {
       );
       onDoubtful(ids.length - taken.length);
     }
-    await letGo(taken);
+    await relinquish(taken);
     const isTaken = new Set(taken);
     this.#holds.forget((queueId) => isTaken.has(spoolIdIn(queueId) ?? ''));
     // The holder has no copy of these, so a new one must be made.
     for (const id of ids) if (!isTaken.has(id) && registry.get(id)) registry.note(id, null);
-    rmSync(this.#handingFile, { force: true });
-    this.#handing = null;
+    rmSync(this.#handoverFile, { force: true });
+    this.#handover = null;
     this.#handedOver += taken.length;
     log.info({ holder, mails: taken.length }, 'messages were handed over');
   }
 }
 
 /** Messages that are quarantined or on hold, with no part in the pipeline or possibly being delivered. */
-function restingMails(layout: Layout, { line, queued, held }: MessageLocations): Set<string> {
+function idleMessages(layout: Layout, { line, queued, held }: MessageLocations): Set<string> {
   const { deferred, fresh } = listQueue(layout);
-  const mailsOf = (queueIds: readonly string[]): Set<string> =>
+  const messagesOf = (queueIds: readonly string[]): Set<string> =>
     new Set(queueIds.flatMap((queueId) => spoolIdIn(queueId) ?? []));
   const deferredIds = (isHeld: boolean): string[] =>
     deferred.flatMap((one) => (Boolean(one.held) === isHeld ? [one.queueId] : []));
-  return mailsOf(deferredIds(true))
+  return messagesOf(deferredIds(true))
     .intersection(queued)
     .union(held)
     .difference(line)
-    .difference(mailsOf([...fresh, ...deferredIds(false)]));
+    .difference(messagesOf([...fresh, ...deferredIds(false)]));
 }
 
-function writeHanding(path: string, handing: Handing): void {
-  writeFileSync(`${path}.new`, JSON.stringify({ v: 1, ...handing }), { mode: FILE_MODE, flush: true });
+function writeHandover(path: string, handover: Handover): void {
+  writeFileSync(`${path}.new`, JSON.stringify({ v: 1, ...handover }), { mode: FILE_MODE, flush: true });
   renameSync(`${path}.new`, path);
 }
 
-export function readHanding(path: string): Handing | null {
+export function readHandover(path: string): Handover | null {
   if (!existsSync(path)) return null;
-  return handingSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+  return handoverSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
 }

@@ -56,7 +56,7 @@ export function fencePublisher(path: string, boot: string): FencePublisher {
   let current: WrittenFence | null = null;
   return {
     publish(fence) {
-      if (current !== null && onlyLastsLonger(fence, current) && existsSync(path)) {
+      if (current !== null && isOnlyExtension(fence, current) && existsSync(path)) {
         current = { ...fence, edition: current.edition };
         return;
       }
@@ -69,7 +69,7 @@ export function fencePublisher(path: string, boot: string): FencePublisher {
   };
 }
 
-const onlyLastsLonger = (next: FenceState, before: FenceState): boolean =>
+const isOnlyExtension = (next: FenceState, before: FenceState): boolean =>
   next.openUntilNs >= before.openUntilNs &&
   next.askUnless === before.askUnless &&
   next.graceMs === before.graceMs;

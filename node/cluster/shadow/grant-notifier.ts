@@ -36,11 +36,11 @@ export class GrantNotifier {
   }
 
   /** Returns true once the holder has acknowledged all its grants. `send` resolves to true on an acknowledgement. */
-  async tell(node: string, ask: (ids: readonly string[]) => Promise<boolean>): Promise<boolean> {
+  async notify(node: string, send: (ids: readonly string[]) => Promise<boolean>): Promise<boolean> {
     const ids = this.#pending.get(node);
     if (ids === undefined) return true;
-    if (!(await ask([...ids]))) return false;
-    if (this.#pending.get(node) !== ids) return this.tell(node, ask); // More grants were recorded meanwhile.
+    if (!(await send([...ids]))) return false;
+    if (this.#pending.get(node) !== ids) return this.notify(node, send); // More grants were recorded meanwhile.
     this.#pending.delete(node);
     this.#save();
     return true;

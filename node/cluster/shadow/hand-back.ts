@@ -7,7 +7,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readHanding } from './drain.ts';
+import { readHandover } from './drain.ts';
 import { localMessages } from './local-messages.ts';
 import { readOwnState, writeOwnState } from './own-state.ts';
 
@@ -21,10 +21,10 @@ export async function prepareHandBack(layout: Layout, formerNode: string): Promi
   if (!former.some(({ node }) => node === formerNode)) {
     const since = state?.returning?.since ?? state?.epoch ?? 0;
     // A handover is recorded under the owner's own epoch, a takeover under a later one.
-    const handing = readHanding(pathOf('handing.json'))?.ids ?? [];
+    const handoverIds = readHandover(pathOf('handing.json'))?.ids ?? [];
     const spools = [
       { node: formerNode, since, ids: [...live] },
-      { node: formerNode, since: Math.max(0, since - 1), ids: handing },
+      { node: formerNode, since: Math.max(0, since - 1), ids: handoverIds },
     ].filter(({ ids }) => ids.length > 0);
     writeOwnState(pathOf('own.json'), {
       v: 1,

@@ -8,7 +8,7 @@
 import { hash } from 'node:crypto';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
-export function holdersFor(view: ClusterView, isResting: (node: string) => boolean): string[] {
+export function holdersFor(view: ClusterView, isBackingOff: (node: string) => boolean): string[] {
   const { departure } = view;
   const leaving = departure?.givenUp === '' ? departure.node : null;
   const own = view.members.find((member) => member.node === view.self);
@@ -17,7 +17,7 @@ export function holdersFor(view: ClusterView, isResting: (node: string) => boole
     .map(({ node, site }) => ({
       node,
       rank: [
-        Number(isResting(node) || node === leaving),
+        Number(isBackingOff(node) || node === leaving),
         Number(site === (own?.site ?? '')),
         hash('sha256', `${view.self} ${node}`),
       ] as const,

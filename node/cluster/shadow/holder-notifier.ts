@@ -8,10 +8,10 @@
  */
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Progress } from './shadow-protocol.ts';
-import { claimedAnswerSchema, IDS_MAX } from './shadow-protocol.ts';
-import { ASK_MS, RETRY_MS } from './timing.ts';
+import { claimedResponseSchema, IDS_MAX } from './shadow-protocol.ts';
+import { QUERY_TIMEOUT_MS, RETRY_MS } from './timing.ts';
 
-const WAITING_MAX = 100_000; // Limit per unresponsive holder. Any more are left to the comparison.
+const PENDING_MAX = 100_000; // Limit per unresponsive holder. Any more are left to the comparison.
 
 export interface HolderNotifierPorts {
   readonly client: Pick<PeerClient, 'request'>;
@@ -19,16 +19,16 @@ export interface HolderNotifierPorts {
   readonly onDeposed: (epoch: number, owner: string) => void;
 }
 
-interface Waiting {
+interface PendingUpdates {
   readonly discards: Set<string>;
   readonly progress: Map<string, Progress>;
   sending: boolean;
-  planned: boolean;
+  scheduled: boolean;
   /** False after a failure, when it is retried only every RETRY_MS. */
-  answers: boolean;
+  isResponsive: boolean;
 }
 
-const IDLE = { sending: false, planned: false, answers: true };
+const IDLE = { sending: false, scheduled: false, isResponsive: true };
 
 export interface HolderNotifier {
   discard(node: string, spoolId: string): void;
@@ -36,7 +36,7 @@ export interface HolderNotifier {
   /** The holder has not yet acknowledged the discard, so a new copy there could be mistaken for the old one. */
   isDiscarding(node: string, spoolId: string): boolean;
   /** The holder has unacknowledged discards. */
-  owesAnswer(node: string): boolean;
+  hasPendingDiscards(node: string): boolean;
   /** Some holder has not yet acknowledged this message's discard. */
   hasPending(spoolId: string): boolean;
   /** Holders with unacknowledged discards, which may still have unwanted copies. */
@@ -47,12 +47,12 @@ export interface HolderNotifier {
 }
 
 export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
-  const holders = new Map<string, Waiting>();
+  const holders = new Map<string, PendingUpdates>();
   const timer = setInterval(() => {
     for (const node of holders.keys()) void flush(node);
   }, RETRY_MS);
 
-  function waitingOf(node: string): Waiting {
+  function pendingFor(node: string): PendingUpdates {
     const known = holders.get(node);
     if (known) return known;
     const created = { discards: new Set<string>(), progress: new Map<string, Progress>(), ...IDLE };
@@ -62,42 +62,42 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
 
   /** Flushes after this turn of the event loop, to batch its updates. */
   function flushSoon(node: string): void {
-    const waiting = waitingOf(node);
-    if (waiting.planned || waiting.sending || !waiting.answers) return;
-    waiting.planned = true;
+    const pending = pendingFor(node);
+    if (pending.scheduled || pending.sending || !pending.isResponsive) return;
+    pending.scheduled = true;
     setImmediate(() => {
-      waiting.planned = false;
+      pending.scheduled = false;
       void flush(node);
     });
   }
 
   async function flush(node: string): Promise<boolean> {
-    const waiting = waitingOf(node);
-    if (waiting.sending) return false;
-    waiting.sending = true;
-    waiting.answers = false;
+    const pending = pendingFor(node);
+    if (pending.sending) return false;
+    pending.sending = true;
+    pending.isResponsive = false;
     try {
-      while (waiting.progress.size > 0) if (!(await sendProgress(node, waiting))) return false;
-      while (waiting.discards.size > 0) if (!(await sendDiscards(node, waiting))) return false;
-      waiting.answers = true;
+      while (pending.progress.size > 0) if (!(await sendProgress(node, pending))) return false;
+      while (pending.discards.size > 0) if (!(await sendDiscards(node, pending))) return false;
+      pending.isResponsive = true;
       return true;
     } finally {
-      waiting.sending = false;
-      for (const id of waiting.discards) {
-        if (waiting.discards.size <= WAITING_MAX) break;
-        waiting.discards.delete(id);
+      pending.sending = false;
+      for (const id of pending.discards) {
+        if (pending.discards.size <= PENDING_MAX) break;
+        pending.discards.delete(id);
       }
     }
   }
 
-  async function sendDiscards(node: string, { discards }: Waiting): Promise<boolean> {
+  async function sendDiscards(node: string, { discards }: PendingUpdates): Promise<boolean> {
     const ids = [...discards].slice(0, IDS_MAX);
     if (!(await post(node, 'discard', { ids }))) return false;
     for (const id of ids) discards.delete(id);
     return true;
   }
 
-  async function sendProgress(node: string, { progress }: Waiting): Promise<boolean> {
+  async function sendProgress(node: string, { progress }: PendingUpdates): Promise<boolean> {
     const batch = [...progress.values()].slice(0, IDS_MAX);
     if (!(await post(node, 'progress', { progress: batch }))) return false;
     for (const one of batch) if (progress.get(one.spoolId) === one) progress.delete(one.spoolId);
@@ -105,18 +105,18 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
   }
 
   /** Returns true if the holder accepted the request or never will. */
-  async function post(node: string, what: 'discard' | 'progress', body: object): Promise<boolean> {
+  async function post(node: string, operation: 'discard' | 'progress', body: object): Promise<boolean> {
     const epoch = ports.epoch();
     if (epoch === null) return false;
     try {
       const response = await ports.client.request(node, {
         method: 'POST',
-        path: `/shadow/${what}`,
+        path: `/shadow/${operation}`,
         body: Buffer.from(JSON.stringify({ epoch, ...body })),
-        timeoutMs: ASK_MS,
+        timeoutMs: QUERY_TIMEOUT_MS,
       });
       if (response.status !== 409) return response.status === 204;
-      const state = claimedAnswerSchema.safeParse(JSON.parse(response.body.toString('utf8')));
+      const state = claimedResponseSchema.safeParse(JSON.parse(response.body.toString('utf8')));
       if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
       return true;
     } catch {
@@ -126,17 +126,17 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
 
   return {
     discard(node, spoolId) {
-      const waiting = waitingOf(node);
-      waiting.discards.add(spoolId);
-      waiting.progress.delete(spoolId);
+      const pending = pendingFor(node);
+      pending.discards.add(spoolId);
+      pending.progress.delete(spoolId);
       flushSoon(node);
     },
     progress(node, progress) {
-      waitingOf(node).progress.set(progress.spoolId, progress);
+      pendingFor(node).progress.set(progress.spoolId, progress);
       flushSoon(node);
     },
     isDiscarding: (node, spoolId) => holders.get(node)?.discards.has(spoolId) ?? false,
-    owesAnswer: (node) => (holders.get(node)?.discards.size ?? 0) > 0,
+    hasPendingDiscards: (node) => (holders.get(node)?.discards.size ?? 0) > 0,
     hasPending: (spoolId) => [...holders.values()].some(({ discards }) => discards.has(spoolId)),
     pendingHolders: () => [...holders].flatMap(([node, { discards }]) => (discards.size > 0 ? [node] : [])),
     flush,

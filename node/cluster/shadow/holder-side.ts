@@ -8,7 +8,7 @@ import { operatorActions } from './operator-actions.ts';
 import { OwnerNotes } from './owner-notes.ts';
 import { promisesIn } from './promises.ts';
 import type { SidePorts } from './shadow-ports.ts';
-import { grantAnswerSchema } from './shadow-protocol.ts';
+import { grantResponseSchema } from './shadow-protocol.ts';
 import { Takeover } from './takeover.ts';
 
 export interface HolderSide {
@@ -38,10 +38,16 @@ export function holderSide(ports: SidePorts, { admit, onAdopting, ...ofOwner }: 
     self,
     store,
     notesOf,
-    async askGrant(claimant, owner, epoch, ids, copyEpoch) {
+    async requestGrant(claimant, owner, epoch, ids, copyEpoch) {
       const chunks = await callInBatches(ids, async (chunk) => {
         const query = { of: owner, epoch, ids: chunk };
-        const response = await callGateway(client, claimant, `grant/${copyEpoch}`, query, grantAnswerSchema);
+        const response = await callGateway(
+          client,
+          claimant,
+          `grant/${copyEpoch}`,
+          query,
+          grantResponseSchema,
+        );
         return response && [response];
       });
       return (

@@ -35,7 +35,7 @@ export function keptOriginals({ spoolKept, spoolSpare }: Layout, log: Log): Kept
   const ended: string[] = [];
   let serial = 0;
   let timer: NodeJS.Timeout | null = null;
-  let passing = Promise.resolve();
+  let flushing = Promise.resolve();
 
   async function toSpares(paths: readonly string[]): Promise<void> {
     try {
@@ -46,12 +46,12 @@ export function keptOriginals({ spoolKept, spoolSpare }: Layout, log: Log): Kept
     }
   }
 
-  function passOn(): void {
+  function flush(): void {
     if (timer === null) return;
     clearTimeout(timer);
     timer = null;
     const paths = ended.splice(0);
-    passing = passing.then(() => toSpares(paths));
+    flushing = flushing.then(() => toSpares(paths));
   }
 
   return {
@@ -66,11 +66,11 @@ export function keptOriginals({ spoolKept, spoolSpare }: Layout, log: Log): Kept
         throw error;
       }
       ended.push(path);
-      timer ??= setTimeout(passOn, GATHER_MS);
+      timer ??= setTimeout(flush, GATHER_MS);
     },
     async stop() {
-      passOn();
-      await passing;
+      flush();
+      await flushing;
       spares.stop();
     },
   };

@@ -19,16 +19,16 @@ export interface LocalMessages {
 }
 
 /** The directories where messages arrive: from SMTP, the portal and webmail. */
-const entrancesOf = ({
+const incomingFolders = ({
   spoolIncoming,
-  portalBackendIncoming: deskIncoming,
+  portalBackendIncoming,
   webmailIncoming,
-}: Layout): readonly string[] => [spoolIncoming, deskIncoming, webmailIncoming];
+}: Layout): readonly string[] => [spoolIncoming, portalBackendIncoming, webmailIncoming];
 
 export async function localMessages(layout: Layout): Promise<LocalMessages> {
   const live = new Set<string>();
-  const way = [
-    ...entrancesOf(layout),
+  const folders = [
+    ...incomingFolders(layout),
     layout.spoolReady,
     layout.spoolHold,
     layout.queueIncoming,
@@ -37,7 +37,7 @@ export async function localMessages(layout: Layout): Promise<LocalMessages> {
     layout.queueReady,
     layout.spoolReady,
   ];
-  for (const folder of way) for (const id of await idsIn(folder)) live.add(id);
+  for (const folder of folders) for (const id of await idsIn(folder)) live.add(id);
   return { live, kept: new Set(await idsIn(layout.spoolKept)) };
 }
 
@@ -54,7 +54,7 @@ export async function messageLocations(layout: Layout): Promise<MessageLocations
   // Read in the order in which messages move, so that a moving one is seen twice and never missed. From `hold` it
   // returns to the pipeline.
   const held = await idsOf(layout.spoolHold);
-  const line = await idsOf(...entrancesOf(layout), layout.spoolReady);
+  const line = await idsOf(...incomingFolders(layout), layout.spoolReady);
   const queued = await idsOf(layout.queueIncoming, layout.queueReady);
   const heldSince = await idsOf(layout.spoolHold);
   return { line, queued, held: new Set([...held, ...heldSince]) };
@@ -75,7 +75,7 @@ async function idsIn(folder: string): Promise<string[]> {
 
 /** The file of a message that is being accepted. */
 export function arrivingFile(layout: Layout, spoolId: string): string | null {
-  const paths = entrancesOf(layout).map((folder) => join(folder, `${spoolId}.tmp`));
+  const paths = incomingFolders(layout).map((folder) => join(folder, `${spoolId}.tmp`));
   return paths.find((path) => existsSync(path)) ?? null;
 }
 

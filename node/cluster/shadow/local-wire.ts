@@ -14,7 +14,7 @@ export interface ShadowCalls {
   copy: { spoolId: string; sizeBytes: number; bytes: Uint8Array | null };
 }
 
-export interface CopyAnswer {
+export interface CopyReply {
   /** `deposed`: another gateway may now own the message, so this one must not reply 250. */
   readonly outcome: 'copied' | 'none' | 'deposed';
 }
@@ -65,7 +65,7 @@ export interface ProgressCalls {
 /** `drop`: another gateway has the message. `wait`: not known yet. */
 export type Verdict = 'go' | 'wait' | 'drop';
 
-export interface VerdictsAnswer {
+export interface VerdictsReply {
   /** In the order of the ids. */
   readonly verdicts: readonly Verdict[];
 }

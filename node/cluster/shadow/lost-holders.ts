@@ -3,7 +3,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { HOLDER_LOST_MS } from './timing.ts';
 
 export interface LostHolders {
-  look(view: ClusterView | null): void;
+  update(view: ClusterView | null): void;
 }
 
 export function lostHolders(
@@ -14,7 +14,7 @@ export function lostHolders(
   const goneSince = new Map<string, bigint>();
   const known = new Set<string>();
 
-  function lookAt(node: string, isMember: boolean): void {
+  function checkAbsent(node: string, isMember: boolean): void {
     const since = goneSince.get(node) ?? nowNs();
     goneSince.set(node, since);
     if (isMember && nowNs() - since < BigInt(HOLDER_LOST_MS) * 1_000_000n) return;
@@ -24,7 +24,7 @@ export function lostHolders(
   }
 
   return {
-    look(view) {
+    update(view) {
       // Without a quorum the leases are unknown, and a stale view is no reason to copy everything again.
       if (view === null || !view.quorum) return;
       const alive = new Set(view.members.filter((member) => member.alive).map(({ node }) => node));
@@ -35,7 +35,7 @@ export function lostHolders(
       }
       for (const node of [...known])
         if (!alive.has(node))
-          lookAt(
+          checkAbsent(
             node,
             view.members.some((member) => member.node === node),
           );

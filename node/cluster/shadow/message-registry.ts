@@ -42,7 +42,7 @@ export interface MessageEntry {
 }
 
 export class MessageRegistry {
-  readonly #mails = new Map<string, MessageEntry>();
+  readonly #messages = new Map<string, MessageEntry>();
   readonly #nowNs: () => bigint;
 
   constructor(nowNs: () => bigint) {
@@ -50,37 +50,37 @@ export class MessageRegistry {
   }
 
   get(id: string): MessageEntry | undefined {
-    return this.#mails.get(id);
+    return this.#messages.get(id);
   }
 
   get size(): number {
-    return this.#mails.size;
+    return this.#messages.size;
   }
 
   ids(): IterableIterator<string> {
-    return this.#mails.keys();
+    return this.#messages.keys();
   }
 
   entries(): IterableIterator<[string, MessageEntry]> {
-    return this.#mails.entries();
+    return this.#messages.entries();
   }
 
   counts(): { mirrored: number; unmirrored: number } {
     let copied = 0;
-    for (const { holder } of this.#mails.values()) if (holder !== null) copied += 1;
-    return { mirrored: copied, unmirrored: this.#mails.size - copied };
+    for (const { holder } of this.#messages.values()) if (holder !== null) copied += 1;
+    return { mirrored: copied, unmirrored: this.#messages.size - copied };
   }
 
   /** Registers a message, or updates the holder of its copy. */
   note(id: string, holder: string | null): void {
-    const known = this.#mails.get(id);
+    const known = this.#messages.get(id);
     if (known) {
       if (known.holder !== holder) known.sentCount = 0;
       known.holder = holder;
       known.sinceNs = this.#nowNs();
       return;
     }
-    this.#mails.set(id, {
+    this.#messages.set(id, {
       holder,
       sinceNs: this.#nowNs(),
       recipients: null,
@@ -96,14 +96,14 @@ export class MessageRegistry {
 
   /** A message that was found on disk. It may have parts that no notification will mention. */
   found(id: string): void {
-    if (this.#mails.has(id)) return;
+    if (this.#messages.has(id)) return;
     this.note(id, null);
-    this.#mails.get(id)!.held = true;
+    this.#messages.get(id)!.held = true;
   }
 
   /** Adds progress that does not come from this gateway's notifications. */
   learn(progress: Progress): void {
-    const message = this.#mails.get(progress.spoolId);
+    const message = this.#messages.get(progress.spoolId);
     if (!message) return;
     const known = mergedProgress(message.known, progress);
     if (textOf(known) !== textOf(message.known)) message.sentCount = 0;
@@ -125,12 +125,12 @@ export class MessageRegistry {
   }
 
   forget(id: string): void {
-    this.#mails.delete(id);
+    this.#messages.delete(id);
   }
 
   /** Applies a notification and returns its effect on the message. */
   apply(notification: ProgressNotification): 'nothing' | 'progress' | 'done' {
-    const message = this.#mails.get(notification.spoolId);
+    const message = this.#messages.get(notification.spoolId);
     if (!message) return 'nothing';
     switch (notification.type) {
       case 'decided':
@@ -161,11 +161,11 @@ export class MessageRegistry {
 
   /** The progress to send to the holder; null if the holder is up to date. */
   progressOf(id: string): Progress | null {
-    const message = this.#mails.get(id);
+    const message = this.#messages.get(id);
     if (!message) return null;
     const pending = [...message.reported.difference(message.left)];
     const recipients = (message.recipients ?? [])
-      .filter((recipient) => needsNothing(message, recipient, pending.length === 0))
+      .filter((recipient) => isRecipientDone(message, recipient, pending.length === 0))
       .map(({ recipient }) => recipient);
     const failed = new Set(pending.map((report) => FAILURE_REPORT.exec(report)?.[1]));
     const left = [...message.left].filter((queueId) => !failed.has(queueId));
@@ -175,7 +175,7 @@ export class MessageRegistry {
   }
 
   progressSent({ spoolId, recipients, left }: Progress): void {
-    const message = this.#mails.get(spoolId);
+    const message = this.#messages.get(spoolId);
     if (message) message.sentCount = Math.max(message.sentCount, recipients.length + left.length);
   }
 }
@@ -201,12 +201,12 @@ function isDone({ recipients, held, queued, left }: MessageEntry): boolean {
  * True if all of the recipient's entries were delivered, or deleted by a rule or an operator. A bounce counts only once
  * its report has left.
  */
-function needsNothing(
+function isRecipientDone(
   message: MessageEntry,
   { copies, open }: DecidedRecipient,
   isReported: boolean,
 ): boolean {
-  const isOver = ({ queueId, deliverTo }: DecidedRecipient['copies'][number]): boolean =>
+  const isFinished = ({ queueId, deliverTo }: DecidedRecipient['copies'][number]): boolean =>
     message.delivered.has(`${queueId} ${deliverTo}`) || (isReported && message.left.has(queueId));
-  return !open && copies.every(isOver);
+  return !open && copies.every(isFinished);
 }

@@ -22,7 +22,7 @@ const MS = 1_000_000n;
 const DROPPED_KEPT_MS = 3_600_000;
 const NO_PREFIX = '!'; // No spool id has this prefix, so every message needs a verdict.
 const STEP_MS_MAX = 1000;
-const ASK_FORMER_MS = 1000;
+const QUERY_FORMER_MS = 1000;
 const FOREVER_NS = (1n << 63n) - 1n;
 
 export interface OwnSpoolPorts extends PromiseRequestsPorts {
@@ -39,22 +39,22 @@ export interface OwnSpoolPorts extends PromiseRequestsPorts {
   readonly save: (state: OwnState) => void;
   readonly publishFence: (fence: FenceState) => void;
   /** Returns which of these the claimant has adopted or granted, and the claimants before it. Null if it does not respond. */
-  readonly askAdopted: (
+  readonly queryAdopted: (
     node: string,
     since: number,
     epoch: number,
     ids: readonly string[],
   ) => Promise<{ readonly ids: readonly string[]; readonly claimants: readonly string[] } | null>;
   /** Returns which of these messages of the removed gateway `of` were taken over. Null until every gateway can respond. */
-  readonly askTakenOver: (
+  readonly queryTakenOver: (
     of: string,
     since: number,
     ids: readonly string[],
   ) => Promise<readonly string[] | null>;
   /** All messages with any file on this gateway. */
-  readonly mailsOnDisk: () => Promise<string[]>;
+  readonly messagesOnDisk: () => Promise<string[]>;
   /** Removes the local files of messages that other gateways now own. */
-  readonly dropMails: (ids: readonly string[]) => Promise<void>;
+  readonly dropMessages: (ids: readonly string[]) => Promise<void>;
   /** Returns true once that gateway's spool is claimed by another (possibly this one), so that it can deliver nothing more. */
   readonly takeOver: (node: string) => Promise<boolean>;
   /** Keeps these messages here even if that gateway adopted them. It learns this when it returns. */
@@ -79,7 +79,7 @@ export class OwnSpool {
   readonly #dropped: Set<string>;
   readonly #promises: PromiseRequests;
   readonly #former: Set<string>;
-  #askFormerAtNs = 0n;
+  #queryFormerAtNs = 0n;
 
   constructor(ports: OwnSpoolPorts) {
     this.#ports = ports;
@@ -181,7 +181,7 @@ export class OwnSpool {
     // Count only the time in which this process could have received a response.
     this.#waitedMs = this.isReturning ? this.#waitedMs + Math.min(stepMs, STEP_MS_MAX) : 0;
     try {
-      await this.#askPromises();
+      await this.#requestPromises();
       if (this.isReturning && !this.#returning) await this.#return();
       if (this.isHandingBack) await this.#handBack();
     } catch (error) {
@@ -197,12 +197,12 @@ export class OwnSpool {
     const openUntilNs = [leaseNs, this.#promises.untilNs, 0n].reduce((a, b) => (a > b ? a : b));
     return {
       openUntilNs: this.#ports.copiesOff() ? FOREVER_NS : openUntilNs,
-      askUnless: this.#askUnless(),
+      askUnless: this.#exemptPrefix(),
       graceMs,
     };
   }
 
-  #askUnless(): string {
+  #exemptPrefix(): string {
     if (this.#state === null) return '';
     const { returning, epoch } = this.#state;
     if (returning !== null && !returning.renewed) return NO_PREFIX;
@@ -238,13 +238,13 @@ export class OwnSpool {
   }
 
   /** Requests promises only if the lease was not renewed in time, because a promise also keeps the holders from taking over. */
-  async #askPromises(): Promise<void> {
+  async #requestPromises(): Promise<void> {
     const { registryComplete, nowNs, leaseTtlMs } = this.#ports;
     const epoch = this.epoch();
-    const inTrouble = this.#leaseUntilNs - nowNs() < (BigInt(leaseTtlMs) * MS) / 2n;
-    if (!inTrouble) this.#promises.drop(); // The lease is healthy, so promises are no longer needed.
-    if (epoch === null || this.isReturning || !inTrouble || !registryComplete()) return;
-    await this.#promises.ask(epoch);
+    const isLeaseAtRisk = this.#leaseUntilNs - nowNs() < (BigInt(leaseTtlMs) * MS) / 2n;
+    if (!isLeaseAtRisk) this.#promises.drop(); // The lease is healthy, so promises are no longer needed.
+    if (epoch === null || this.isReturning || !isLeaseAtRisk || !registryComplete()) return;
+    await this.#promises.renew(epoch);
   }
 
   /** While we rely on promises, only holders that have promised may get copies. Checked before and after each copy. */
@@ -258,8 +258,8 @@ export class OwnSpool {
       if (!(await this.#renewed())) return;
       const adopted = await this.#adoptedByOthers();
       if (adopted === null) return;
-      await this.letGo([...adopted]);
-      const messages = await this.#ports.mailsOnDisk();
+      await this.relinquish([...adopted]);
+      const messages = await this.#ports.messagesOnDisk();
       if (!this.#state?.returning?.renewed) return; // Taken over again meanwhile.
       for (const id of messages) if (!this.#dropped.has(id)) this.#ports.registry.found(id);
       this.#ports.onReturned();
@@ -271,20 +271,20 @@ export class OwnSpool {
   }
 
   /** Gives up messages that another gateway has taken permanently: records them first, then removes their files. */
-  async letGo(ids: readonly string[]): Promise<void> {
+  async relinquish(ids: readonly string[]): Promise<void> {
     const atMs = this.#ports.nowMs();
     if (this.#state === null) return;
     const kept = this.#state.dropped.filter((one) => atMs - one.atMs < DROPPED_KEPT_MS);
     for (const id of ids) this.#dropped.add(id);
     this.#save({ ...this.#state, dropped: [...kept, ...ids.map((id) => ({ id, atMs }))] });
-    await this.#ports.dropMails(ids);
+    await this.#ports.dropMessages(ids);
     for (const id of ids) this.#ports.registry.forget(id);
   }
 
   /** Removes remnants of dropped messages, left if the pipeline was working on them or after a crash. */
   async dropAgain(ids: readonly string[]): Promise<void> {
     const dropped = ids.filter((id) => this.#dropped.has(id));
-    if (dropped.length > 0) await this.#ports.dropMails(dropped);
+    if (dropped.length > 0) await this.#ports.dropMessages(dropped);
   }
 
   /** Clears the dropped mark from messages that are about to become ours again. Durable when it returns. */
@@ -296,16 +296,16 @@ export class OwnSpool {
   }
 
   async #handBack(): Promise<void> {
-    const { askTakenOver, nowNs, log } = this.#ports;
-    if (this.#state === null || !this.#view?.quorum || nowNs() < this.#askFormerAtNs) return;
-    this.#askFormerAtNs = nowNs() + BigInt(ASK_FORMER_MS) * MS;
+    const { queryTakenOver, nowNs, log } = this.#ports;
+    if (this.#state === null || !this.#view?.quorum || nowNs() < this.#queryFormerAtNs) return;
+    this.#queryFormerAtNs = nowNs() + BigInt(QUERY_FORMER_MS) * MS;
     const taken = new Set<string>();
     for (const { node, since, ids } of this.#state.former ?? []) {
-      const response = await askTakenOver(node, since, ids);
+      const response = await queryTakenOver(node, since, ids);
       if (response === null) return;
       for (const id of response) taken.add(id);
     }
-    await this.letGo([...taken]);
+    await this.relinquish([...taken]);
     this.#save({ ...this.#state, former: [] });
     log.warn(
       { kept: this.#former.size - taken.size, dropped: taken.size },
@@ -330,15 +330,15 @@ export class OwnSpool {
   async #adoptedByOthers(): Promise<Set<string> | null> {
     const { epoch, returning } = this.#state ?? {};
     if (epoch === undefined || !returning) return null;
-    const old = (await this.#ports.mailsOnDisk()).filter((id) => !id.startsWith(this.#prefix(epoch)));
+    const old = (await this.#ports.messagesOnDisk()).filter((id) => !id.startsWith(this.#prefix(epoch)));
     const adopted = new Set<string>();
     const silent: string[] = [];
-    const request = new Set<string>();
-    for (const node of this.#claimants(returning.claimants, request)) {
-      const response = await this.#ports.askAdopted(node, returning.since, epoch, old);
+    const queried = new Set<string>();
+    for (const node of this.#claimants(returning.claimants, queried)) {
+      const response = await this.#ports.queryAdopted(node, returning.since, epoch, old);
       if (response === null) silent.push(node);
       for (const id of response?.ids ?? []) adopted.add(id);
-      this.#alsoAsk(response?.claimants ?? []);
+      this.#addClaimants(response?.claimants ?? []);
     }
     if (silent.length === 0) return adopted;
     const gone = await Promise.all(silent.map((node) => this.#ports.takeOver(node)));
@@ -350,17 +350,17 @@ export class OwnSpool {
     return adopted;
   }
 
-  *#claimants(known: readonly string[], request: Set<string>): Generator<string> {
+  *#claimants(known: readonly string[], queried: Set<string>): Generator<string> {
     for (let open = known; ; ) {
-      const next = open.find((node) => !request.has(node));
+      const next = open.find((node) => !queried.has(node));
       if (next === undefined) return;
-      request.add(next);
+      queried.add(next);
       yield next;
       open = this.#state?.returning?.claimants ?? [];
     }
   }
 
-  #alsoAsk(claimants: readonly string[]): void {
+  #addClaimants(claimants: readonly string[]): void {
     const returning = this.#state?.returning;
     if (!this.#state || !returning || claimants.every((node) => returning.claimants.includes(node))) return;
     this.#becomeReturning(claimants, returning.renewed);

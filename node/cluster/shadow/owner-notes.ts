@@ -34,7 +34,7 @@ export class OwnerNotes {
   readonly #before = new Map<number, string>();
   #lines = 0;
   #noting: Promise<void> = Promise.resolve();
-  #tidying: Promise<void> = Promise.resolve();
+  #compacting: Promise<void> = Promise.resolve();
 
   constructor(folder: string) {
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
@@ -59,7 +59,7 @@ export class OwnerNotes {
   }
 
   async addProgress(progress: readonly Progress[]): Promise<void> {
-    await this.#tidying;
+    await this.#compacting;
     const merged = progress.map((one) =>
       mergedProgress(this.#progress.get(one.spoolId), trustedProgress(one)),
     );
@@ -73,8 +73,8 @@ export class OwnerNotes {
     for (const id of ids) this.#progress.delete(id);
     if (this.#lines - this.#progress.size <= STALE_LINES_MAX) return;
     this.#lines = this.#progress.size;
-    this.#tidying = this.#progressFile.rewrite([...this.#progress.values()]);
-    this.#tidying.catch(() => {}); // The error surfaces in the next `addProgress`.
+    this.#compacting = this.#progressFile.rewrite([...this.#progress.values()]);
+    this.#compacting.catch(() => {}); // The error surfaces in the next `addProgress`.
   }
 
   /** The gateway that adopted the message in an epoch after `since`, as far as this gateway decided it. */
@@ -130,7 +130,7 @@ export class OwnerNotes {
   }
 
   async close(): Promise<void> {
-    await this.#tidying.catch(() => {});
+    await this.#compacting.catch(() => {});
     await this.#progressFile.close();
     await this.#adoptedFile.close();
   }

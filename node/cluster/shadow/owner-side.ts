@@ -18,17 +18,17 @@ import { Reconcile } from './reconcile.ts';
 import { RestoredSpool } from './restored-spool.ts';
 import type { SidePorts } from './shadow-ports.ts';
 import {
-  adoptedAnswerSchema,
-  heldAnswerSchema,
-  notClaimedAnswerSchema,
-  takeAnswerSchema,
+  adoptedResponseSchema,
+  heldResponseSchema,
+  notClaimedResponseSchema,
+  takeResponseSchema,
 } from './shadow-protocol.ts';
 import { writeSpoolPolicy } from './spool-policy.ts';
 import { FENCE_MARGIN_MS } from './timing.ts';
 
 export interface OwnerSide {
   readonly registry: MessageRegistry;
-  readonly news: HolderNotifier;
+  readonly notifier: HolderNotifier;
   readonly kept: KeptOriginals;
   readonly copies: CopyMaker;
   readonly reconcile: Reconcile;
@@ -51,10 +51,10 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   const registry = new MessageRegistry(nowNs);
   const epoch = (): number | null => ownSpool.epoch();
   const onDeposed = (now: number, owner: string): void => ownSpool.onDeposed(now, owner);
-  const notification = holderNotifier({ client, epoch, onDeposed });
+  const notifier = holderNotifier({ client, epoch, onDeposed });
   const mayHold = (node: string): boolean => ownSpool.mayHold(node) && restored.isSettled(node);
   const isMember = (node: string): boolean => view()?.members.some((member) => member.node === node) ?? true;
-  const { discard, isDiscarding, owesAnswer } = notification;
+  const { discard, isDiscarding, hasPendingDiscards } = notifier;
   const copies = copyMaker({
     client,
     view,
@@ -63,7 +63,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     mayHold,
     discard,
     isDiscarding,
-    owesAnswer,
+    hasPendingDiscards,
     onDeposed,
   });
   const grants = new GrantNotifier(join(layout.shadow, 'grants.json'));
@@ -73,14 +73,14 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     // holder.
     if (now === null || ownSpool.isReturning || !restored.isSettled(node)) return null;
     const notify = async (ids: readonly string[]): Promise<boolean> =>
-      (await askAdopted(ports, node, 0, now, ids)) !== null;
-    if (!(await grants.tell(node, notify)) || epoch() !== now) return null;
-    const response = await callGateway(client, node, 'held', { epoch: now }, heldAnswerSchema, onDeposed);
+      (await queryAdopted(ports, node, 0, now, ids)) !== null;
+    if (!(await grants.notify(node, notify)) || epoch() !== now) return null;
+    const response = await callGateway(client, node, 'held', { epoch: now }, heldResponseSchema, onDeposed);
     return epoch() === now ? (response?.ids ?? null) : null;
   };
   const kept = keptOriginals(layout, log);
   const reconcile: Reconcile = new Reconcile({
-    ...{ layout, registry, copies, news: notification, kept, view, heldBy, nowNs, log },
+    ...{ layout, registry, copies, notifier, kept, view, heldBy, nowNs, log },
     ownSpool: () => ownSpool,
     drain: () => drain,
   });
@@ -102,7 +102,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   const fence = fencePublisher(layout.sendFence, ports.bootId);
   const ownSpool: OwnSpool = ownSpoolOf(ports, {
     fence,
-    news: notification,
+    notifier,
     registry,
     reconcile,
     mode,
@@ -115,12 +115,12 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   const drain: Drain = new Drain({
     layout,
     registry,
-    news: notification,
-    askTake: (holder, ids) => askTake(ports, holder, epoch(), ids, onDeposed),
-    askHeirs: (holder, ids) => askTakenOver(ports, holder, Number.MAX_SAFE_INTEGER, ids),
+    notifier,
+    requestTake: (holder, ids) => requestTake(ports, holder, epoch(), ids, onDeposed),
+    querySuccessors: (holder, ids) => queryTakenOver(ports, holder, Number.MAX_SAFE_INTEGER, ids),
     compareSoon: () => reconcile.compareSoon(),
-    async letGo(ids) {
-      await ownSpool.letGo(ids);
+    async relinquish(ids) {
+      await ownSpool.relinquish(ids);
       reconcile.handedOver(ids);
     },
     onDoubtful: ofHolder.onDoubtful,
@@ -136,24 +136,25 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     layout,
     view,
     log,
-    async askHeld(node) {
+    async queryHeld(node) {
       if (epoch() === null) return null;
       const response = await callGateway(
         client,
         node,
         'held/all',
         { epoch: epoch() },
-        heldAnswerSchema,
+        heldResponseSchema,
         onDeposed,
       );
       return response?.ids ?? null;
     },
-    askTake: (node, ids) => callInBatches(ids, (chunk) => askTake(ports, node, epoch(), chunk, onDeposed)),
+    requestTake: (node, ids) =>
+      callInBatches(ids, (chunk) => requestTake(ports, node, epoch(), chunk, onDeposed)),
     onSettled: () => reconcile.compareSoon(),
   });
   return {
     registry,
-    news: notification,
+    notifier,
     kept,
     copies,
     reconcile,
@@ -167,7 +168,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   };
 }
 
-async function askTake(
+async function requestTake(
   { client }: SidePorts,
   holder: string,
   epoch: number | null,
@@ -176,12 +177,12 @@ async function askTake(
 ): Promise<readonly string[] | null> {
   if (epoch === null) return null;
   return (
-    (await callGateway(client, holder, 'take', { epoch, ids }, takeAnswerSchema, onDeposed))?.taken ?? null
+    (await callGateway(client, holder, 'take', { epoch, ids }, takeResponseSchema, onDeposed))?.taken ?? null
   );
 }
 
 /** Returns null until every other gateway has responded. */
-async function askTakenOver(
+async function queryTakenOver(
   { client, view }: SidePorts,
   of: string,
   since: number,
@@ -190,7 +191,7 @@ async function askTakenOver(
   const { members = [], self } = view() ?? {};
   const others = members.filter(({ node, role }) => node !== self && role !== 'witness');
   if (others.some(({ alive }) => !alive)) return null;
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     others.map(({ node }) =>
       callInBatches(ids, async (chunk) => {
         const response = await callGateway(
@@ -198,44 +199,44 @@ async function askTakenOver(
           node,
           'taken-over',
           { of, since, ids: chunk },
-          takeAnswerSchema,
+          takeResponseSchema,
         );
         return response?.taken ?? null;
       }),
     ),
   );
-  return answers.includes(null) ? null : [...new Set(answers.flatMap((taken) => taken ?? []))];
+  return responses.includes(null) ? null : [...new Set(responses.flatMap((taken) => taken ?? []))];
 }
 
 /** Queries which of our messages were adopted while this gateway was offline. Returns null without a response. */
-async function askAdopted(
+async function queryAdopted(
   { client }: SidePorts,
   node: string,
   since: number,
   epoch: number,
   ids: readonly string[],
-): Promise<z.infer<typeof adoptedAnswerSchema> | null> {
-  const answers = await callInBatches(ids, async (chunk) => {
+): Promise<z.infer<typeof adoptedResponseSchema> | null> {
+  const responses = await callInBatches(ids, async (chunk) => {
     const response = await callGateway(
       client,
       node,
       'adopted',
       { since, epoch, ids: chunk },
-      adoptedAnswerSchema,
+      adoptedResponseSchema,
     );
     return response && [response];
   });
-  if (answers === null) return null;
+  if (responses === null) return null;
   return {
-    ids: answers.flatMap((response) => response.ids),
-    claimants: [...new Set(answers.flatMap((response) => response.claimants))],
-    granted: answers.flatMap((response) => response.granted),
+    ids: responses.flatMap((response) => response.ids),
+    claimants: [...new Set(responses.flatMap((response) => response.claimants))],
+    granted: responses.flatMap((response) => response.granted),
   };
 }
 
 function ownSpoolOf(
   side: SidePorts,
-  parts: Pick<OwnerSide, 'news' | 'registry' | 'reconcile' | 'fence' | 'mode' | 'publishPolicy'> &
+  deps: Pick<OwnerSide, 'notifier' | 'registry' | 'reconcile' | 'fence' | 'mode' | 'publishPolicy'> &
     OfHolder & {
       onDeposed: (epoch: number, owner: string) => void;
       grants: GrantNotifier;
@@ -247,10 +248,10 @@ function ownSpoolOf(
   const { leaseTtlMs } = settings.cluster;
   return new OwnSpool({
     cluster,
-    registry: parts.registry,
-    registryComplete: () => parts.reconcile.complete,
-    mayBeHeld: (id) => parts.reconcile.mayBeHeld(id),
-    pendingHolders: () => parts.news.pendingHolders().filter(parts.isMember), // A removed gateway cannot claim anything.
+    registry: deps.registry,
+    registryComplete: () => deps.reconcile.complete,
+    mayBeHeld: (id) => deps.reconcile.mayBeHeld(id),
+    pendingHolders: () => deps.notifier.pendingHolders().filter(deps.isMember), // A removed gateway cannot claim anything.
     nowNs,
     nowMs: Date.now,
     leaseTtlMs,
@@ -259,36 +260,36 @@ function ownSpoolOf(
     graceMs: settings.spool.selfFenceGraceMs,
     load: () => readOwnState(statePath),
     save: (state) => writeOwnState(statePath, state),
-    publishFence: parts.fence.publish,
-    askPromise: async (node, epoch, forMs) => {
+    publishFence: deps.fence.publish,
+    requestPromise: async (node, epoch, forMs) => {
       const query = { epoch, forMs };
       const response = await callGateway(
         client,
         node,
         'not-claimed',
         query,
-        notClaimedAnswerSchema,
-        parts.onDeposed,
+        notClaimedResponseSchema,
+        deps.onDeposed,
       );
       return response?.promised ?? null;
     },
-    async askAdopted(node, since, epoch, ids) {
-      const response = await askAdopted(side, node, since, epoch, ids);
-      if (response !== null) parts.grants.note(response.granted);
+    async queryAdopted(node, since, epoch, ids) {
+      const response = await queryAdopted(side, node, since, epoch, ids);
+      if (response !== null) deps.grants.note(response.granted);
       return response;
     },
-    askTakenOver: (of, since, ids) => askTakenOver(side, of, since, ids),
-    mailsOnDisk: async () => {
+    queryTakenOver: (of, since, ids) => queryTakenOver(side, of, since, ids),
+    messagesOnDisk: async () => {
       const { live, kept } = await localMessages(layout);
       return [...new Set([...live, ...kept])];
     },
-    dropMails: async (ids) => dropMessages(layout, new Set(ids), 'cluster', Date.now()),
-    takeOver: parts.takeOver,
-    keepFrom: parts.keepFrom,
-    onDoubtful: parts.onDoubtful,
-    onReturned: () => parts.reconcile.begin(),
-    copiesOff: () => parts.mode() === 'off',
-    onEpoch: parts.publishPolicy,
+    dropMessages: async (ids) => dropMessages(layout, new Set(ids), 'cluster', Date.now()),
+    takeOver: deps.takeOver,
+    keepFrom: deps.keepFrom,
+    onDoubtful: deps.onDoubtful,
+    onReturned: () => deps.reconcile.begin(),
+    copiesOff: () => deps.mode() === 'off',
+    onEpoch: deps.publishPolicy,
     log,
   });
 }

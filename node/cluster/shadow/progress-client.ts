@@ -14,15 +14,15 @@ import {
   type ProgressCalls,
   type ProgressNotification,
   type Verdict,
-  type VerdictsAnswer,
+  type VerdictsReply,
 } from './local-wire.ts';
 
 const GATHER_MS = 20; // Messages still unreported at a crash are delivered twice, but reporting each one singly would cost more than delivering it.
 const WAITING_MAX = 50_000; // Queue limit while `peer` does not respond.
 
 export interface ProgressClient {
-  tell(notification: ProgressNotification): void;
-  tellDoubtful(count: number): void;
+  notify(notification: ProgressNotification): void;
+  reportDoubtful(count: number): void;
   /** Returns null without a response. */
   verdicts(ids: readonly string[]): Promise<readonly Verdict[] | null>;
   /** Returns null without a response, or if there is no extension. */
@@ -51,26 +51,26 @@ export function progressClient(layout: Layout, isInCluster: () => boolean): Prog
     } catch {
       waiting = [];
     }
-    if (waiting.length > 0) plan(0);
+    if (waiting.length > 0) schedule(0);
   }
 
-  function plan(waitMs: number): void {
+  function schedule(waitMs: number): void {
     timer ??= setTimeout(() => void flush(), waitMs);
   }
 
   return {
-    tell(notification) {
+    notify(notification) {
       if (!isInCluster()) return;
       if (waiting.length < WAITING_MAX) waiting.push(notification);
-      plan(GATHER_MS);
+      schedule(GATHER_MS);
     },
-    tellDoubtful(count) {
+    reportDoubtful(count) {
       doubtful += count;
-      plan(GATHER_MS);
+      schedule(GATHER_MS);
     },
     async verdicts(ids) {
       try {
-        const { verdicts } = await ipc.call<VerdictsAnswer>('verdicts', { ids });
+        const { verdicts } = await ipc.call<VerdictsReply>('verdicts', { ids });
         return verdicts;
       } catch {
         return null;

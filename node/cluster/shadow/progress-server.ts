@@ -9,7 +9,7 @@ import type { CopyMaker } from './copy-maker.ts';
 import type { Drain } from './drain.ts';
 import type { FencePublisher } from './fence-file.ts';
 import { arrivingFile } from './local-messages.ts';
-import type { CopyAnswer, ProgressCalls, ShadowCalls, VerdictsAnswer } from './local-wire.ts';
+import type { CopyReply, ProgressCalls, ShadowCalls, VerdictsReply } from './local-wire.ts';
 import type { MessageRegistry } from './message-registry.ts';
 import type { OwnSpool } from './own-spool.ts';
 import type { Reconcile } from './reconcile.ts';
@@ -23,7 +23,7 @@ export interface ProgressServerPorts {
   readonly ownSpool: OwnSpool;
   readonly fence: Pick<FencePublisher, 'extension'>;
   readonly reconcile: Reconcile;
-  readonly drain: Pick<Drain, 'isHanding'>;
+  readonly drain: Pick<Drain, 'isHandingOver'>;
   /** Whether the 250 reply waits for a copy. */
   readonly isRequired: () => boolean;
   /** Whether the gateway accepts mail; null until the state of the cluster is known. */
@@ -41,33 +41,33 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Progres
   const { layout, registry, copies, ownSpool, reconcile, log } = ports;
   const changed = new Set<string>();
 
-  async function copy({ spoolId, sizeBytes, bytes }: ShadowCalls['copy']): Promise<CopyAnswer> {
+  async function copy({ spoolId, sizeBytes, bytes }: ShadowCalls['copy']): Promise<CopyReply> {
     if (!isSpoolId(spoolId)) return { outcome: 'none' };
     const body = (): Uint8Array | ReadStream =>
       bytes ?? createReadStream(incomingOf(layout, spoolId), { highWaterMark: READ_BYTES });
     const isRequired = ports.isRequired();
-    const end = await copies
+    const result = await copies
       .copy(spoolId, sizeBytes, body, isRequired ? 'require' : 'prefer')
       .catch((error: Error) => {
         log.warn({ spoolId, error: error.message }, 'message could not be copied');
         return { holder: null };
       });
-    if (end === 'deposed' || ports.isSuperseded()) return { outcome: 'deposed' };
-    if (end.holder !== null || !ports.isRequired()) registry.note(spoolId, end.holder);
-    return { outcome: end.holder === null ? 'none' : 'copied' };
+    if (result === 'deposed' || ports.isSuperseded()) return { outcome: 'deposed' };
+    if (result.holder !== null || !ports.isRequired()) registry.note(spoolId, result.holder);
+    return { outcome: result.holder === null ? 'none' : 'copied' };
   }
 
-  function take({ news: notifications }: ProgressCalls['news']): void {
+  function applyNotifications({ news: notifications }: ProgressCalls['news']): void {
     for (const one of notifications) {
-      const end = registry.apply(one);
-      if (end === 'done') {
+      const result = registry.apply(one);
+      if (result === 'done') {
         changed.delete(one.spoolId);
         reconcile.done(one.spoolId);
-      } else if (end === 'progress') changed.add(one.spoolId);
+      } else if (result === 'progress') changed.add(one.spoolId);
       if (one.type === 'gone' && registry.get(one.spoolId)?.held) reconcile.compareSoon();
     }
     // Send progress once per batch, since most messages finish before the holder needs it.
-    for (const id of changed) reconcile.tellProgress(id);
+    for (const id of changed) reconcile.sendProgress(id);
     changed.clear();
   }
 
@@ -80,11 +80,11 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Progres
     }),
     await ipcServer(layout.progressSocket, {
       calls: {
-        news: take,
+        news: applyNotifications,
         extension: ports.fence.extension,
         doubtful: ({ count }: ProgressCalls['doubtful']) => ports.onDoubtful(count),
-        verdicts: ({ ids }: ProgressCalls['verdicts']): VerdictsAnswer => ({
-          verdicts: ids.map((id) => (ports.drain.isHanding(id) ? 'wait' : ownSpool.verdict(id))),
+        verdicts: ({ ids }: ProgressCalls['verdicts']): VerdictsReply => ({
+          verdicts: ids.map((id) => (ports.drain.isHandingOver(id) ? 'wait' : ownSpool.verdict(id))),
         }),
       },
       onFault,

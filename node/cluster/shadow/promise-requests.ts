@@ -14,14 +14,14 @@ export interface PromiseRequestsPorts {
   readonly nowNs: () => bigint;
   readonly marginMs: number;
   /** Returns null without a response. */
-  readonly askPromise: (node: string, epoch: number, forMs: number) => Promise<boolean | null>;
+  readonly requestPromise: (node: string, epoch: number, forMs: number) => Promise<boolean | null>;
 }
 
 export class PromiseRequests {
   readonly #ports: PromiseRequestsPorts;
   #untilNs = 0n;
   #promisers: ReadonlySet<string> = new Set();
-  #askedNs: bigint | null = null;
+  #requestedNs: bigint | null = null;
 
   constructor(ports: PromiseRequestsPorts) {
     this.#ports = ports;
@@ -37,18 +37,18 @@ export class PromiseRequests {
   }
 
   /** Runs at most once every PROMISE_EVERY_MS. */
-  async ask(epoch: number): Promise<void> {
-    const { registry, nowNs, marginMs, pendingHolders, askPromise } = this.#ports;
+  async renew(epoch: number): Promise<void> {
+    const { registry, nowNs, marginMs, pendingHolders, requestPromise } = this.#ports;
     const nowAtNs = nowNs();
-    if (this.#askedNs !== null && nowAtNs - this.#askedNs < BigInt(PROMISE_EVERY_MS) * MS) return;
-    this.#askedNs = nowAtNs;
+    if (this.#requestedNs !== null && nowAtNs - this.#requestedNs < BigInt(PROMISE_EVERY_MS) * MS) return;
+    this.#requestedNs = nowAtNs;
     const holders = new Set(pendingHolders());
     for (const [, { holder }] of registry.entries()) if (holder !== null) holders.add(holder);
-    const answers = await Promise.all([...holders].map((node) => askPromise(node, epoch, PROMISE_MS)));
+    const responses = await Promise.all([...holders].map((node) => requestPromise(node, epoch, PROMISE_MS)));
     // A message copied meanwhile may be with a holder that was not asked. Once the promises apply, `mayHold` prevents
     // that.
     for (const [, { holder }] of registry.entries()) if (holder !== null && !holders.has(holder)) return;
-    if (holders.size === 0 || answers.some((promised) => promised !== true)) return;
+    if (holders.size === 0 || responses.some((promised) => promised !== true)) return;
     const untilNs = nowAtNs + BigInt(PROMISE_MS - marginMs) * MS;
     if (untilNs <= this.#untilNs) return;
     this.#untilNs = untilNs;

@@ -24,8 +24,8 @@ import type { OwnSpool } from './own-spool.ts';
 import { RECONCILE_AGAIN_MS, RECONCILE_MS, RECONCILE_MS_MIN } from './timing.ts';
 import { addressesOnHold, quarantinedParts, waitingMessages } from './waiting-messages.ts';
 
-const COPIES_AT_ONCE = 4; // In addition to the copies of incoming messages.
-const PAUSE_NS_PER_MAIL = 200_000n; // Pause between comparisons, per message: about twenty times the cost of reading its state.
+const COPY_CONCURRENCY = 4; // In addition to the copies of incoming messages.
+const PAUSE_NS_PER_MESSAGE = 200_000n; // Pause between comparisons, per message: about twenty times the cost of reading its state.
 const UNCOPIED_MS = 2000; // A message that has just moved gets its copy within this time.
 const MS = 1_000_000n;
 
@@ -33,10 +33,10 @@ export interface ReconcilePorts {
   readonly layout: Layout;
   readonly registry: MessageRegistry;
   readonly copies: CopyMaker;
-  readonly news: HolderNotifier;
+  readonly notifier: HolderNotifier;
   readonly kept: Pick<KeptOriginals, 'end'>;
   readonly ownSpool: () => Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain'>;
-  readonly drain: () => Pick<Drain, 'isHanding' | 'isHolding'>;
+  readonly drain: () => Pick<Drain, 'isHandingOver' | 'isHolding'>;
   readonly view: () => ClusterView | null;
   /** The ids that a node holds under our epoch; null if it does not respond. */
   readonly heldBy: (node: string) => Promise<string[] | null>;
@@ -47,8 +47,8 @@ export interface ReconcilePorts {
 export class Reconcile {
   readonly #ports: ReconcilePorts;
   /** Copies of messages that are not here, by `<node> <id>`, and when each was first seen. */
-  #strangers = new Map<string, bigint>();
-  #isSecondLook = false;
+  #orphans = new Map<string, bigint>();
+  #isSecondPass = false;
   /** Quarantined files that can stand in for a missing original. */
   #standIns = new Map<string, string>();
   /** Messages that cannot be copied for lack of an original; checked again at the next comparison. */
@@ -57,7 +57,7 @@ export class Reconcile {
   #isWanted = false;
   #earliestNs = 0n;
   /** Messages whose holder was lost, with that holder. It gets a discard once there is a new holder or the message is done. */
-  readonly #away = new Map<string, string>();
+  readonly #lostHolders = new Map<string, string>();
   #complete = false;
   #dueNs = 0n;
   #comparing = false;
@@ -74,7 +74,7 @@ export class Reconcile {
 
   /** Forgets what the others hold, and makes the next comparison due. */
   begin(): void {
-    this.#away.clear();
+    this.#lostHolders.clear();
     this.#complete = false;
     this.#dueNs = 0n;
   }
@@ -102,8 +102,8 @@ export class Reconcile {
     } catch (error) {
       log.error({ error: (error as Error).message }, 'copies not compared');
     } finally {
-      this.#isSecondLook = this.#strangers.size > 0 && !this.#isSecondLook;
-      const waitMs = this.#complete && !this.#isSecondLook ? RECONCILE_MS : RECONCILE_AGAIN_MS;
+      this.#isSecondPass = this.#orphans.size > 0 && !this.#isSecondPass;
+      const waitMs = this.#complete && !this.#isSecondPass ? RECONCILE_MS : RECONCILE_AGAIN_MS;
       this.#dueNs = nowNs() + BigInt(waitMs) * MS;
       this.#comparing = false;
     }
@@ -115,24 +115,24 @@ export class Reconcile {
     const beganNs = this.#ports.nowNs();
     this.#dueNs = beganNs;
     await this.#readDisk(beganNs);
-    const pauseNs = BigInt(RECONCILE_MS_MIN) * MS + BigInt(registry.size) * PAUSE_NS_PER_MAIL;
+    const pauseNs = BigInt(RECONCILE_MS_MIN) * MS + BigInt(registry.size) * PAUSE_NS_PER_MESSAGE;
     this.#earliestNs = this.#ports.nowNs() + pauseNs;
-    const strangers = new Map<string, bigint>();
-    let answered = view() !== null;
+    const orphans = new Map<string, bigint>();
+    let allResponded = view() !== null;
     for (const { node, alive, role } of view()?.members ?? []) {
       if (node === view()?.self || role === 'witness') continue;
-      const askedNs = this.#ports.nowNs();
-      const isVoid = (id: string): boolean => this.#ports.news.isDiscarding(node, id);
+      const queriedNs = this.#ports.nowNs();
+      const isVoid = (id: string): boolean => this.#ports.notifier.isDiscarding(node, id);
       const wereVoid = new Set([...registry.ids()].filter(isVoid));
       const held = alive ? await this.#ports.heldBy(node) : null;
-      if (held === null) answered = false;
+      if (held === null) allResponded = false;
       else {
         const copies = held.filter((id) => !wereVoid.has(id) && !isVoid(id));
-        this.#compareWith(node, new Set(copies), askedNs, strangers);
+        this.#compareWith(node, new Set(copies), queriedNs, orphans);
       }
     }
-    this.#strangers = strangers;
-    if (answered && this.#dueNs !== 0n) this.#complete = true;
+    this.#orphans = orphans;
+    if (allResponded && this.#dueNs !== 0n) this.#complete = true;
   }
 
   async #readDisk(beganNs: bigint): Promise<void> {
@@ -162,18 +162,18 @@ export class Reconcile {
       else if (!second.kept.has(id) && originalOf(layout, id) === null) this.#withoutOriginal.add(id);
       if (addresses) registry.waitsFor(id, [...addresses]);
       if (onHold.has(id)) registry.onHoldFor(id, onHold.get(id)!, quarantined.get(id));
-      this.tellProgress(id);
+      this.sendProgress(id);
     }
   }
 
   /** Brings the holder of the message up to date. */
-  tellProgress(id: string): void {
-    const { registry, news: notification } = this.#ports;
+  sendProgress(id: string): void {
+    const { registry, notifier } = this.#ports;
     const holder = registry.get(id)?.holder;
     const progress = holder ? registry.progressOf(id) : null;
     if (!holder || !progress) return;
     registry.progressSent(progress);
-    notification.progress(holder, progress);
+    notifier.progress(holder, progress);
   }
 
   /** The messages that no running gateway has a copy of. */
@@ -182,7 +182,7 @@ export class Reconcile {
     const alive = new Set(view()?.members.flatMap((member) => (member.alive ? [member.node] : [])));
     const beforeNs = nowNs() - BigInt(UNCOPIED_MS) * MS;
     return [...registry.entries()].flatMap(([id, { holder, sinceNs }]) =>
-      (holder === null ? sinceNs < beforeNs || this.#away.has(id) : !alive.has(holder)) ? [id] : [],
+      (holder === null ? sinceNs < beforeNs || this.#lostHolders.has(id) : !alive.has(holder)) ? [id] : [],
     );
   }
 
@@ -198,55 +198,55 @@ export class Reconcile {
   #compareWith(
     node: string,
     held: ReadonlySet<string>,
-    askedNs: bigint,
-    strangers: Map<string, bigint>,
+    queriedNs: bigint,
+    orphans: Map<string, bigint>,
   ): void {
-    const { registry, news: notification } = this.#ports;
+    const { registry, notifier } = this.#ports;
     for (const id of held) {
       const message = registry.get(id);
       if (!message) {
         // The message may be in the process of being accepted.
-        const sinceNs = this.#strangers.get(`${node} ${id}`) ?? askedNs;
-        if (askedNs - sinceNs >= BigInt(RECONCILE_AGAIN_MS) * MS) notification.discard(node, id);
-        else strangers.set(`${node} ${id}`, sinceNs);
+        const sinceNs = this.#orphans.get(`${node} ${id}`) ?? queriedNs;
+        if (queriedNs - sinceNs >= BigInt(RECONCILE_AGAIN_MS) * MS) notifier.discard(node, id);
+        else orphans.set(`${node} ${id}`, sinceNs);
       } else if (message.holder === null) this.#copied(id, node);
-      else if (message.holder !== node) notification.discard(node, id);
+      else if (message.holder !== node) notifier.discard(node, id);
     }
     for (const [id, message] of registry.entries()) {
-      if (message.holder === node && message.sinceNs < askedNs && !held.has(id)) registry.note(id, null);
+      if (message.holder === node && message.sinceNs < queriedNs && !held.has(id)) registry.note(id, null);
     }
   }
 
   /** Cleans up after a finished message. */
   done(id: string): void {
-    const { registry, news: notification, kept } = this.#ports;
+    const { registry, notifier, kept } = this.#ports;
     const holder = registry.get(id)?.holder;
-    if (holder) notification.discard(holder, id);
-    this.#discardAway(id, null);
+    if (holder) notifier.discard(holder, id);
+    this.#discardAtLostHolder(id, null);
     registry.forget(id);
     kept.end(id, this.#copying);
   }
 
   #copied(id: string, holder: string): void {
     this.#ports.registry.note(id, holder);
-    this.#discardAway(id, holder);
-    this.tellProgress(id);
+    this.#discardAtLostHolder(id, holder);
+    this.sendProgress(id);
   }
 
   /** Another gateway now owns these, so a lost holder must not deliver them too. */
   handedOver(ids: readonly string[]): void {
-    for (const id of ids) this.#discardAway(id, null);
+    for (const id of ids) this.#discardAtLostHolder(id, null);
   }
 
-  #discardAway(id: string, holder: string | null): void {
-    const node = this.#away.get(id);
-    this.#away.delete(id);
-    if (node !== undefined && node !== holder) this.#ports.news.discard(node, id);
+  #discardAtLostHolder(id: string, holder: string | null): void {
+    const node = this.#lostHolders.get(id);
+    this.#lostHolders.delete(id);
+    if (node !== undefined && node !== holder) this.#ports.notifier.discard(node, id);
   }
 
   /** True if its holder was lost or has not acknowledged the discard. */
   mayBeHeld(id: string): boolean {
-    return this.#away.has(id) || this.#ports.news.hasPending(id);
+    return this.#lostHolders.has(id) || this.#ports.notifier.hasPending(id);
   }
 
   /** Treats a lost holder as holding nothing. When it returns, its copies are unwanted. */
@@ -255,7 +255,7 @@ export class Reconcile {
     for (const [id, { holder }] of this.#ports.registry.entries()) {
       if (holder !== node) continue;
       this.#ports.registry.note(id, null);
-      this.#away.set(id, node);
+      this.#lostHolders.set(id, node);
       lost += 1;
     }
     if (lost > 0) this.#ports.log.warn({ node, mails: lost }, 'holder of copies is gone, copying again');
@@ -266,9 +266,9 @@ export class Reconcile {
     if (this.#copying || !this.#ports.copies.canCopy()) return;
     this.#copying = true;
     try {
-      const bare = [...this.#ports.registry.entries()].filter(([, { holder }]) => holder === null);
-      const ids = bare.map(([id]) => id);
-      const workers = Array.from({ length: COPIES_AT_ONCE }, async () => {
+      const uncopied = [...this.#ports.registry.entries()].filter(([, { holder }]) => holder === null);
+      const ids = uncopied.map(([id]) => id);
+      const workers = Array.from({ length: COPY_CONCURRENCY }, async () => {
         for (let id = ids.shift(); id !== undefined && this.#ports.copies.canCopy(); id = ids.shift()) {
           await this.#copy(id);
         }
@@ -283,7 +283,7 @@ export class Reconcile {
 
   async #copy(id: string): Promise<void> {
     const { layout, ownSpool, drain } = this.#ports;
-    if (this.#withoutOriginal.has(id) || ownSpool().isInDoubt(id) || drain().isHanding(id)) return;
+    if (this.#withoutOriginal.has(id) || ownSpool().isInDoubt(id) || drain().isHandingOver(id)) return;
     const path = originalOf(layout, id) ?? this.#standIns.get(id);
     if (path === undefined) {
       if (this.#ports.registry.get(id)?.held && arrivingFile(layout, id) === null)
@@ -295,16 +295,16 @@ export class Reconcile {
     // Open it immediately, because the pipeline renames the file when it has finished.
     const body = (): ReturnType<typeof createReadStream> =>
       createReadStream(path, { fd: openSync(path, 'r'), highWaterMark: 256 * 1024 });
-    const end = await this.#ports.copies
+    const result = await this.#ports.copies
       .copy(id, size, body, 'repair')
       .catch((error: NodeJS.ErrnoException) => {
         if (error.code === 'ENOENT') return { holder: null };
         throw error;
       });
     // After a takeover, the return procedure settles who owns the message.
-    if (end === 'deposed' || end.holder === null) return;
+    if (result === 'deposed' || result.holder === null) return;
     const message = this.#ports.registry.get(id);
-    if (message) this.#copied(id, end.holder);
-    else this.#ports.news.discard(end.holder, id); // It finished meanwhile.
+    if (message) this.#copied(id, result.holder);
+    else this.#ports.notifier.discard(result.holder, id); // It finished meanwhile.
   }
 }

@@ -40,8 +40,8 @@ export interface RestoredSpoolPorts {
   readonly layout: Layout;
   readonly view: () => ClusterView | null;
   /** The copies that it holds for this gateway, of any epoch. */
-  readonly askHeld: (node: string) => Promise<readonly string[] | null>;
-  readonly askTake: (node: string, ids: readonly string[]) => Promise<readonly string[] | null>;
+  readonly queryHeld: (node: string) => Promise<readonly string[] | null>;
+  readonly requestTake: (node: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   readonly onSettled: () => void;
   readonly log: Log;
 }
@@ -82,13 +82,13 @@ export class RestoredSpool {
   }
 
   async #settle(node: string): Promise<void> {
-    const { layout, askHeld, askTake, onSettled, log } = this.#ports;
-    const held = await askHeld(node);
+    const { layout, queryHeld, requestTake, onSettled, log } = this.#ports;
+    const held = await queryHeld(node);
     if (held === null || this.#state === null) return;
     const inBackup = new Set(this.#state.ids);
     const missing = held.filter((id) => !inBackup.has(id));
     if (missing.length > 0) {
-      const taken = await askTake(node, missing);
+      const taken = await requestTake(node, missing);
       if (taken?.length)
         log.warn({ node, mails: taken.length }, 'messages newer than the backup were taken over');
       return; // The next round sees whether any are left.

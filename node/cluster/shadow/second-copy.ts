@@ -9,7 +9,7 @@ import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WhileSpooling } from '#node/storage/spool/incoming-mail.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
-import type { CopyAnswer, ShadowCalls } from './local-wire.ts';
+import type { CopyReply, ShadowCalls } from './local-wire.ts';
 import { spoolPolicyFrom } from './spool-policy.ts';
 import { COPY_BYTES_PER_MS, COPY_MS } from './timing.ts';
 
@@ -73,7 +73,7 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
  * them durably. It never rejects: if `peer` is down or times out, the outcome is `none`.
  */
 export interface CopyClient {
-  copy(spoolId: string, sizeBytes: number, bytes: Uint8Array | null): Promise<CopyAnswer['outcome']>;
+  copy(spoolId: string, sizeBytes: number, bytes: Uint8Array | null): Promise<CopyReply['outcome']>;
   /** Whether another gateway is available to hold a copy. */
   possible(): Promise<boolean>;
   /** Null while `peer` does not know the state of the cluster. */
@@ -91,7 +91,7 @@ function copyClient(layout: Layout): CopyClient {
       const late = new Promise<'none'>((resolve) => {
         timer = setTimeout(resolve, limitMs, 'none');
       });
-      const query = ipc.call<CopyAnswer>('copy', request).then(
+      const query = ipc.call<CopyReply>('copy', request).then(
         ({ outcome }) => outcome,
         () => 'none' as const,
       );

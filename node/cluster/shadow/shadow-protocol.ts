@@ -64,8 +64,8 @@ export const grantSchema = z.strictObject({ of: node, epoch, ids });
 export const takenOverSchema = z.strictObject({ of: node, since: epoch, ids });
 export const takeSchema = z.strictObject({ epoch, ids });
 
-export const heldAnswerSchema = z.object({ ids: z.array(spoolId) });
-export const notClaimedAnswerSchema = z.object({ promised: z.boolean() });
+export const heldResponseSchema = z.object({ ids: z.array(spoolId) });
+export const notClaimedResponseSchema = z.object({ promised: z.boolean() });
 /** Messages that now belong to `node`. */
 export const grantedSchema = z.object({ node, ids: z.array(spoolId) });
 export type Granted = z.infer<typeof grantedSchema>;
@@ -73,11 +73,11 @@ export type Granted = z.infer<typeof grantedSchema>;
  * `claimants` had the spool before the responding gateway and may have adopted more. `granted` lists those of `ids`
  * that went to other holders; older gateways omit it.
  */
-export const adoptedAnswerSchema = z.object({
+export const adoptedResponseSchema = z.object({
   ids: z.array(spoolId),
   claimants: z.array(node),
   granted: z.array(grantedSchema).default([]),
 });
-export const takeAnswerSchema = z.object({ taken: z.array(spoolId) });
-export const grantAnswerSchema = z.object({ granted: z.array(spoolId), taken: z.array(spoolId) });
-export const claimedAnswerSchema = z.object({ epoch, owner: z.string() });
+export const takeResponseSchema = z.object({ taken: z.array(spoolId) });
+export const grantResponseSchema = z.object({ granted: z.array(spoolId), taken: z.array(spoolId) });
+export const claimedResponseSchema = z.object({ epoch, owner: z.string() });

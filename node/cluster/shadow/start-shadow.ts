@@ -57,7 +57,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
       }
     },
     isHere: (id) =>
-      drain.isHanding(id) || ownSpool.mayBeDroppedAgain(id) || (!ownSpool.isDropped(id) && isInSpool(id)),
+      drain.isHandingOver(id) || ownSpool.mayBeDroppedAgain(id) || (!ownSpool.isDropped(id) && isInSpool(id)),
     owns: (id) => !ownSpool.isInDoubt(id) && isInSpool(id),
     onRestored: () => reconcile.compareSoon(),
   });
@@ -67,7 +67,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   const owner = ownerSide(side, {
     takeOver: (node) => holder.takeover.takeOver(node),
     async keepFrom(node, ids) {
-      const state = holder.takeover.standOf(node);
+      const state = holder.takeover.stateOf(node);
       if (state !== null && state.owner === view?.self)
         await holder.notesOf(node).noteAdopted(ids, state.epoch, state.owner, state.epoch - 1);
     },
@@ -94,10 +94,10 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   });
   const following = cluster.follow((now) => {
     view = now;
-    drainTrigger.look(now);
+    drainTrigger.update(now);
     ownSpool.onView(now);
     owner.publishPolicy();
-    void holder.takeover.look(now);
+    void holder.takeover.poll(now);
   });
   const counts = (): ShadowCounts => ({
     ...registry.counts(),
@@ -117,14 +117,14 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   };
   const tick = async (): Promise<void> => {
     await ownSpool.tick();
-    if (view !== null) drainTrigger.look(view);
+    if (view !== null) drainTrigger.update(view);
     await drain.tick().catch((error: Error) => {
       log.error({ error: error.message }, 'messages were not handed over');
     });
-    lost.look(view);
-    reach.look();
+    lost.update(view);
+    reach.poll();
     restored.poll();
-    void holder.takeover.look(null);
+    void holder.takeover.poll(null);
     if (view !== null && !ownSpool.isReturning) void reconcile.compareWhenDue();
     void reconcile.copyAgain();
     publishCounts();
@@ -140,7 +140,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
       following.stop();
       await stopTicks();
       ownSpool.close();
-      owner.news.stop();
+      owner.notifier.stop();
       await servers.stop();
       await owner.kept.stop();
       await holder.stop();

@@ -43,7 +43,7 @@ export class Takeover {
   }
 
   /** The newest known state of a gateway's spool; null if unknown. */
-  standOf(owner: string): SpoolState | null {
+  stateOf(owner: string): SpoolState | null {
     const member = this.#gateway(owner);
     const published = member ? { epoch: member.spoolEpoch, owner: member.spoolOwner } : null;
     const claimed = this.#claimed.get(owner) ?? null;
@@ -53,7 +53,7 @@ export class Takeover {
 
   /** The state that invalidates an owner's request under `epoch`; null if the request is valid. */
   refusalOf(owner: string, epoch: number): SpoolState | null {
-    const state = this.standOf(owner);
+    const state = this.stateOf(owner);
     if (state === null) return null;
     return state.epoch > epoch || (state.epoch === epoch && state.owner !== owner) ? state : null;
   }
@@ -64,18 +64,18 @@ export class Takeover {
   }
 
   /** Checks every owner that has copies here. */
-  async look(view: ClusterView | null): Promise<void> {
+  async poll(view: ClusterView | null): Promise<void> {
     this.#view = view ?? this.#view;
-    await Promise.all(this.#ports.store.owners().map((owner) => this.#lookAt(owner)));
+    await Promise.all(this.#ports.store.owners().map((owner) => this.#checkOwner(owner)));
   }
 
-  async #lookAt(owner: string): Promise<void> {
+  async #checkOwner(owner: string): Promise<void> {
     if (this.#busy.has(owner)) return;
     const epochs = this.#ports.store.epochsOf(owner).filter(({ ids }) => ids.size > 0);
     if (epochs.length === 0) return;
     try {
       await this.#claim(owner);
-      const state = this.standOf(owner);
+      const state = this.stateOf(owner);
       // A promise also rules out adopting under another gateway's claim, since the owner may still be delivering.
       if (state === null || (state.owner !== owner && !this.#ports.promises.mayClaim(owner))) return;
       this.#busy.set(owner, 'adopting');
@@ -101,7 +101,7 @@ export class Takeover {
         this.#busy.delete(node);
       }
     }
-    const state = this.standOf(node);
+    const state = this.stateOf(node);
     return state !== null && state.owner !== node;
   }
 
@@ -117,16 +117,16 @@ export class Takeover {
   }
 
   async #claim(owner: string): Promise<void> {
-    const state = this.standOf(owner);
+    const state = this.stateOf(owner);
     if (state === null || state.owner === this.#view?.self) return;
     const mayBeClaimed = this.#isGone(owner) && this.#isGone(state.owner);
     if (!mayBeClaimed || !this.#ports.promises.mayClaim(owner)) return;
     this.#busy.set(owner, 'claiming');
     // Record it first, because etcd forgets the previous claimant and its response may be lost.
     if (state.owner !== owner) await this.#ports.onFollowed(owner, state.epoch + 1, state.owner);
-    const stands = await this.#ports.cluster.claimSpool(owner, state.epoch);
-    if (stands.epoch <= state.epoch) return;
-    this.#claimed.set(owner, { epoch: stands.epoch, owner: stands.owner });
-    this.#ports.log.warn({ owner, epoch: stands.epoch, by: stands.owner }, 'spool was taken over');
+    const claim = await this.#ports.cluster.claimSpool(owner, state.epoch);
+    if (claim.epoch <= state.epoch) return;
+    this.#claimed.set(owner, { epoch: claim.epoch, owner: claim.owner });
+    this.#ports.log.warn({ owner, epoch: claim.epoch, by: claim.owner }, 'spool was taken over');
   }
 }

@@ -9,7 +9,7 @@ export const COPY_BYTES_PER_MS = 1024;
 /** The longest that a copy waits to be batched behind the previous request. Small compared with a round trip between sites. */
 export const GATHER_MS = 10;
 /** How long a holder that failed is tried last. */
-export const REST_MS = 30_000;
+export const BACKOFF_MS = 30_000;
 /**
  * Delay before retrying a holder that rejected a copy. For a message that it still has itself, the delay doubles up to
  * BACKOFF_MS.
@@ -32,4 +32,4 @@ export const PROMISE_MS = 30_000;
 export const PROMISE_EVERY_MS = 3000;
 export const PROMISE_MS_MAX = 60_000;
 /** Timeout for a query about ids between gateways. */
-export const ASK_MS = 5000;
+export const QUERY_TIMEOUT_MS = 5000;

@@ -14,7 +14,7 @@ import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 
 const PUSH_MS = 1000; // Bounds what the copy lacks if this gateway is lost.
-const PIECE_MS = 10_000; // Allows for a megabyte over a slow link.
+const CHUNK_TIMEOUT_MS = 10_000; // Allows for a megabyte over a slow link.
 
 export interface PushTracesPorts {
   /** The directory of the journals. */
@@ -31,11 +31,11 @@ export interface PushTraces {
 }
 
 /** How far the holder's copy reaches: null if it has nothing, undefined if it has not been queried yet. */
-type Place = TailCheckpoint | null | undefined;
+type HolderPosition = TailCheckpoint | null | undefined;
 
 export function pushTraces(ports: PushTracesPorts): PushTraces {
   const { folder, client, view, log } = ports;
-  const places = new Map<string, Place>();
+  const positions = new Map<string, HolderPosition>();
   let failing = false;
   let running: Promise<void> | null = null;
   let stopped = false;
@@ -44,46 +44,46 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
   async function put(
     holder: string,
     journal: JournalName,
-    { from, at, lines }: { from: Place; at: TailCheckpoint; lines: readonly string[] },
-  ): Promise<Place> {
+    { from, at, lines }: { from: HolderPosition; at: TailCheckpoint; lines: readonly string[] },
+  ): Promise<HolderPosition> {
     const self = view()?.self ?? '';
-    const place = `from=${from ? written(from) : from === null ? 'start' : 'unknown'}&at=${written(at)}`;
+    const position = `from=${from ? formatPosition(from) : from === null ? 'start' : 'unknown'}&at=${formatPosition(at)}`;
     const { status, body } = await client.request(holder, {
       method: 'PUT',
-      path: `/trace/${self}/${journal}?${place}`,
+      path: `/trace/${self}/${journal}?${position}`,
       body: Buffer.from(lines.map((line) => `${line}\n`).join('')),
-      timeoutMs: PIECE_MS,
+      timeoutMs: CHUNK_TIMEOUT_MS,
     });
     if (status === 204) return at;
-    if (status === 409) return read((JSON.parse(body.toString('utf8')) as { at: string | null }).at);
+    if (status === 409) return parsePosition((JSON.parse(body.toString('utf8')) as { at: string | null }).at);
     throw new Error(`traces were rejected: status ${status}`);
   }
 
-  async function bring(holder: string, journal: JournalName): Promise<void> {
+  async function pushJournal(holder: string, journal: JournalName): Promise<void> {
     const key = `${holder} ${journal}`;
-    if (places.get(key) === undefined) {
-      places.set(
+    if (positions.get(key) === undefined) {
+      positions.set(
         key,
         await put(holder, journal, { from: undefined, at: { inode: 0, offset: 0 }, lines: [] }),
       );
     }
-    const from = places.get(key) ?? null;
+    const from = positions.get(key) ?? null;
     for (const { lines, checkpoint } of newLines(folder, journal, from)) {
       if (stopped) return;
-      const before = places.get(key);
+      const before = positions.get(key);
       const after = await put(holder, journal, { from: before, at: checkpoint, lines });
-      places.set(key, after);
+      positions.set(key, after);
       // The holder's position has changed unexpectedly, so start again from there.
       if (after !== checkpoint) return;
     }
   }
 
-  async function bringAll(): Promise<void> {
+  async function pushAll(): Promise<void> {
     const now = view();
     const [holder] = now === null ? [] : holdersFor(now, () => false);
     if (holder === undefined) return;
     try {
-      for (const journal of JOURNALS) await bring(holder, journal);
+      for (const journal of JOURNALS) await pushJournal(holder, journal);
       failing = false;
     } catch (error) {
       if (!failing) log.warn({ holder, error: (error as Error).message }, 'traces are not copied now');
@@ -92,17 +92,17 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
   }
 
   function push(): Promise<void> {
-    running ??= bringAll().finally(() => {
+    running ??= pushAll().finally(() => {
       running = null;
     });
     return running;
   }
 
-  const turn = async (): Promise<void> => {
+  const tick = async (): Promise<void> => {
     await push();
-    if (!stopped) timer = setTimeout(() => void turn(), PUSH_MS);
+    if (!stopped) timer = setTimeout(() => void tick(), PUSH_MS);
   };
-  timer = setTimeout(() => void turn(), PUSH_MS);
+  timer = setTimeout(() => void tick(), PUSH_MS);
 
   return {
     push,
@@ -114,9 +114,9 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
   };
 }
 
-const written = ({ inode, offset }: TailCheckpoint): string => `${inode}.${offset}`;
+const formatPosition = ({ inode, offset }: TailCheckpoint): string => `${inode}.${offset}`;
 
-function read(place: string | null): Place {
-  const [inode, offset] = (place ?? '').split('.').map(Number);
+function parsePosition(position: string | null): HolderPosition {
+  const [inode, offset] = (position ?? '').split('.').map(Number);
   return inode === undefined || offset === undefined ? null : { inode, offset };
 }

@@ -23,11 +23,11 @@ import { type RotatedFile, rotatedFile } from '#node/platform/files/rotated-file
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 
 const PIECE_BYTES_MAX = 8 * 1024 * 1024; // Fits a 1 MB chunk plus the line for a message with thousands of recipients.
-const KEPT_MS = KEPT_DAYS_MAX * 86_400_000;
+const RETENTION_MS = KEPT_DAYS_MAX * 86_400_000;
 const PRUNE_EVERY_MS = 3_600_000;
-const PLACE = /^\d{1,20}\.\d{1,16}$/;
+const POSITION = /^\d{1,20}\.\d{1,16}$/;
 
-interface OneCopy {
+interface JournalCopy {
   readonly file: RotatedFile;
   /** Null if unknown. */
   at: string | null;
@@ -39,10 +39,10 @@ export interface TraceCopies {
 }
 
 export function traceCopies(root: string): TraceCopies {
-  const copies = new Map<string, OneCopy>();
-  const pruning = setInterval(() => prune(root, Date.now() - KEPT_MS, forget), PRUNE_EVERY_MS);
+  const copies = new Map<string, JournalCopy>();
+  const pruning = setInterval(() => prune(root, Date.now() - RETENTION_MS, forget), PRUNE_EVERY_MS);
   pruning.unref();
-  prune(root, Date.now() - KEPT_MS, forget);
+  prune(root, Date.now() - RETENTION_MS, forget);
 
   function forget(owner: string): void {
     for (const journal of JOURNALS) {
@@ -51,12 +51,12 @@ export function traceCopies(root: string): TraceCopies {
     }
   }
 
-  function copyOf(owner: string, journal: JournalName): OneCopy {
+  function copyOf(owner: string, journal: JournalName): JournalCopy {
     const key = `${owner}/${journal}`;
     const folder = join(root, owner);
     const known = copies.get(key) ?? {
       file: rotatedFile(folder, journal),
-      at: placeIn(join(folder, `${journal}.at`)),
+      at: readPosition(join(folder, `${journal}.at`)),
     };
     copies.set(key, known);
     return known;
@@ -66,7 +66,7 @@ export function traceCopies(root: string): TraceCopies {
     const [owner = '', name = ''] = path;
     const journal = JOURNALS.find((one) => one === name);
     const at = query.get('at') ?? '';
-    if (owner !== from || journal === undefined || !PLACE.test(at)) return { status: 400 };
+    if (owner !== from || journal === undefined || !POSITION.test(at)) return { status: 400 };
     const copy = copyOf(owner, journal);
     if (copy.at === null ? query.get('from') !== 'start' : query.get('from') !== copy.at) {
       return jsonReply({ at: copy.at }, 409);
@@ -92,10 +92,10 @@ export function traceCopies(root: string): TraceCopies {
   };
 }
 
-function placeIn(path: string): string | null {
+function readPosition(path: string): string | null {
   try {
     const text = readFileSync(path, 'utf8');
-    return PLACE.test(text) ? text : null;
+    return POSITION.test(text) ? text : null;
   } catch {
     return null; // There is no file before the first chunk.
   }

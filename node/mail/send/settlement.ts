@@ -140,7 +140,7 @@ export function settlement(ports: SettlementPorts): Settlement {
       const report = { kind, about: attempt.header, recipients, nowMs: now(), retryUntilMs };
       const queueId = await reports.report(report, serial);
       if (queueId !== null)
-        ports.news.tell({ type: 'reported', spoolId: attempt.header.spoolId, queueId, ...ordered });
+        ports.news.notify({ type: 'reported', spoolId: attempt.header.spoolId, queueId, ...ordered });
       return true;
     } catch (error) {
       if (!(error instanceof QueueWriteError)) throw error;
@@ -191,7 +191,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     const { queueId } = attempt;
     // Who is still to be told that it is there has not got it yet: another gateway that takes over goes on with that.
     if (done.length > 0 && !attempt.header.then) {
-      ports.news.tell({
+      ports.news.notify({
         type: 'delivered',
         spoolId: attempt.header.spoolId,
         queueId,
@@ -330,7 +330,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     await journal.gone(queueId);
     dropFile(queueId);
     const spoolId = spoolIdIn(queueId);
-    if (spoolId !== null) ports.news.tell({ type: 'gone', spoolId, queueId });
+    if (spoolId !== null) ports.news.notify({ type: 'gone', spoolId, queueId });
   }
 
   function dropFile(queueId: string): void {

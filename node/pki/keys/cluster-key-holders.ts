@@ -1,11 +1,11 @@
 /** Which gateways may know the cluster key, and what each is given it by. */
 
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
-import type { KeyHomeState } from '#domain/cluster/key-home.ts';
+import type { KeyStoreState } from '#domain/cluster/key-home.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { ClusterKeyHolder } from './port.ts';
 
-export const tokenKeyOf = ({ tokens }: KeyHomeState, node: string): Uint8Array | undefined => {
+export const tokenKeyOf = ({ tokens }: KeyStoreState, node: string): Uint8Array | undefined => {
   const published = tokens.find((item) => item.node === node);
   return published && fromBase64Url(published.wrappingKey);
 };
@@ -13,7 +13,7 @@ export const tokenKeyOf = ({ tokens }: KeyHomeState, node: string): Uint8Array |
 /** All members but the witness, which reads no mail. */
 export const clusterKeyHolders = (
   members: readonly Pick<ClusterMemberState, 'node' | 'nodeKey' | 'role'>[],
-  home: KeyHomeState,
+  home: KeyStoreState,
 ): ClusterKeyHolder[] =>
   members
     .filter(({ role }) => role !== 'witness')

@@ -56,8 +56,8 @@ async function examine(folder: string, original: Original): Promise<{ found: str
   try {
     const atOpen = log.status().reason || log.notices.join();
     await assertServedAsItWas(log, original);
-    const { damage, mended } = await log.scrub({ unhurried: false });
-    const found = atOpen || mended || damage?.reason || '';
+    const { damage, repaired } = await log.scrub({ unhurried: false });
+    const found = atOpen || repaired || damage?.reason || '';
     if (damage) {
       assert.equal(log.status().writable, false);
       await assert.rejects(log.append([draft('thing/1')], { expect: 'any' }), { code: 'log-damaged' });
@@ -233,10 +233,10 @@ describe('a log that lost its end', () => {
       await again.close();
     }, cutTo(0.5)));
 
-  it('knows that changes beside the events are missing', () =>
+  it('knows that changes to the vault or checkpoints are missing', () =>
     withLost(async (folder) => {
       const log = await openLog(folder);
-      assert.match(log.status().reason, /changes beside the events are missing/);
+      assert.match(log.status().reason, /changes to the vault or checkpoints are missing/);
       await log.close();
     }, cutTo(0.995)));
 

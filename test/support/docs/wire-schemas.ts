@@ -77,6 +77,7 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   ConnectionVerdict: 'DoorAnswer',
 
   DecisionSummary: 'Told',
+  KeyStoreKind: 'KeyHome',
   MasterKeyStatus: 'KeyHomeRow',
 };
 

@@ -251,9 +251,9 @@ describe('a scrub', () => {
       const bad = Buffer.from(good);
       bad[600]! ^= 1;
       await writeFile(path, bad);
-      const { damage, mended } = await log.scrub({ unhurried: false });
-      assert.deepEqual([damage, /slot 2/.test(mended)], [null, true]);
-      assert.equal((await log.scrub({ unhurried: false })).mended, '');
+      const { damage, repaired } = await log.scrub({ unhurried: false });
+      assert.deepEqual([damage, /slot 2/.test(repaired)], [null, true]);
+      assert.equal((await log.scrub({ unhurried: false })).repaired, '');
       await log.append([draft('thing/1')], { expect: 'any' });
     }));
 });

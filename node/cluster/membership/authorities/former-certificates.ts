@@ -14,7 +14,7 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { authorityFile, certificateFile } from './node-certificates.ts';
 
-const END = '.crt';
+const EXTENSION = '.crt';
 
 const folderOf = (cluster: string): string => join(cluster, 'former');
 
@@ -25,7 +25,7 @@ export function keepFormer(cluster: string, issuer: X509Certificate): void {
   const former = pem === null ? null : issuerAmong(trusted, new X509Certificate(pem));
   if (pem === null || former === null || former.raw.equals(issuer.raw)) return;
   mkdirSync(folderOf(cluster), { recursive: true, mode: FOLDER_MODE });
-  writeDurable(join(folderOf(cluster), `${nameOfAuthority(former)}${END}`), pem + former.toString());
+  writeDurable(join(folderOf(cluster), `${nameOfAuthority(former)}${EXTENSION}`), pem + former.toString());
 }
 
 /** The certificate and its CA in PEM, keyed by the TLS server name that selects them. */
@@ -34,7 +34,9 @@ export function formerCertificates({ cluster }: Pick<Layout, 'cluster'>): Readon
   const trusted = authoritiesIn(readTextIfExists(authorityFile(cluster, 'gateway')) ?? '').map(
     nameOfAuthority,
   );
-  const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(END)) : [];
-  const former = names.map((name) => name.slice(0, -END.length)).filter((name) => !trusted.includes(name));
-  return new Map(former.map((name) => [name, readTextIfExists(join(folder, `${name}${END}`)) ?? '']));
+  const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(EXTENSION)) : [];
+  const former = names
+    .map((name) => name.slice(0, -EXTENSION.length))
+    .filter((name) => !trusted.includes(name));
+  return new Map(former.map((name) => [name, readTextIfExists(join(folder, `${name}${EXTENSION}`)) ?? '']));
 }

@@ -71,11 +71,11 @@ export function writeAuthorities(
 
 /** The earliest expiry time of the certificates; null if one is missing. */
 export function certificatesExpireAtMs(folder: string, names: readonly NodeCertificate[]): number | null {
-  const ends = names.map((name) => {
+  const expiries = names.map((name) => {
     const pem = readTextIfExists(certificateFile(folder, name));
     return pem === null ? null : new X509Certificate(pem).validToDate.getTime();
   });
-  return ends.some((end) => end === null) ? null : Math.min(...(ends as number[]));
+  return expiries.some((end) => end === null) ? null : Math.min(...(expiries as number[]));
 }
 
 /**
@@ -83,12 +83,12 @@ export function certificatesExpireAtMs(folder: string, names: readonly NodeCerti
  * Throws if a file is missing.
  */
 export function gatewayTls({ cluster }: Pick<Layout, 'cluster'>): PeerTls {
-  const ca = needed(authorityFile(cluster, 'gateway'));
-  const own = needed(certificateFile(cluster, 'gateway'));
+  const ca = readRequired(authorityFile(cluster, 'gateway'));
+  const own = readRequired(certificateFile(cluster, 'gateway'));
   const issuer = issuerAmong(ca, new X509Certificate(own));
   return {
     cert: own + (issuer?.toString() ?? ''),
-    key: needed(keyFile(cluster, 'gateway')),
+    key: readRequired(keyFile(cluster, 'gateway')),
     ca,
   };
 }
@@ -96,13 +96,13 @@ export function gatewayTls({ cluster }: Pick<Layout, 'cluster'>): PeerTls {
 /** TLS material for connecting to etcd, as this gateway or as its administrator. */
 export function etcdTls({ cluster }: Pick<Layout, 'cluster'>, as: 'etcd-client' | 'etcd-root'): PeerTls {
   return {
-    cert: needed(certificateFile(cluster, as)),
-    key: needed(keyFile(cluster, as)),
-    ca: needed(authorityFile(cluster, 'client')),
+    cert: readRequired(certificateFile(cluster, as)),
+    key: readRequired(keyFile(cluster, as)),
+    ca: readRequired(authorityFile(cluster, 'client')),
   };
 }
 
-function needed(path: string): string {
+function readRequired(path: string): string {
   const text = readTextIfExists(path);
   if (text === null) throw new Error(`${path} is missing; restore it from a backup of this gateway`);
   return text;

@@ -38,11 +38,11 @@ export async function renewOwnCertificates(
 ): Promise<boolean> {
   const { cluster } = layout;
   const names = NODE_CERTIFICATES.filter((name) => name !== 'etcd-root' || self.role === 'voter');
-  const endMs = certificatesExpireAtMs(cluster, names);
+  const expiresAtMs = certificatesExpireAtMs(cluster, names);
   const atMs = Date.now();
-  const lasts = endMs !== null && endMs - atMs > RENEW_BEFORE_MS;
-  const trustsOthers = writeAuthorities(cluster, authorities, alsoTrusted({ renewal }));
-  if (lasts && areIssuedBy(cluster, names, authorities)) return trustsOthers;
+  const isFresh = expiresAtMs !== null && expiresAtMs - atMs > RENEW_BEFORE_MS;
+  const trustChanged = writeAuthorities(cluster, authorities, alsoTrusted({ renewal }));
+  if (isFresh && areIssuedBy(cluster, names, authorities)) return trustChanged;
   keepFormer(cluster, new X509Certificate(fromBase64Url(authorities.gateway.certificate)));
   const publicKeys = ensureNodeKeys(cluster, names as readonly NodeCertificate[]);
   const hosts = hostsOfMember(self.node, self);

@@ -5,15 +5,15 @@
 import type { Log } from '#node/platform/runtime/log.ts';
 import { brokenData, lastLogLines } from './etcd-process.ts';
 
-const STAYS_MS = 10_000; // An etcd that panics on its data does so right after starting.
-const BROKEN_ENDS = 2; // etcd may repair a torn write itself on the next start.
+const STABLE_AFTER_MS = 10_000; // An etcd that panics on its data does so right after starting.
+const BROKEN_EXITS = 2; // etcd may repair a torn write itself on the next start.
 
 export class EtcdHealth {
   readonly #log: Log;
   #wasStarted = false;
   #startedMs = 0;
   #fault = '';
-  #brokenEnds = 0;
+  #brokenExits = 0;
 
   constructor(log: Log) {
     this.#log = log;
@@ -31,28 +31,28 @@ export class EtcdHealth {
 
   /** Call when etcd is seen running. */
   runs(): void {
-    if (this.#fault === '' || performance.now() - this.#startedMs < STAYS_MS) return;
+    if (this.#fault === '' || performance.now() - this.#startedMs < STABLE_AFTER_MS) return;
     this.#fault = '';
-    this.#brokenEnds = 0;
+    this.#brokenExits = 0;
     this.#log.info('etcd stays up again');
   }
 
   /** Call when etcd is seen not running. Takes the cause from its log, unless it was never started. */
   ended(folder: string): void {
     const broken = this.#wasStarted ? brokenData(folder) : null;
-    this.#brokenEnds = broken === null ? 0 : this.#brokenEnds + 1;
-    const words = this.#wasStarted ? (broken ?? lastLogLines(folder)) : '';
-    if (words !== '' && words !== this.#fault) this.#log.warn({ etcd: words }, 'etcd has ended');
-    this.#fault = words;
+    this.#brokenExits = broken === null ? 0 : this.#brokenExits + 1;
+    const cause = this.#wasStarted ? (broken ?? lastLogLines(folder)) : '';
+    if (cause !== '' && cause !== this.#fault) this.#log.warn({ etcd: cause }, 'etcd has ended');
+    this.#fault = cause;
   }
 
   /** Whether etcd's data is unusable. */
   get isBroken(): boolean {
-    return this.#brokenEnds >= BROKEN_ENDS;
+    return this.#brokenExits >= BROKEN_EXITS;
   }
 
   /** Call after the data has been abandoned. */
   rebuilt(): void {
-    this.#brokenEnds = 0;
+    this.#brokenExits = 0;
   }
 }

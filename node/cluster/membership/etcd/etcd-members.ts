@@ -24,7 +24,7 @@ export interface EtcdMembersPorts {
   endLease(node: string): Promise<void>;
 }
 
-interface Wanted {
+interface DesiredMembers {
   readonly members: readonly ClusterMemberState[];
   readonly removed: readonly string[];
 }
@@ -46,24 +46,24 @@ export class EtcdMembers {
     return this.#step;
   }
 
-  async look(administration: EtcdAdministration, wanted: Wanted): Promise<void> {
-    await this.#admitAdministrators(administration, wanted.members);
-    const peers = new Set(wanted.members.filter(votes).map(({ etcdPeer }) => etcdPeer));
+  async reconcile(administration: EtcdAdministration, desired: DesiredMembers): Promise<void> {
+    await this.#admitAdministrators(administration, desired.members);
+    const peers = new Set(desired.members.filter(votes).map(({ etcdPeer }) => etcdPeer));
     const members = await administration.members();
     const learner = members.find((member) => member.learner);
     this.#step = learner ? 'a new voter is copying the etcd data' : '';
     if (learner) await this.#promote(administration, learner);
-    else await addWitness(administration, wanted.members, members);
+    else await addWitness(administration, desired.members, members);
     const voting = members.filter((member) => !member.learner);
     const complete = [...peers].every((peer) => voting.some(({ peerUrls }) => peerUrls.includes(peer)));
-    const surplus = firstSurplus(members, peers, wanted.members);
+    const surplus = firstSurplus(members, peers, desired.members);
     // Add before removing, so that there are never too few voters. A dead member is the exception: it does not vote,
     // and etcd adds nobody while it is listed.
-    if (surplus && (complete || (await isDead(administration, surplus, wanted.members)))) {
+    if (surplus && (complete || (await isDead(administration, surplus, desired.members)))) {
       await administration.remove(surplus.id);
       this.#ports.log.info({ member: surplus.name }, 'removed from the voters');
     }
-    for (const node of wanted.removed) {
+    for (const node of desired.removed) {
       if (this.#dismissed.has(node)) continue;
       await dismissGateway(administration, node);
       await this.#ports.endLease(node);
@@ -148,13 +148,13 @@ export function namedMembers(
 /** A witness cannot add itself. It starts once it finds itself in the member list. */
 async function addWitness(
   administration: EtcdAdministration,
-  wanted: readonly ClusterMemberState[],
+  desired: readonly ClusterMemberState[],
   known: readonly Member[],
 ): Promise<void> {
   const isKnown = ({ etcdPeer }: ClusterMemberState): boolean =>
     known.some(({ peerUrls }) => peerUrls.includes(etcdPeer));
-  const waiting = wanted.find((member) => member.role === 'witness' && !isKnown(member));
+  const waiting = desired.find((member) => member.role === 'witness' && !isKnown(member));
   // Add it after the gateways, because with one voter and a witness the loss of either would block changes.
-  const ready = wanted.filter(({ role }) => role === 'voter').every(isKnown);
+  const ready = desired.filter(({ role }) => role === 'voter').every(isKnown);
   if (waiting && ready) await administration.addLearner(waiting.etcdPeer);
 }

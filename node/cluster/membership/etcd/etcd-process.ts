@@ -28,11 +28,11 @@ const UNIT_START_MS = 20_000;
 const PID_FILE = 'etcd.pid';
 const LOG_FILE = 'etcd.log';
 const LOG_BYTES_MAX = 16 * 1024 * 1024; // A larger log is rotated at the next start. This is about a year of output from a healthy member.
-const ASK_EVERY_MS = 50;
-const END_CHARS_MAX = 256 * 1024; // A panic writes the stacks of several hundred goroutines.
-const DATA_WORDS =
+const POLL_MS = 50;
+const LOG_TAIL_CHARS = 256 * 1024; // A panic writes the stacks of several hundred goroutines.
+const BROKEN_DATA_PATTERN =
   /is out of range|corrupt|crc mismatch|checksum|unexpected EOF|invalid database|file size too small|failed to (?:read|open|recover|load)\b.*\b(?:wal|snap|db|database|backend)/i;
-const WORDS_MAX = 300; // One line of status output.
+const MESSAGE_CHARS_MAX = 300; // One line of status output.
 
 export interface EtcdProcess {
   readonly pid: number;
@@ -75,7 +75,7 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
     child.unref();
     const pid = child.pid!;
     try {
-      writeWhole(join(folder, PID_FILE), `${pid} ${startTimeOf(pid) ?? ''}\n`);
+      writeAtomically(join(folder, PID_FILE), `${pid} ${startTimeOf(pid) ?? ''}\n`);
     } catch (error) {
       child.kill('SIGKILL'); // Without a pid file (the disk is full) it could not be found again and would keep the ports.
       throw error;
@@ -105,9 +105,9 @@ async function startUnit({ folder, binary, line, environment }: EtcdCommand): Pr
     // The connection only activates the unit and is never accepted. systemd drops it when etcd exits, including while
     // the previous one is still exiting, so keep retrying.
     const call = connectToUnit('etcd').on('error', () => {});
-    await pause(ASK_EVERY_MS);
+    await pause(POLL_MS);
     call.destroy();
-    const [pid] = read(join(folder, PID_FILE)).split(' ');
+    const [pid] = readOrEmpty(join(folder, PID_FILE)).split(' ');
     if (pid) return Number(pid);
   }
   throw new Error('its service does not start; see journalctl -u sealgate-etcd');
@@ -115,19 +115,19 @@ async function startUnit({ folder, binary, line, environment }: EtcdCommand): Pr
 
 /** The pid of the member started for this directory, or null if it is not running. */
 export function runningEtcd(folder: string): number | null {
-  const [pid, startTime] = read(join(folder, PID_FILE)).trim().split(' ');
+  const [pid, startTime] = readOrEmpty(join(folder, PID_FILE)).trim().split(' ');
   if (!pid || !startTime || startTimeOf(Number(pid)) !== startTime) return null;
   return Number(pid);
 }
 
 /** etcd's last log line without its timestamp; empty if there is none. */
 export function lastLogLines(folder: string): string {
-  const last = read(join(folder, LOG_FILE)).trimEnd().split('\n').at(-1) ?? '';
+  const last = readOrEmpty(join(folder, LOG_FILE)).trimEnd().split('\n').at(-1) ?? '';
   try {
     const { msg, error } = JSON.parse(last) as { msg?: string; error?: string };
-    return [msg, error].filter(Boolean).join(': ').slice(0, WORDS_MAX);
+    return [msg, error].filter(Boolean).join(': ').slice(0, MESSAGE_CHARS_MAX);
   } catch {
-    return last.replace(/^[\d-]+ [\d:.]+ \w \| /, '').slice(0, WORDS_MAX); // The format of etcd 3.4 before its logger is initialised.
+    return last.replace(/^[\d-]+ [\d:.]+ \w \| /, '').slice(0, MESSAGE_CHARS_MAX); // The format of etcd 3.4 before its logger is initialised.
   }
 }
 
@@ -136,13 +136,14 @@ export function lastLogLines(folder: string): string {
  * acknowledged to the others, as in a copied or restored directory. Otherwise returns null.
  */
 export function brokenData(folder: string): string | null {
-  const lines = read(join(folder, LOG_FILE)).slice(-END_CHARS_MAX).trimEnd().split('\n').reverse();
+  const lines = readOrEmpty(join(folder, LOG_FILE)).slice(-LOG_TAIL_CHARS).trimEnd().split('\n').reverse();
   for (const line of lines) {
     if (/"msg":"starting etcd server"/.test(line)) return null; // Earlier lines belong to a previous run.
-    const words =
+    const message =
       /"level":"(?:panic|fatal)".*?"msg":"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ??
       /^panic: (.*)/.exec(line)?.[1];
-    if (words !== undefined && DATA_WORDS.test(words)) return words.slice(0, WORDS_MAX);
+    if (message !== undefined && BROKEN_DATA_PATTERN.test(message))
+      return message.slice(0, MESSAGE_CHARS_MAX);
   }
   return null;
 }
@@ -155,7 +156,7 @@ export async function stopEtcd(folder: string, graceMs: number): Promise<boolean
   const endMs = performance.now() + graceMs;
   while (runningEtcd(folder) !== null) {
     if (performance.now() > endMs) process.kill(pid, 'SIGKILL');
-    await pause(ASK_EVERY_MS);
+    await pause(POLL_MS);
   }
   rmSync(join(folder, PID_FILE), { force: true });
   return true;
@@ -166,7 +167,7 @@ export async function stopEtcd(folder: string, graceMs: number): Promise<boolean
  * process is gone or has exited.
  */
 function startTimeOf(pid: number): string | null {
-  const stat = read(`/proc/${pid}/stat`);
+  const stat = readOrEmpty(`/proc/${pid}/stat`);
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return stat === '' || fields[0] === 'Z' || fields[0] === 'X' ? null : (fields[19] ?? null);
 }
@@ -180,13 +181,13 @@ function openLog(path: string): number {
   return openSync(path, 'a', FILE_MODE);
 }
 
-function writeWhole(path: string, content: string): void {
+function writeAtomically(path: string, content: string): void {
   writeFileSync(`${path}.tmp`, content, { mode: FILE_MODE });
   renameSync(`${path}.tmp`, path);
 }
 
 /** Returns an empty string if the file cannot be read. */
-function read(path: string): string {
+function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {

@@ -1,7 +1,7 @@
 /** Determines the version of the local etcd binary and whether it may be run. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { checkVersion, type EtcdVersion, readEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { checkVersion, type EtcdVersion, parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 
 const VERSION_MS = 10_000;
@@ -22,7 +22,7 @@ export async function etcdProgram(binary: string): Promise<EtcdProgram> {
         '(Debian: systemctl mask etcd.service; apt-get install etcd-server) or set cluster.etcd.binary.',
     );
   });
-  const version = readEtcdVersion(stdout);
+  const version = parseEtcdVersion(stdout);
   if (!version) throw new ClusterError('engine-version', `${binary} does not report an etcd version.`);
   const verdict = checkVersion(version);
   if (verdict.verdict === 'refused') throw new ClusterError('engine-version', `${verdict.reason}.`);

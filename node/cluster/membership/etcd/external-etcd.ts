@@ -12,17 +12,17 @@ import { decodeMeta, META } from '#consensus/replicated/quorum-keys.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { type ExternalSettings, whereOf } from './external-settings.ts';
+import { describeExternalEtcd, type ExternalSettings } from './external-settings.ts';
 
-const ASK_MS = 10_000; // Allows for an election.
+const TIMEOUT_MS = 10_000; // Allows for an election.
 const NAMED_KEYS = 3; // Enough to show who owns them.
-const LOOKED_AT = 1000; // An interrupted init leaves only three keys.
+const SCANNED_KEYS = 1000; // An interrupted init leaves only three keys.
 const FIRST = 'gen1/';
 /** The whole prefix. No text key sorts after the last code point. */
 const EVERYTHING = { key: '', end: '\u{10ffff}' };
 /** A revision that no key can have. */
 const NEVER = (1n << 62n) - 1n;
-const TIMED = { timeoutMs: ASK_MS };
+const TIMED = { timeoutMs: TIMEOUT_MS };
 
 /** Throws ClusterError unless this gateway's settings name an external etcd. */
 export function externalSettings({ cluster }: Settings): ExternalSettings {
@@ -64,8 +64,8 @@ function fileOf(name: string, path: string): string {
  * that it holds nothing but leftovers of this gateway's earlier attempt. Changes nothing. Rejects with ClusterError.
  */
 export async function examineForInit(settings: ExternalSettings, clusterId: string): Promise<void> {
-  await examined(settings, async (keys) => {
-    const { values } = await keys.range({ ...EVERYTHING, limit: LOOKED_AT, keysOnly: true }, TIMED);
+  await withChecks(settings, async (keys) => {
+    const { values } = await keys.range({ ...EVERYTHING, limit: SCANNED_KEYS, keysOnly: true }, TIMED);
     const foreign = values.map(({ key }) => key).filter((key) => !key.startsWith(FIRST));
     if (foreign.length > 0) throw foreignKeys(settings, foreign);
     const owner = await ownerOf(keys, FIRST);
@@ -77,7 +77,7 @@ export async function examineForInit(settings: ExternalSettings, clusterId: stri
 
 /** Checks before joining that the prefix holds data and that this gateway can write there. Changes nothing. */
 export async function examineForJoin(settings: ExternalSettings): Promise<void> {
-  await examined(settings, async (keys) => {
+  await withChecks(settings, async (keys) => {
     if ((await keys.range({ ...EVERYTHING, limit: 1, keysOnly: true }, TIMED)).values.length > 0) return;
     throw refused(
       settings,
@@ -92,20 +92,20 @@ export async function isLogOf(
   { clusterId, generation }: { readonly clusterId: string; readonly generation: number },
 ): Promise<boolean> {
   let same = false;
-  await examined(settings, async (keys) => {
+  await withChecks(settings, async (keys) => {
     same = (await ownerOf(keys, `gen${generation}/`)) === clusterId;
   });
   return same;
 }
 
-async function examined(
+async function withChecks(
   settings: ExternalSettings,
   check: (keys: KeyValueQuorum) => Promise<void>,
 ): Promise<void> {
   const keys = access(settings, settings.prefix);
   try {
     await check(keys);
-    await mayWrite(keys);
+    await checkWriteAccess(keys);
   } catch (error) {
     if (error instanceof QuorumError || error instanceof EtcdRefusal) throw unusable(settings, error);
     throw error;
@@ -115,7 +115,7 @@ async function examined(
 }
 
 /** etcd checks permissions before the comparison, which always fails, so nothing is written. */
-async function mayWrite(keys: KeyValueQuorum): Promise<void> {
+async function checkWriteAccess(keys: KeyValueQuorum): Promise<void> {
   const key = FIRST + META;
   const success = [{ type: 'put' as const, key, value: new Uint8Array() }];
   await keys.txn({ compare: [{ key, modRevision: NEVER }], success }, TIMED);
@@ -127,7 +127,7 @@ async function ownerOf(keys: KeyValueQuorum, folder: string): Promise<string | n
 }
 
 function refused(settings: ExternalSettings, reason: string): ClusterError {
-  return new ClusterError('refused', `${whereOf(settings)}: ${reason}`);
+  return new ClusterError('refused', `${describeExternalEtcd(settings)}: ${reason}`);
 }
 
 function foreignKeys(settings: ExternalSettings, keys: readonly string[]): ClusterError {
@@ -157,6 +157,6 @@ function unusable(settings: ExternalSettings, error: QuorumError | EtcdRefusal):
   }
   return new ClusterError(
     'engine-failed',
-    `${whereOf(settings)} cannot be used: ${error.message}. Check the network, that etcd, and the files named in cluster.external.`,
+    `${describeExternalEtcd(settings)} cannot be used: ${error.message}. Check the network, that etcd, and the files named in cluster.external.`,
   );
 }

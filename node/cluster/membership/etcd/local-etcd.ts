@@ -25,7 +25,7 @@ import { type EtcdProcess, ensureEtcd, runningEtcd } from './etcd-process.ts';
 import { etcdProgram } from './etcd-program.ts';
 
 const READY_MS = 30_000; // etcd replays its log, which takes seconds after a crash under load.
-const ASK_EVERY_MS = 100;
+const POLL_MS = 100;
 
 export interface EtcdLocation {
   readonly settings: Settings;
@@ -48,16 +48,16 @@ export function etcdHasData(layout: Layout, generation: number): boolean {
 const trustFile = (layout: Layout, generation: number): string =>
   join(etcdFolder(layout, generation), 'trusted-cas.sha256');
 
-function trustNow({ cluster }: Layout): string {
-  const sum = createHash('sha256');
+function currentTrustHash({ cluster }: Layout): string {
+  const hash = createHash('sha256');
   for (const name of ['client', 'peer'] as const)
-    sum.update(readTextIfExists(authorityFile(cluster, name)) ?? '');
-  return sum.digest('hex');
+    hash.update(readTextIfExists(authorityFile(cluster, name)) ?? '');
+  return hash.digest('hex');
 }
 
 /** Whether the running member was started with the currently trusted CAs. */
 export function etcdTrustIsCurrent(layout: Layout, generation: number): boolean {
-  return readTextIfExists(trustFile(layout, generation)) === trustNow(layout);
+  return readTextIfExists(trustFile(layout, generation)) === currentTrustHash(layout);
 }
 
 export interface EtcdStart {
@@ -102,7 +102,7 @@ export async function startLocalEtcd(
     corruptCheck: false,
   });
   const environment = startEnvironment(version, process.arch);
-  const trust = trustNow(layout);
+  const trust = currentTrustHash(layout);
   const started = await ensureEtcd({ binary: etcd.binary, line, environment, folder, lasts: true }).catch(
     (error: Error) => {
       throw new ClusterError('engine-failed', `etcd cannot be started: ${error.message}`);
@@ -135,7 +135,7 @@ export async function etcdReady(
         `etcd does not answer on ${address}; see ${join(folder, 'etcd.log')}`,
       );
     }
-    await new Promise((resolve) => setTimeout(resolve, ASK_EVERY_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 

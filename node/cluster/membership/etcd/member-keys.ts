@@ -27,7 +27,7 @@ const lockSchema = z.object({ node: z.string() });
 export type AliveMark = z.infer<typeof aliveSchema>;
 export type SpoolClaim = z.infer<typeof spoolSchema>;
 
-export const octetsOf = (value: object): Uint8Array => Buffer.from(JSON.stringify(value));
+export const jsonBytes = (value: object): Uint8Array => Buffer.from(JSON.stringify(value));
 
 function parsed<T>(schema: z.ZodType<T>, found: KeyValue | undefined): T | null {
   if (!found) return null;

@@ -107,7 +107,7 @@ async function readAt<T>(
   use: (quorum: EtcdQuorum) => Promise<T>,
 ): Promise<T> {
   const { file } = ports;
-  const endpoint = await startAlone(ports, folder);
+  const endpoint = await startStandalone(ports, folder);
   const access = { ...ports.layout, cluster: folder };
   const administration = administrationAccess(access, [endpoint]);
   const quorum = quorumAccess(access, file, [endpoint], 'etcd-root');
@@ -123,7 +123,7 @@ async function readAt<T>(
 }
 
 /** Returns its client address as `host:port`. */
-async function startAlone(ports: ScratchPorts, folder: string): Promise<string> {
+async function startStandalone(ports: ScratchPorts, folder: string): Promise<string> {
   const { settings, keys, authorities, file } = ports;
   const { binary, heartbeatMs, quotaBytes } = settings.cluster.etcd;
   const publicKeys = ensureNodeKeys(folder, NODE_CERTIFICATES);

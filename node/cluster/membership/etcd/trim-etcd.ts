@@ -19,8 +19,8 @@ export const TRIM_JOB = 'trim';
 const LOCK = `lock/${TRIM_JOB}`;
 const TXN_MS = 10_000;
 /** Above this fraction of the quota, operators are warned and space is reclaimed if worthwhile. */
-export const LARGE_PART = 1 / 4;
-const PAYS_PART = 1 / 2; // Defragment only if at most this fraction of the file is in use, since the member is unresponsive while that is copied.
+export const LARGE_FRACTION = 1 / 4;
+const DEFRAGMENT_FRACTION = 1 / 2; // Defragment only if at most this fraction of the file is in use, since the member is unresponsive while that is copied.
 
 export interface TrimPorts {
   readonly settings: Settings;
@@ -70,7 +70,7 @@ export async function trimEtcd(
     root.close();
   }
   const { dbBytes, dbInUseBytes } = await administration.status(own);
-  if (dbBytes < quotaBytes * LARGE_PART || dbInUseBytes > dbBytes * PAYS_PART) return;
+  if (dbBytes < quotaBytes * LARGE_FRACTION || dbInUseBytes > dbBytes * DEFRAGMENT_FRACTION) return;
   log.info(await reclaimSpace(administration, addresses, quotaBytes), 'etcd space reclaimed');
 }
 

@@ -18,7 +18,7 @@ import { type ClusterFile, writeClusterFile } from '#node/cluster/membership/clu
 import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
-import { fromText, joinAnswerSchema, toText } from '#node/cluster/membership/join-protocol.ts';
+import { fromText, joinResponseSchema, toText } from '#node/cluster/membership/join-protocol.ts';
 import { READMITTED, type ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -26,11 +26,11 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import type { NewerGeneration } from './newer-generation.ts';
 
-const ASK_MS = 60_000; // The peer signs certificates and waits for its quorum.
+const TIMEOUT_MS = 60_000; // The peer signs certificates and waits for its quorum.
 const STOP_MS = 10_000;
 const REFUSED_STATUS = 401;
 
-const answerSchema = z.strictObject({ answer: joinAnswerSchema, onChain: z.boolean() });
+const responseSchema = z.strictObject({ answer: joinResponseSchema, onChain: z.boolean() });
 
 export interface AdoptPorts {
   readonly layout: Layout;
@@ -54,11 +54,11 @@ export async function adoptGeneration(
   };
   const body = Buffer.from(JSON.stringify(request));
   for (const node of known) {
-    const sent = { method: 'POST', path: '/generation', body, timeoutMs: ASK_MS };
-    const response = await client.request(node, sent).catch(() => null);
+    const httpRequest = { method: 'POST', path: '/generation', body, timeoutMs: TIMEOUT_MS };
+    const response = await client.request(node, httpRequest).catch(() => null);
     if (response?.status === REFUSED_STATUS) return 'removed';
     if (response?.status !== 200) continue;
-    const { answer: admission, onChain } = answerSchema.parse(JSON.parse(response.body.toString('utf8')));
+    const { answer: admission, onChain } = responseSchema.parse(JSON.parse(response.body.toString('utf8')));
     await stopEtcd(etcdFolder(layout, file.generation), STOP_MS);
     setEtcdAside(layout, file.generation);
     writeCertificates(layout.cluster, fromText(admission.certificates));

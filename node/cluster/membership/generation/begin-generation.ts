@@ -65,7 +65,7 @@ export interface GenerationPorts extends EtcdLocation, GatherPorts {
   readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
   readonly client: Pick<PeerClient, 'request'>;
   readonly file: ClusterFile;
-  tell(step: string): void;
+  notify(step: string): void;
   /** Called before the first irreversible step. Throws if the operator has cancelled. */
   pointOfNoReturn(): void;
 }
@@ -75,7 +75,7 @@ export interface GenerationPorts extends EtcdLocation, GatherPorts {
  * to have been removed. Rejects if a step fails.
  */
 export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFile> {
-  const { layout, file, ring, tell: notify } = ports;
+  const { layout, file, ring, notify } = ports;
   const { recovering } = file;
   const { cluster } = ring.gateways;
   if (!recovering || cluster.status !== 'formed') throw new Error('no new generation was requested');
@@ -85,20 +85,20 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
   notify('a new generation: fetching newer events from the reachable gateways');
   // Peers come first, because they hold only committed events. The local etcd's uncommitted entries count only if they
   // continue from there.
-  const uncommitted = await gatherFromGateways(ports, await answering(ports, survivorsOf(ports, dead)));
+  const uncommitted = await gatherFromGateways(ports, await reachablePeers(ports, survivorsOf(ports, dead)));
   ports.pointOfNoReturn();
   const created = isExternal ? cluster.authorities : await newAuthorities(ports, cluster.authorities);
   const old = { ...ports, authorities: created, uncommitted };
-  const unread = isExternal ? null : await leaveOldEngine(old, generation);
+  const unread = isExternal ? null : await retireOldEtcd(old, generation);
   // Recompute, because the imported events may have changed the membership.
   const survivors = survivorsOf(ports, dead);
   const self = survivors.find(({ node }) => node === file.node);
   if (!self) return stayRemoved(ports);
-  const head = await longestHead(ports, await answering(ports, survivors));
+  const head = await longestHead(ports, await reachablePeers(ports, survivors));
   const { authorities, also } = withGatewaysOf(ring, created);
-  const engine = { self, survivors, authorities, also, generation, head };
+  const etcd = { self, survivors, authorities, also, generation, head };
   if (isExternal) await beginExternally(ports, generation, head);
-  else await beginInside(ports, engine);
+  else await beginManaged(ports, etcd);
   const members = survivors.map((member): KnownMember => {
     return { ...member, role: member.node === file.node && !isExternal ? 'voter' : 'gateway' };
   });
@@ -121,7 +121,7 @@ function stayRemoved({ layout, log, file }: GenerationPorts): ClusterFile {
   return next;
 }
 
-interface NewEngine {
+interface NewEtcd {
   readonly self: KnownMember;
   readonly survivors: readonly KnownMember[];
   readonly authorities: NodeAuthorities;
@@ -130,24 +130,24 @@ interface NewEngine {
   readonly head: Head;
 }
 
-async function beginInside(ports: GenerationPorts, engine: NewEngine): Promise<void> {
+async function beginManaged(ports: GenerationPorts, etcd: NewEtcd): Promise<void> {
   const { layout, file } = ports;
-  const { self, survivors, authorities, also, generation, head } = engine;
+  const { self, survivors, authorities, also, generation, head } = etcd;
   const publicKeys = ensureNodeKeys(layout.cluster, NODE_CERTIFICATES);
   const hosts = hostsOfMember(file.node, self);
   const certificates = await issueCertificates(ports.keys, authorities, hosts, publicKeys, Date.now());
   writeCertificates(layout.cluster, certificates);
   writeAuthorities(layout.cluster, authorities, also);
-  ports.tell('a new generation: starting a new etcd');
+  ports.notify('a new generation: starting a new etcd');
   await startFirst(ports, self, survivors, generation, head);
 }
 
 /** Sets the old etcd aside and imports its events beyond the local head. Returns what could not be read, if anything. */
-async function leaveOldEngine(
+async function retireOldEtcd(
   ports: GenerationPorts & Pick<ScratchPorts, 'authorities' | 'uncommitted'>,
   generation: number,
 ): Promise<ClusterFile['unread'] | null> {
-  const { layout, file, tell: notify } = ports;
+  const { layout, file, notify } = ports;
   // Include the new generation: an interrupted attempt may have started an etcd with CAs that nobody knows.
   for (const old of [file.generation, generation]) {
     await stopEtcd(etcdFolder(layout, old), STOP_MS);
@@ -195,7 +195,7 @@ async function newAuthorities(
 function withGatewaysOf(
   { gateways: { cluster } }: GenerationPorts['ring'],
   created: NodeAuthorities,
-): Pick<NewEngine, 'authorities' | 'also'> {
+): Pick<NewEtcd, 'authorities' | 'also'> {
   if (cluster.status !== 'formed') return { authorities: created, also: {} };
   const { gateway } = alsoTrusted(cluster);
   const authorities = { ...created, gateway: cluster.authorities.gateway };
@@ -238,14 +238,14 @@ function survivorsOf({ file, ring }: GenerationPorts, dead: readonly string[]): 
 }
 
 /** The other survivors that currently respond. */
-async function answering(
+async function reachablePeers(
   { client, file }: GenerationPorts,
   survivors: readonly KnownMember[],
 ): Promise<string[]> {
   const others = survivors.filter(({ node, peerAddress }) => node !== file.node && peerAddress !== '');
   // In parallel and with a short timeout, so that a machine that is off causes no delay.
-  const answers = await Promise.all(others.map(({ node }) => generationOf(client, node)));
-  return answers.flatMap((response) => response?.node ?? []);
+  const responses = await Promise.all(others.map(({ node }) => generationOf(client, node)));
+  return responses.flatMap((response) => response?.node ?? []);
 }
 
 /**
@@ -270,12 +270,12 @@ async function longestHead(ports: GenerationPorts, others: readonly string[]): P
 }
 
 async function verifiedHead({ client, ring }: GenerationPorts, head: Head, node: string): Promise<Head> {
-  const further = ring.copy();
+  const extendedRing = ring.copy();
   let last: Head = head;
   for await (const record of segmentsFrom(client, node, head.position + 1n)) {
     const event = checkedEvent(record, last.position + 1n, last.hash);
-    if (!(await verifySignature(event, further.ring))) break;
-    further.note([event]);
+    if (!(await verifySignature(event, extendedRing.ring))) break;
+    extendedRing.note([event]);
     last = { position: event.position, hash: event.hash, generation: event.generation };
   }
   return last;

@@ -10,7 +10,7 @@ import { readScratchCopy, type ScratchPorts } from '#node/cluster/membership/etc
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
-import { keepSpoolsOf } from './known-spools.ts';
+import { saveSpoolsFromQuorum } from './known-spools.ts';
 import { segmentsFrom } from './log-segments.ts';
 
 export interface GatherPorts {
@@ -29,7 +29,7 @@ export async function gatherFromGateways(ports: GatherPorts, nodes: readonly str
   for (const node of nodes) {
     try {
       const { position } = await ports.local.head();
-      await importRecords(takingIn(ports), segmentsFrom(ports.client, node, position + 1n));
+      await importRecords(importPorts(ports), segmentsFrom(ports.client, node, position + 1n));
     } catch (error) {
       const fields = { node, error: (error as Error).message };
       ports.log.warn(fields, 'cannot fetch the log of a gateway for the new generation');
@@ -49,8 +49,8 @@ export async function gatherFromEtcd(ports: GatherPorts & ScratchPorts, engine: 
   let problem = '';
   try {
     await readScratchCopy(ports, engine, async (quorum) => {
-      await keepSpoolsOf(layout, quorum);
-      await importFromQuorum(takingIn(ports), quorum);
+      await saveSpoolsFromQuorum(layout, quorum);
+      await importFromQuorum(importPorts(ports), quorum);
     });
   } catch (error) {
     problem = (error as Error).message;
@@ -62,7 +62,7 @@ export async function gatherFromEtcd(ports: GatherPorts & ScratchPorts, engine: 
   return problem;
 }
 
-function takingIn({ local, signer, ring, file }: GatherPorts): ImportPorts {
+function importPorts({ local, signer, ring, file }: GatherPorts): ImportPorts {
   const { clusterId, generation } = file;
   return {
     ...{ local, clusterId, generation, signer, keys: ring.ring },

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import { type KeyValueQuorum, prefixEnd } from '#consensus/key-value-quorum.ts';
-import { octetsOf, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/etcd/member-keys.ts';
+import { jsonBytes, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/etcd/member-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -28,28 +28,28 @@ function readKnown(layout: Pick<Layout, 'cluster'>): KnownSpools {
 }
 
 /** Saves the claims in a view that are newer than the known ones. */
-export function keepSpools(
+export function saveSpools(
   layout: Pick<Layout, 'cluster'>,
   { members, former }: Pick<ClusterView, 'members' | 'former'>,
 ): void {
   const claims = [...members, ...former].map(
     ({ node, spoolEpoch, spoolOwner }) => [node, { epoch: spoolEpoch, owner: spoolOwner }] as const,
   );
-  keepClaims(layout, claims);
+  saveClaims(layout, claims);
 }
 
-function keepClaims(
+function saveClaims(
   layout: Pick<Layout, 'cluster'>,
   claims: readonly (readonly [node: string, SpoolClaim])[],
 ): void {
   const known = readKnown(layout);
-  const notification = claims.filter(([node, { epoch }]) => epoch > (known[node]?.epoch ?? 1));
-  if (notification.length === 0) return;
-  writeDurable(pathOf(layout), JSON.stringify({ ...known, ...Object.fromEntries(notification) }));
+  const newer = claims.filter(([node, { epoch }]) => epoch > (known[node]?.epoch ?? 1));
+  if (newer.length === 0) return;
+  writeDurable(pathOf(layout), JSON.stringify({ ...known, ...Object.fromEntries(newer) }));
 }
 
 /** Saves newer claims from the previous generation's quorum, which may have advanced after the last view. */
-export async function keepSpoolsOf(
+export async function saveSpoolsFromQuorum(
   layout: Pick<Layout, 'cluster'>,
   quorum: Pick<KeyValueQuorum, 'range'>,
 ): Promise<void> {
@@ -58,7 +58,7 @@ export async function keepSpoolsOf(
     const claim = spoolOf(found);
     return claim ? [[found.key.slice(SPOOL.length), claim] as const] : [];
   });
-  keepClaims(layout, claims);
+  saveClaims(layout, claims);
 }
 
 /** Writes the known claims to a new generation's quorum, unless a spool already has a claim there. */
@@ -67,7 +67,7 @@ export async function carrySpools(layout: Pick<Layout, 'cluster'>, quorum: KeyVa
     const key = SPOOL + node;
     await quorum.txn({
       compare: [{ key, createRevision: 0n }],
-      success: [{ type: 'put', key, value: octetsOf(claim) }],
+      success: [{ type: 'put', key, value: jsonBytes(claim) }],
     });
   }
 }

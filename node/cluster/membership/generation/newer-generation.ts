@@ -7,9 +7,9 @@ import { z } from 'zod';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 
-const ASK_MS = 3000; // Queries run in parallel. Startup must not wait long for machines that are off.
+const TIMEOUT_MS = 3000; // Queries run in parallel. Startup must not wait long for machines that are off.
 
-const generationAnswer = z.object({
+const generationResponse = z.object({
   generation: z.number().int().positive(),
   node: z.string(),
   removed: z.boolean().default(false),
@@ -27,13 +27,13 @@ export async function newerGeneration(
   { node: self, generation, members }: Pick<ClusterFile, 'node' | 'generation' | 'members'>,
 ): Promise<NewerGeneration | 'removed' | null> {
   const others = members.filter(({ node, peerAddress }) => node !== self && peerAddress !== '');
-  const answers = await Promise.all(others.map(({ node }) => generationOf(client, node, self)));
-  const newest = Math.max(0, ...answers.map((response) => response?.generation ?? 0));
+  const responses = await Promise.all(others.map(({ node }) => generationOf(client, node, self)));
+  const newest = Math.max(0, ...responses.map((response) => response?.generation ?? 0));
   if (newest <= generation)
-    return answers.some((response) => response?.removed && response.generation === generation)
+    return responses.some((response) => response?.removed && response.generation === generation)
       ? 'removed'
       : null;
-  const known = answers
+  const known = responses
     .filter((response) => response?.generation === newest)
     .map((response) => response!.node);
   return { generation: newest, known };
@@ -44,14 +44,14 @@ export async function generationOf(
   client: Pick<PeerClient, 'request'>,
   node: string,
   about = '',
-): Promise<z.infer<typeof generationAnswer> | null> {
+): Promise<z.infer<typeof generationResponse> | null> {
   try {
     const response = await client.request(node, {
       method: 'GET',
       path: `/generation?about=${about}`,
-      timeoutMs: ASK_MS,
+      timeoutMs: TIMEOUT_MS,
     });
-    const known = generationAnswer.safeParse(JSON.parse(response.body.toString('utf8') || 'null'));
+    const known = generationResponse.safeParse(JSON.parse(response.body.toString('utf8') || 'null'));
     return response.status === 200 && known.success ? { ...known.data, node } : null;
   } catch {
     return null;

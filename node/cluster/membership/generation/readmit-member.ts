@@ -56,7 +56,7 @@ export async function readmitMember(
     const { generation, authorities, members } = cluster;
     return {
       kind: 'admitted',
-      onChain: await stands(ports.log, head),
+      onChain: await isOnChain(ports.log, head),
       answer: {
         v: 1,
         clusterId: file.clusterId,
@@ -78,7 +78,7 @@ export async function readmitMember(
   }
 }
 
-async function stands(log: Pick<LocalLog, 'read'>, head: ReadmitRequest['head']): Promise<boolean> {
+async function isOnChain(log: Pick<LocalLog, 'read'>, head: ReadmitRequest['head']): Promise<boolean> {
   const position = BigInt(head.position);
   if (position === 0n) return true;
   for await (const event of log.read(position, position)) {

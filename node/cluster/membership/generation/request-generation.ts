@@ -48,8 +48,8 @@ export async function requestGeneration(
     return member;
   });
   const gateways = dead.filter(({ role }) => role !== 'witness');
-  const answers = await Promise.all(gateways.map(({ node }) => generationOf(client, node)));
-  const alive = gateways.find((_, i) => answers[i] !== null);
+  const responses = await Promise.all(gateways.map(({ node }) => generationOf(client, node)));
+  const alive = gateways.find((_, i) => responses[i] !== null);
   if (alive) {
     throw new ClusterError(
       'refused',

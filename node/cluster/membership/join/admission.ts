@@ -12,7 +12,7 @@ import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts
 import { alsoTrusted, renewalForWitness } from '#domain/cluster/authority-renewal.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberFacts } from '#domain/cluster/cluster-messages.ts';
-import { KEY_HOME_STREAM, keyHomeDecider } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/key-home.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import {
@@ -23,7 +23,7 @@ import type { ClusterFile, KnownMember } from '#node/cluster/membership/cluster-
 import { knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
-import { ADMITTED, octetsOf } from '#node/cluster/membership/etcd/member-keys.ts';
+import { ADMITTED, jsonBytes } from '#node/cluster/membership/etcd/member-keys.ts';
 import type { Admission } from '#node/cluster/membership/join-protocol.ts';
 import {
   fromText,
@@ -62,15 +62,15 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
   try {
     const claimed = await claimToken(quorum, { id: request.tokenId, secret: request.secret }, request, atMs);
     if ('refusal' in claimed) return refused(claimed.refusal);
-    const wrong = whyNot(request, atMs);
-    if (wrong) return wrong;
-    const reached = foldStream(logFormatDecider, await ledger.readStream(LOG_FORMAT_STREAM));
-    if (request.reads < reached) return refused('older-version', VERSION);
+    const mismatch = checkClockAndVersion(request, atMs);
+    if (mismatch) return mismatch;
+    const logFormat = foldStream(logFormatDecider, await ledger.readStream(LOG_FORMAT_STREAM));
+    if (request.reads < logFormat) return refused('older-version', VERSION);
     // A gateway admitted now would get only the old key and never the new one.
     if (gateways.removedKeyIsKnown) return refused('busy');
-    const keyHome = foldStream(keyHomeDecider, await ledger.readStream(KEY_HOME_STREAM));
-    if (keyHome.move) return refused('busy');
-    if (keyHome.home === 'token' && !request.witness && !request.hasToken)
+    const keyStore = foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM));
+    if (keyStore.move) return refused('busy');
+    if (keyStore.home === 'token' && !request.witness && !request.hasToken)
       return refused('no-security-module');
     const { cluster } = gateways;
     if (request.witness && cluster.status === 'formed' && !renewalForWitness(cluster)) return refused('busy');
@@ -96,7 +96,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
       // Users of an external etcd are created by its operator.
       if (administration) await admitGateway(administration, etcdPrefix(file.clusterId), member.node);
       // A key stored in HSMs is delivered later, once the new gateway has published its token and that is trusted.
-      if (keyHome.home === 'software')
+      if (keyStore.home === 'software')
         await keys.giveClusterKey({ node: member.node, nodeKey: Buffer.from(member.nodeKey, 'base64url') });
     }
     if (admitted.role !== 'witness') await rememberVersion(quorum, request);
@@ -127,8 +127,9 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
       },
     };
   } catch (error) {
-    const lost = error instanceof QuorumError || ['no-quorum', 'unresolved'].includes(errorCode(error) ?? '');
-    if (lost) return refused('no-quorum', (error as Error).message);
+    const isQuorumLost =
+      error instanceof QuorumError || ['no-quorum', 'unresolved'].includes(errorCode(error) ?? '');
+    if (isQuorumLost) return refused('no-quorum', (error as Error).message);
     throw error;
   }
 }
@@ -139,11 +140,11 @@ async function rememberVersion(
   { node, version, reads }: JoinRequest,
 ): Promise<void> {
   const key = ADMITTED + node;
-  const value = octetsOf({ version, reads });
+  const value = jsonBytes({ version, reads });
   await quorum.txn({ compare: [], success: [{ type: 'put', key, value }] });
 }
 
-function whyNot({ atMs: theirs, version }: JoinRequest, atMs: number): Admission | null {
+function checkClockAndVersion({ atMs: theirs, version }: JoinRequest, atMs: number): Admission | null {
   const differenceMs = theirs - atMs;
   if (Math.abs(differenceMs) > CLOCK_DIFFERENCE_MS_MAX) {
     return refused('clock', `${Math.round(differenceMs / 1000)}`);
@@ -165,9 +166,9 @@ function factsOf(request: JoinRequest): MemberFacts {
   return { node, name, publicKey, nodeKey, site, peerAddress, etcdClient, etcdPeer };
 }
 
-function asJoinRefusal(word: string): JoinRefusal {
-  const known = JOIN_REFUSALS.find((refusal) => refusal === word);
-  if (!known) throw new Error(`a join was refused: ${word}`);
+function asJoinRefusal(code: string): JoinRefusal {
+  const known = JOIN_REFUSALS.find((refusal) => refusal === code);
+  if (!known) throw new Error(`a join was refused: ${code}`);
   return known;
 }
 

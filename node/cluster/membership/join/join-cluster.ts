@@ -27,12 +27,15 @@ import {
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
 import { examineForJoin, isLogOf } from '#node/cluster/membership/etcd/external-etcd.ts';
-import { type ExternalSettings, whereOf } from '#node/cluster/membership/etcd/external-settings.ts';
+import {
+  describeExternalEtcd,
+  type ExternalSettings,
+} from '#node/cluster/membership/etcd/external-settings.ts';
 import { generationOf } from '#node/cluster/membership/generation/newer-generation.ts';
 import {
   fromText,
-  type JoinAnswer,
   type JoinRequest,
+  type JoinResponse,
   toText,
 } from '#node/cluster/membership/join-protocol.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
@@ -57,7 +60,7 @@ const JOINER_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client
 
 export interface Joined {
   readonly node: string;
-  readonly role: JoinAnswer['role'];
+  readonly role: JoinResponse['role'];
   readonly clusterId: string;
   readonly members: readonly string[];
   /** Where the old log was moved; null if there was none. */
@@ -81,39 +84,39 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   const token = readToken(options.token);
   if (!token) throw new ClusterError('refused', 'This is not a token: sealgate cluster token prints one.');
   await noteRemoval(layout);
-  whyNot(layout);
+  assertCanJoin(layout);
   const { external } = settings.cluster;
   if (external) await examineForJoin(external); // Before the token is consumed.
-  const started = beginning(layout, settings, token);
-  const response = await requestJoin(address, token, requestOf(options, token, started));
+  const pending = beginOrResume(layout, settings, token);
+  const response = await requestJoin(address, token, requestOf(options, token, pending));
   if (external && !(await isLogOf(external, response))) throw anotherLog(external);
   const { clusterId, generation, founder, admittedAt, members, role } = response;
-  const { former } = started;
+  const { former } = pending;
   if (former && former.clusterId !== clusterId)
     refuseSealedMail(
       layout,
       'Only the cluster that it was removed from can read them: join that one, or use a new data folder.',
     );
   const messages = former ? await prepareHandBack(layout, former.node) : 0;
-  const movedTo = moveOldAside(layout, started, nowMs());
+  const movedTo = moveOldAside(layout, pending, nowMs());
   installKeys(layout);
   writeCertificates(layout.cluster, fromText(response.certificates));
   writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
-  writeIdentity(layout.ledger, { clusterId, node: started.node, signingKey: started.signingKey });
+  writeIdentity(layout.ledger, { clusterId, node: pending.node, signingKey: pending.signingKey });
   const { engine } = response;
   const known = {
     format: 1,
     clusterId,
     generation,
-    node: started.node,
+    node: pending.node,
     engine,
     founder,
     admittedAt,
   } as const;
-  const aside = formerHistory(started, movedTo, clusterId);
+  const aside = formerHistory(pending, movedTo, clusterId);
   writeClusterFile(layout, { ...NOTHING_PENDING, ...known, forming: false, members, aside });
   rmSync(joiningFolder(layout), { recursive: true });
-  return { node: started.node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages };
+  return { node: pending.node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages };
 }
 
 /** A gateway that has been off since its removal does not know about it yet. */
@@ -125,14 +128,14 @@ async function noteRemoval(layout: Layout): Promise<void> {
     tls: () => gatewayTls(layout),
     addressOf: (node) => others.find((member) => member.node === node)?.peerAddress ?? null,
   });
-  const answers = await Promise.all(others.map(({ node }) => generationOf(client, node, file.node)));
+  const responses = await Promise.all(others.map(({ node }) => generationOf(client, node, file.node)));
   client.close();
-  if (answers.some((response) => response?.removed && response.generation >= file.generation))
+  if (responses.some((response) => response?.removed && response.generation >= file.generation))
     writeClusterFile(layout, { ...file, removed: 'this gateway was removed from the cluster' });
 }
 
 /** Throws if this data directory must not join now. */
-function whyNot(layout: Layout): void {
+function assertCanJoin(layout: Layout): void {
   const member = readClusterFile(layout);
   if (member && member.removed === '') {
     throw new ClusterError('already-member', `This gateway is ${member.node} of a cluster already.`);
@@ -158,14 +161,14 @@ function refuseSealedMail(layout: Layout, advice: string): void {
 }
 
 /** Resumes the join started with this token, or starts a new one. */
-function beginning(layout: Layout, settings: Settings, token: JoinToken): PendingJoin {
+function beginOrResume(layout: Layout, settings: Settings, token: JoinToken): PendingJoin {
   const former = readClusterFile(layout);
   const text = readTextIfExists(pendingJoinFile(layout));
   const known = text === null ? null : pendingJoinSchema.safeParse(JSON.parse(text));
   if (known?.success && known.data.tokenId === token.id) return known.data;
   rmSync(joiningFolder(layout), { recursive: true, force: true }); // Keys from another attempt, which no cluster knows.
   const { privateKey } = generateKeyPairSync('ed25519');
-  const started: PendingJoin = {
+  const pending: PendingJoin = {
     format: 1,
     tokenId: token.id,
     node: newNodeId(settings.node),
@@ -173,14 +176,14 @@ function beginning(layout: Layout, settings: Settings, token: JoinToken): Pendin
     movedTo: null,
     former: former && { clusterId: former.clusterId, node: former.node, generation: former.generation },
   };
-  writeDurable(pendingJoinFile(layout), JSON.stringify(started));
-  return started;
+  writeDurable(pendingJoinFile(layout), JSON.stringify(pending));
+  return pending;
 }
 
 function requestOf(
   { settings, layout, nowMs }: JoinOptions,
   token: JoinToken,
-  started: PendingJoin,
+  pending: PendingJoin,
 ): JoinRequest {
   const nodeKey = loadNodeKey(joiningFolder(layout));
   return {
@@ -188,11 +191,11 @@ function requestOf(
     tokenId: token.id,
     secret: token.secret,
     witness: false,
-    node: started.node,
+    node: pending.node,
     name: settings.node,
     version: RELEASE,
     atMs: nowMs(),
-    publicKey: rawEd25519(createPrivateKey(started.signingKey)).toString('base64url'),
+    publicKey: rawEd25519(createPrivateKey(pending.signingKey)).toString('base64url'),
     nodeKey: rawPublicKey(nodeKey).toString('base64url'),
     publicKeys: toText(ensureNodeKeys(joiningFolder(layout), JOINER_CERTIFICATES)),
     ...ownAddresses(settings),
@@ -205,7 +208,7 @@ function requestOf(
 function anotherLog(external: ExternalSettings): ClusterError {
   return new ClusterError(
     'refused',
-    `${whereOf(external)}: the log of this cluster is not stored there. Set cluster.external as on the other gateways, ` +
+    `${describeExternalEtcd(external)}: the log of this cluster is not stored there. Set cluster.external as on the other gateways, ` +
       'then join with the same token.',
   );
 }
@@ -214,13 +217,13 @@ function anotherLog(external: ExternalSettings): ClusterError {
  * Moves the old log, keys and spool public key aside. The target is recorded first, so that a retry does not move
  * anything twice.
  */
-function moveOldAside(layout: Layout, started: PendingJoin, atMs: number): string | null {
+function moveOldAside(layout: Layout, pending: PendingJoin, atMs: number): string | null {
   const old = [layout.ledger, layout.keys, layout.spoolPublicKey].filter((path) => existsSync(path));
-  let { movedTo } = started;
+  let { movedTo } = pending;
   if (movedTo === null) {
     if (old.length === 0) return null;
     movedTo = join(layout.root, `before-join-${new Date(atMs).toISOString().replaceAll(/[:.]/g, '-')}`);
-    writeDurable(pendingJoinFile(layout), JSON.stringify({ ...started, movedTo }));
+    writeDurable(pendingJoinFile(layout), JSON.stringify({ ...pending, movedTo }));
   }
   mkdirSync(movedTo, { recursive: true, mode: FOLDER_MODE });
   for (const path of old) {

@@ -12,8 +12,8 @@ import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { NewToken } from '#node/cluster/membership/join-protocol.ts';
 
 const TOKEN_MS = 3_600_000;
-const FORGOTTEN_MS = 7 * 86_400_000; // An interrupted join must resume within a week, or needs a new token.
-const SPACE = 'token/';
+const RETENTION_MS = 7 * 86_400_000; // An interrupted join must resume within a week, or needs a new token.
+const KEY_PREFIX = 'token/';
 const ID_BYTES = 8;
 const SECRET_BYTES = 32;
 
@@ -57,7 +57,7 @@ export async function issueToken(
   caSha256: string,
   { role, by, reason, atMs }: TokenRequest,
 ): Promise<NewToken> {
-  await forgetOld(quorum, atMs);
+  await deleteExpired(quorum, atMs);
   const id = randomBytes(ID_BYTES).toString('hex');
   const secret = randomBytes(SECRET_BYTES).toString('base64url');
   const expiresAtMs = atMs + TOKEN_MS;
@@ -70,7 +70,7 @@ export async function issueToken(
     reason,
     usedBy: null,
   };
-  const key = SPACE + id;
+  const key = KEY_PREFIX + id;
   await quorum.txn({
     compare: [{ key, modRevision: 0n }],
     success: [{ type: 'put', key, value: bytes(record) }],
@@ -92,7 +92,7 @@ export async function claimToken(
 ): Promise<
   { readonly token: Pick<TokenRecord, 'role' | 'by' | 'reason'> } | { readonly refusal: TokenRefusal }
 > {
-  const key = SPACE + token.id;
+  const key = KEY_PREFIX + token.id;
   for (;;) {
     const [found] = (await quorum.range({ key })).values;
     const record = found ? recordOf(found.value) : null;
@@ -111,11 +111,11 @@ export async function claimToken(
   }
 }
 
-async function forgetOld(quorum: Pick<KeyValueQuorum, 'txn' | 'range'>, atMs: number): Promise<void> {
-  const { values } = await quorum.range({ key: SPACE, end: prefixEnd(SPACE) });
+async function deleteExpired(quorum: Pick<KeyValueQuorum, 'txn' | 'range'>, atMs: number): Promise<void> {
+  const { values } = await quorum.range({ key: KEY_PREFIX, end: prefixEnd(KEY_PREFIX) });
   for (const { key, value } of values) {
     const record = recordOf(value);
-    if (record && atMs < record.expiresAtMs + FORGOTTEN_MS) continue;
+    if (record && atMs < record.expiresAtMs + RETENTION_MS) continue;
     await quorum.txn({ compare: [], success: [{ type: 'delete', key }] });
   }
 }

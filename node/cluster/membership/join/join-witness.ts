@@ -30,8 +30,8 @@ import { etcdFolder, etcdTrustIsCurrent, startLocalEtcd } from '#node/cluster/me
 import { setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
 import {
   fromText,
-  type JoinAnswer,
   type JoinRequest,
+  type JoinResponse,
   toText,
 } from '#node/cluster/membership/join-protocol.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
@@ -46,7 +46,7 @@ import { type JoinToken, readToken } from './join-token.ts';
 import { requestJoin } from './request-join.ts';
 
 export const WITNESS_CERTIFICATES = ['etcd-server', 'etcd-peer'] as const;
-const AGAIN_MS = 2000;
+const RETRY_MS = 2000;
 const LISTED_MS = 120_000; // The gateways first become voters, one at a time.
 const STOP_MS = 10_000;
 
@@ -66,8 +66,8 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
   }
   await etcdProgram(settings.cluster.etcd.binary);
   const node = ownNode(layout, settings.node);
-  const ask = (): Promise<JoinAnswer> => askAsWitness(options, token, node);
-  const response = await listed(await ask(), ask, ownAddresses(settings).etcdPeer);
+  const send = (): Promise<JoinResponse> => requestAsWitness(options, token, node);
+  const response = await waitUntilListed(await send(), send, ownAddresses(settings).etcdPeer);
   writeCertificates(layout.cluster, fromText(response.certificates));
   writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
   const file = fileOf(response, node);
@@ -86,7 +86,7 @@ function ownNode(layout: Layout, name: string): string {
   return node;
 }
 
-async function askAsWitness(options: JoinOptions, token: JoinToken, node: string): Promise<JoinAnswer> {
+async function requestAsWitness(options: JoinOptions, token: JoinToken, node: string): Promise<JoinResponse> {
   const { layout, address } = options;
   try {
     return await requestJoin(address, token, requestOf(options, token, node));
@@ -130,11 +130,11 @@ function requestOf({ settings, layout, nowMs }: JoinOptions, token: JoinToken, n
 }
 
 /** Repeats the request until the response lists this machine as an etcd member. */
-async function listed(
-  first: JoinAnswer,
-  ask: () => Promise<JoinAnswer>,
+async function waitUntilListed(
+  first: JoinResponse,
+  send: () => Promise<JoinResponse>,
   peerUrl: string,
-): Promise<JoinAnswer> {
+): Promise<JoinResponse> {
   const endMs = performance.now() + LISTED_MS;
   let response = first;
   while (!response.engineMembers.some((member) => member.peerUrl === peerUrl)) {
@@ -144,15 +144,15 @@ async function listed(
         'The voters have not taken the witness in yet. Run it again with the same token.',
       );
     }
-    await wait(AGAIN_MS);
-    response = await ask();
+    await wait(RETRY_MS);
+    response = await send();
   }
   return response;
 }
 
 async function startWitness(
   { settings, layout }: JoinOptions,
-  { engineMembers }: JoinAnswer,
+  { engineMembers }: JoinResponse,
   file: ClusterFile,
 ): Promise<{ pid: number }> {
   const folder = etcdFolder(layout, file.generation);
@@ -169,7 +169,7 @@ async function startWitness(
 }
 
 function fileOf(
-  { clusterId, generation, founder, admittedAt, members }: JoinAnswer,
+  { clusterId, generation, founder, admittedAt, members }: JoinResponse,
   node: string,
 ): ClusterFile {
   const known = { format: 1, clusterId, generation, node, founder, admittedAt } as const;

@@ -7,11 +7,11 @@ import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectTls, type DetailedPeerCertificate } from 'node:tls';
 import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import {
-  type JoinAnswer,
   type JoinRefusal,
   type JoinRequest,
-  joinAnswerSchema,
+  type JoinResponse,
   joinRefusalSchema,
+  joinResponseSchema,
 } from '#node/cluster/membership/join-protocol.ts';
 import { exchange, PeerError, splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import { nodeOf } from '#node/cluster/peer/link/peer-identity.ts';
@@ -19,30 +19,30 @@ import { retryFor } from '#node/platform/ipc/retry.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { JoinToken } from './join-token.ts';
 
-const POLL_MS = 10_000;
+const CONNECT_MS = 10_000;
 const JOIN_MS = 60_000; // The member waits for the quorum and for signatures.
 /**
  * Covers transient failures: the ledger reopens while voters change, an election takes seconds, and replacing the
  * cluster key takes longer.
  */
 const RETRY_FOR_MS = 30_000;
-const PASSING: ReadonlySet<unknown> = new Set(['no-quorum', 'not-now']);
+const TRANSIENT_CODES: ReadonlySet<unknown> = new Set(['no-quorum', 'not-now']);
 
 /** Rejects with ClusterError. Transient errors are retried for half a minute first. */
 export async function requestJoin(
   address: string,
   token: JoinToken,
   request: JoinRequest,
-): Promise<JoinAnswer> {
+): Promise<JoinResponse> {
   const [host, port] = splitAddress(address);
   if (host === '' || !/^\d{1,5}$/.test(port))
     throw new ClusterError('refused', `${address} is not HOST:PORT.`);
   const authority = await authorityAt(host, Number(port), token);
-  const ask = (): Promise<JoinAnswer> => askOnce({ address, host, port, authority }, request);
-  return retryFor(ask, RETRY_FOR_MS, ({ code }) => PASSING.has(code));
+  const send = (): Promise<JoinResponse> => sendOnce({ address, host, port, authority }, request);
+  return retryFor(send, RETRY_FOR_MS, ({ code }) => TRANSIENT_CODES.has(code));
 }
 
-interface Asked {
+interface JoinTarget {
   readonly address: string;
   readonly host: string;
   readonly port: string;
@@ -50,7 +50,10 @@ interface Asked {
   readonly authority: string;
 }
 
-async function askOnce({ address, host, port, authority }: Asked, request: JoinRequest): Promise<JoinAnswer> {
+async function sendOnce(
+  { address, host, port, authority }: JoinTarget,
+  request: JoinRequest,
+): Promise<JoinResponse> {
   const session = connectHttp2(`https://${host.includes(':') ? `[${host}]` : host}:${port}`, {
     ca: authority,
     minVersion: 'TLSv1.3',
@@ -67,9 +70,9 @@ async function askOnce({ address, host, port, authority }: Asked, request: JoinR
     });
     const { status, body: response } = await exchange(stream, { body, timeoutMs: JOIN_MS });
     const parsed: unknown = JSON.parse(response.toString('utf8') || 'null');
-    if (status === 200) return joinAnswerSchema.parse(parsed);
+    if (status === 200) return joinResponseSchema.parse(parsed);
     const refusal = joinRefusalSchema.safeParse(parsed);
-    if (refusal.success) throw sentenceOf(refusal.data.refusal, refusal.data.detail, request);
+    if (refusal.success) throw refusalError(refusal.data.refusal, refusal.data.detail, request);
     throw new ClusterError(
       'not-now',
       `${address} cannot admit a gateway now (status ${status}); see its log.`,
@@ -99,11 +102,13 @@ function authorityAt(host: string, port: number, token: JoinToken): Promise<stri
     };
     const unreachable = (reason: string): void =>
       fail(new ClusterError('unreachable', `No member of a cluster answers on ${host}:${port}: ${reason}`));
-    socket.setTimeout(POLL_MS, () => unreachable(`silent for ${POLL_MS / 1000} s`));
+    socket.setTimeout(CONNECT_MS, () => unreachable(`silent for ${CONNECT_MS / 1000} s`));
     socket.once('error', (error) => unreachable(error.message));
     socket.once('secureConnect', () => {
-      const shown = chainOf(socket.getPeerCertificate(true));
-      const named = shown.find((raw) => createHash('sha256').update(raw).digest('hex') === token.caSha256);
+      const presented = chainOf(socket.getPeerCertificate(true));
+      const named = presented.find(
+        (raw) => createHash('sha256').update(raw).digest('hex') === token.caSha256,
+      );
       if (!named) {
         fail(
           new ClusterError(
@@ -128,41 +133,41 @@ function chainOf(first: DetailedPeerCertificate): Buffer[] {
   return chain;
 }
 
-function sentenceOf(refusal: JoinRefusal, detail: string, { atMs }: JoinRequest): ClusterError {
-  const because = (message: string): ClusterError => new ClusterError('refused', message);
+function refusalError(refusal: JoinRefusal, detail: string, { atMs }: JoinRequest): ClusterError {
+  const refused = (message: string): ClusterError => new ClusterError('refused', message);
   switch (refusal) {
     case 'wrong-token':
-      return because(
+      return refused(
         'The cluster does not know this token for this role: copy the whole token, or make a new one (sealgate cluster token; for a witness with --role witness, and sealgate witness join).',
       );
     case 'expired-token':
-      return because(
+      return refused(
         'The token has expired, an hour after it was made. Make a new one: sealgate cluster token',
       );
     case 'used-token':
-      return because('Another gateway has used this token. Make a new one: sealgate cluster token');
+      return refused('Another gateway has used this token. Make a new one: sealgate cluster token');
     case 'clock':
-      return because(
+      return refused(
         `The clock of this machine (${new Date(atMs).toISOString()}) differs by ${detail} s from the cluster's. Set it, then join.`,
       );
     case 'older-version':
-      return because(
+      return refused(
         `This gateway is older (${VERSION}) than the cluster (${detail}). Upgrade it, then join.`,
       );
     case 'newer-version':
-      return because(
+      return refused(
         `This gateway is newer (${VERSION}) than the cluster (${detail}). Upgrade the cluster first.`,
       );
     case 'other-engine':
-      return because(
+      return refused(
         detail === 'external'
           ? 'The database of the cluster is an external etcd: set cluster.external in sealgate.yaml as on the other gateways, then join with the same token.'
           : 'etcd runs inside the gateways of this cluster: take cluster.external out of sealgate.yaml, then join with the same token.',
       );
     case 'not-a-voter':
-      return because(`That gateway does not vote and cannot admit others. Ask one of: ${detail}`);
+      return refused(`That gateway does not vote and cannot admit others. Ask one of: ${detail}`);
     case 'no-security-module':
-      return because(
+      return refused(
         'The cluster key lives in the security modules of the gateways, and the settings of this one name none. Set hsm in sealgate.yaml, then join with the same token.',
       );
     case 'busy':
@@ -173,7 +178,7 @@ function sentenceOf(refusal: JoinRefusal, detail: string, { atMs }: JoinRequest)
     case 'no-quorum':
       return new ClusterError('no-quorum', `The cluster can make no changes now: ${detail}`);
     case 'malformed':
-      return because('The cluster did not understand the request; do both run the same version?');
+      return refused('The cluster did not understand the request; do both run the same version?');
     case 'name-taken':
     case 'removed-member':
     case 'two-voters':

@@ -52,8 +52,8 @@ export class ExternalEtcdJobs {
       const { removed } = await trimLog({ ...rules, fence: await lockOf(quorum), compact: false });
       if (removed > 0) log.info({ removed }, 'external etcd trimmed');
     } catch (error) {
-      const passing = error instanceof QuorumError || errorCode(error) === 'no-quorum';
-      if (!passing) throw error;
+      const isTransient = error instanceof QuorumError || errorCode(error) === 'no-quorum';
+      if (!isTransient) throw error;
       log.debug({ problem: (error as Error).message }, 'maintenance of the external etcd postponed');
     }
   }

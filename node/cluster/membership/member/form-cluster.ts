@@ -62,7 +62,7 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
   const { atMs } = meta;
   const { external } = settings.cluster;
   const isExternal = external !== undefined;
-  if (known.status === 'formed' && known.external !== isExternal) throw otherEngine(known.external);
+  if (known.status === 'formed' && known.external !== isExternal) throw etcdKindMismatch(known.external);
   if (external) await examineForInit(external, clusterId);
   const authorities =
     known.status === 'formed'
@@ -104,7 +104,7 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
 }
 
 /** The log records that an interrupted attempt chose the other kind of etcd. */
-function otherEngine(isExternal: boolean): ClusterError {
+function etcdKindMismatch(isExternal: boolean): ClusterError {
   const was = isExternal
     ? 'an external etcd: set cluster.external again'
     : 'etcd inside: take cluster.external out';

@@ -1,9 +1,9 @@
 /** Replaces the cluster keys that a removed gateway knows. One gateway generates the new keys, and the others load them. */
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
 import {
-  KEY_HOME_STREAM,
-  type KeyHomeState,
-  keyHomeDecider,
+  KEY_STORE_STREAM,
+  type KeyStoreState,
+  keyStoreDecider,
   secretSeries,
 } from '#domain/cluster/key-home.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -29,16 +29,16 @@ type Formed = Extract<Cluster, { status: 'formed' }>;
 export class KnownKeys {
   readonly #ports: KnownKeysPorts;
   /** The number of removals that the loaded cluster secrets account for. */
-  #seriesTaken = 0;
+  #loadedRemovals = 0;
 
   constructor(ports: KnownKeysPorts) {
     this.#ports = ports;
   }
 
   /** Rejects with errors from the log, etcd or the `keys` process. Unfinished work is retried at the next poll. */
-  async look(cluster: Formed): Promise<void> {
+  async reconcile(cluster: Formed): Promise<void> {
     await this.#replace(cluster);
-    await this.#takeNew(cluster);
+    await this.#refreshSecrets(cluster);
   }
 
   /** Replaces the cluster key if a removed gateway knows it. */
@@ -46,12 +46,12 @@ export class KnownKeys {
     const { gateways, keys, ledger } = this.#ports;
     const file = this.#ports.file();
     const last = removed.at(-1);
-    const mayDo = members.some(({ node }) => node === file.node) && gateways.removedKeyIsKnown;
-    if (!mayDo || last === undefined || !(await this.#ports.leads('key-replacement'))) return;
+    const isNeeded = members.some(({ node }) => node === file.node) && gateways.removedKeyIsKnown;
+    if (!isNeeded || last === undefined || !(await this.#ports.leads('key-replacement'))) return;
     const replacement = `after-${removed.length}`;
-    const home = await this.#home();
-    const holders = clusterKeyHolders(members, home);
-    await keys.replaceClusterKey({ replacement, series: secretSeries(home, removed.length), holders });
+    const keyStore = await this.#keyStore();
+    const holders = clusterKeyHolders(members, keyStore);
+    await keys.replaceClusterKey({ replacement, series: secretSeries(keyStore, removed.length), holders });
     const atMs = Date.now();
     const meta = { requestId: `key-replacement|${replacement}`, actor: `node/${file.node}`, atMs };
     const command = { type: 'RecordKeyRotation', rotation: replacement, at: atMs } as const;
@@ -61,14 +61,14 @@ export class KnownKeys {
   }
 
   /** Loads the series of secrets that another gateway may have started after a removal, so that messages are sealed to it. */
-  async #takeNew({ removed }: Formed): Promise<void> {
+  async #refreshSecrets({ removed }: Formed): Promise<void> {
     const { gateways, keys } = this.#ports;
-    if (gateways.removedKeyIsKnown || this.#seriesTaken === removed.length) return;
-    await keys.refreshSecrets({ series: secretSeries(await this.#home(), removed.length) });
-    this.#seriesTaken = removed.length;
+    if (gateways.removedKeyIsKnown || this.#loadedRemovals === removed.length) return;
+    await keys.refreshSecrets({ series: secretSeries(await this.#keyStore(), removed.length) });
+    this.#loadedRemovals = removed.length;
   }
 
-  async #home(): Promise<KeyHomeState> {
-    return foldStream(keyHomeDecider, await this.#ports.ledger.readStream(KEY_HOME_STREAM));
+  async #keyStore(): Promise<KeyStoreState> {
+    return foldStream(keyStoreDecider, await this.#ports.ledger.readStream(KEY_STORE_STREAM));
   }
 }

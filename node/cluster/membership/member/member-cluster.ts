@@ -18,8 +18,8 @@ import {
   ADMITTED,
   ALIVE,
   ackedOf,
+  jsonBytes,
   NODE,
-  octetsOf,
   readsOf,
   SPOOL,
   type SpoolClaim,
@@ -74,8 +74,8 @@ class RunningMember implements MemberCluster {
   /** Our lease at the time the spool claims were last read. */
   #seenUnder: bigint | null = null;
   #timer: NodeJS.Timeout | null = null;
-  #looking: Promise<void> | null = null;
-  #lookAgain = false;
+  #polling: Promise<void> | null = null;
+  #pollAgain = false;
   /** Until this is true, the stored version may predate an upgrade. */
   #isIntroduced = false;
   #closed = false;
@@ -90,7 +90,7 @@ class RunningMember implements MemberCluster {
       isMember: (holder) => gateways.member(holder) !== null,
       onChange: () => {
         this.changed();
-        if (this.#lease.id !== this.#seenUnder) void this.#look();
+        if (this.#lease.id !== this.#seenUnder) void this.#poll();
       },
     });
   }
@@ -100,9 +100,9 @@ class RunningMember implements MemberCluster {
     const first = this.#lease
       .start()
       .then(() => this.#introduce())
-      .then(() => this.#look());
+      .then(() => this.#poll());
     await Promise.race([first, wait(START_WAIT_MS, undefined, { ref: false })]);
-    this.#timer = setInterval(() => void this.#look(), POLL_MS);
+    this.#timer = setInterval(() => void this.#poll(), POLL_MS);
   }
 
   async view(): Promise<ClusterView> {
@@ -120,22 +120,22 @@ class RunningMember implements MemberCluster {
     const key = SPOOL + of;
     for (let attempt = 0; attempt < CLAIM_TRIES_MAX; attempt++) {
       const [found] = (await withQuorumErrors(quorum.range({ key }))).values;
-      const stands = spoolOf(found) ?? { epoch: 1, owner: of };
-      if (stands.epoch !== epoch) return { claimed: false, ...stands };
+      const current = spoolOf(found) ?? { epoch: 1, owner: of };
+      if (current.epoch !== epoch) return { claimed: false, ...current };
       const claim: SpoolClaim = { epoch: epoch + 1, owner: node };
       const compare = [
         { key: ALIVE + of, createRevision: 0n },
         { key, modRevision: found?.modRevision ?? 0n },
       ];
-      const success = [{ type: 'put' as const, key, value: octetsOf(claim) }];
+      const success = [{ type: 'put' as const, key, value: jsonBytes(claim) }];
       const failure = [{ type: 'range' as const, key: ALIVE + of }];
       const done = await withQuorumErrors(quorum.txn({ compare, success, failure }));
       if (done.succeeded) {
-        void this.#look();
+        void this.#poll();
         return { claimed: true, ...claim };
       }
       const [alive] = done.results[0]?.type === 'range' ? done.results[0].values : [];
-      if (alive) return { claimed: false, ...stands };
+      if (alive) return { claimed: false, ...current };
     }
     throw unavailable('the claim on that spool keeps changing');
   }
@@ -145,16 +145,16 @@ class RunningMember implements MemberCluster {
     const key = SPOOL + node;
     for (let attempt = 0; attempt < CLAIM_TRIES_MAX; attempt++) {
       const [found] = (await withQuorumErrors(quorum.range({ key }))).values;
-      const stands = spoolOf(found) ?? { epoch: 1, owner: node };
-      if (stands.epoch !== epoch) {
-        await this.#look(); // Refresh the view, which the caller has not seen yet.
-        return { renewed: false, ...stands };
+      const current = spoolOf(found) ?? { epoch: 1, owner: node };
+      if (current.epoch !== epoch) {
+        await this.#poll(); // Refresh the view, which the caller has not seen yet.
+        return { renewed: false, ...current };
       }
       const claim: SpoolClaim = { epoch: epoch + 1, owner: node };
       const compare = [{ key, modRevision: found?.modRevision ?? 0n }];
-      const success = [{ type: 'put' as const, key, value: octetsOf(claim) }];
+      const success = [{ type: 'put' as const, key, value: jsonBytes(claim) }];
       if ((await withQuorumErrors(quorum.txn({ compare, success }))).succeeded) {
-        await this.#look();
+        await this.#poll();
         return { renewed: true, ...claim };
       }
     }
@@ -180,7 +180,7 @@ class RunningMember implements MemberCluster {
     this.#closed = true;
     if (this.#timer) clearInterval(this.#timer);
     for (const watch of this.#watches.values()) watch.stop();
-    await this.#looking;
+    await this.#polling;
     await this.#lease.close();
   }
 
@@ -188,13 +188,13 @@ class RunningMember implements MemberCluster {
   async #introduce(): Promise<void> {
     const { quorum, node } = this.#options;
     const spool = SPOOL + node;
-    const first = octetsOf({ epoch: 1, owner: node } satisfies SpoolClaim);
+    const first = jsonBytes({ epoch: 1, owner: node } satisfies SpoolClaim);
     try {
       await quorum.txn({
         compare: [{ key: spool, createRevision: 0n }],
         success: [{ type: 'put', key: spool, value: first }],
       });
-      const value = octetsOf({ version: VERSION, reads: readsFormat() });
+      const value = jsonBytes({ version: VERSION, reads: readsFormat() });
       await quorum.txn({ compare: [], success: [{ type: 'put', key: NODE + node, value }] });
       this.#isIntroduced = true;
     } catch (error) {
@@ -202,17 +202,17 @@ class RunningMember implements MemberCluster {
     }
   }
 
-  #look(): Promise<void> {
-    this.#lookAgain = true;
-    this.#looking ??= this.#lookWhileNews().finally(() => {
-      this.#looking = null;
+  #poll(): Promise<void> {
+    this.#pollAgain = true;
+    this.#polling ??= this.#pollUntilCurrent().finally(() => {
+      this.#polling = null;
     });
-    return this.#looking;
+    return this.#polling;
   }
 
-  async #lookWhileNews(): Promise<void> {
-    while (this.#lookAgain && !this.#closed) {
-      this.#lookAgain = false;
+  async #pollUntilCurrent(): Promise<void> {
+    while (this.#pollAgain && !this.#closed) {
+      this.#pollAgain = false;
       this.#followChanges();
       const lease = this.#lease.id;
       try {
@@ -233,21 +233,21 @@ class RunningMember implements MemberCluster {
       } catch (error) {
         if (!(error instanceof QuorumError)) throw error;
       }
-      this.#tellIfChanged();
+      this.#notifyIfChanged();
     }
   }
 
   #followChanges(): void {
     for (const key of [ALIVE, SPOOL]) {
       if (this.#watches.has(key)) continue;
-      const watch = this.#options.quorum.watch({ key, end: prefixEnd(key) }, () => void this.#look());
+      const watch = this.#options.quorum.watch({ key, end: prefixEnd(key) }, () => void this.#poll());
       this.#watches.set(key, watch);
       const ended = (): boolean => this.#watches.delete(key);
       watch.done.then(ended, ended);
     }
   }
 
-  #tellIfChanged(): void {
+  #notifyIfChanged(): void {
     const { leaseUntilNs: _, ...view } = this.#view();
     const text = JSON.stringify(view, (_key, value) => (typeof value === 'bigint' ? String(value) : value));
     if (text === this.#lastView) return;
@@ -267,7 +267,7 @@ class RunningMember implements MemberCluster {
     });
     const members = gateways.members.map((member): ClusterMember => {
       const spool = spoolAt(member.node);
-      const runs = this.#found.get(NODE + member.node) ?? this.#found.get(ADMITTED + member.node);
+      const published = this.#found.get(NODE + member.node) ?? this.#found.get(ADMITTED + member.node);
       return {
         node: member.node,
         name: member.name,
@@ -279,8 +279,8 @@ class RunningMember implements MemberCluster {
         spoolOwner: spool.owner,
         ackedPosition: ackedOf(this.#found.get(ACK + member.node)),
         twinHosts: twinHostsOf(this.#found.get(TWIN + member.node)),
-        version: versionOf(runs),
-        reads: member.node === node ? readsFormat() : readsOf(runs),
+        version: versionOf(published),
+        reads: member.node === node ? readsFormat() : readsOf(published),
       };
     });
     return {
@@ -316,7 +316,7 @@ async function markTwin(
   const lease = own.id;
   if (lease === null) return;
   if (twin !== null && !known) {
-    const value = octetsOf({ hosts: [own.host, twin] });
+    const value = jsonBytes({ hosts: [own.host, twin] });
     await quorum.txn({ compare: [], success: [{ type: 'put', key, value, lease }] });
   } else if (twin === null && known?.lease === lease) {
     await quorum.txn({ compare: [], success: [{ type: 'delete', key }] });

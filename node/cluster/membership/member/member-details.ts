@@ -1,19 +1,19 @@
 /** Cluster details for operators, in addition to the cluster view: etcd members, etcd storage, warnings and long-running steps. */
 import { existsSync } from 'node:fs';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
-import { checkVersion, readEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { checkVersion, parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import type { KeyValueQuorum } from '#consensus/key-value-quorum.ts';
 import { trimState } from '#consensus/replicated/trim-log.ts';
 import type { KeyRing } from '#consensus/signing.ts';
-import { RENEWAL_STEPS, waitedFor } from '#domain/cluster/authority-renewal.ts';
+import { pendingMembers, RENEWAL_STEPS } from '#domain/cluster/authority-renewal.ts';
 import type { Cluster } from '#domain/cluster/cluster.ts';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
 import type { ClusterDetails, EtcdMember, EtcdStorage } from '#node/cluster/administration/port.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { whereOf } from '#node/cluster/membership/etcd/external-settings.ts';
+import { describeExternalEtcd } from '#node/cluster/membership/etcd/external-settings.ts';
 import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { LARGE_PART, trimRules } from '#node/cluster/membership/etcd/trim-etcd.ts';
+import { LARGE_FRACTION, trimRules } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -21,7 +21,7 @@ import type { GatewaysProjection } from '#projections/gateways.ts';
 import type { Reconciler } from './reconciler.ts';
 
 const MEGABYTE = 1024 * 1024;
-const ROOM_MS = 2000; // The same as the timeout for a member's status.
+const STORAGE_TIMEOUT_MS = 2000; // The same as the timeout for a member's status.
 
 export interface DetailsPorts {
   readonly settings: Settings;
@@ -37,24 +37,26 @@ export interface DetailsPorts {
 export async function memberDetails(ports: DetailsPorts): Promise<ClusterDetails> {
   const administration = ports.reconciler.administration();
   const view = await ports.cluster.view();
-  const request = administration ? await engineMembers(ports, administration) : null;
-  const engine = request?.map(({ member }) => member) ?? [];
+  const statuses = administration ? await etcdMembers(ports, administration) : null;
+  const engine = statuses?.map(({ member }) => member) ?? [];
   const warnings = new Set<string>();
   const advice = new Set<string>();
   for (const { version } of engine) {
-    const known = readEtcdVersion(version);
+    const known = parseEtcdVersion(version);
     const verdict = known ? checkVersion(known) : null;
     if (verdict && verdict.verdict !== 'fine') advice.add(verdict.reason);
   }
   // Storage cannot be read without a majority, so do not keep the operator waiting for it.
   const room =
-    request && view.quorum ? await roomOf(ports, Math.max(0, ...request.map(({ bytes }) => bytes))) : null;
+    statuses && view.quorum
+      ? await storageOf(ports, Math.max(0, ...statuses.map(({ bytes }) => bytes)))
+      : null;
   if (room?.isLarge) warnings.add(largeText(room));
   for (const warning of unreadOf(ports.file())) warnings.add(warning);
   const { engineFault } = ports.reconciler;
   if (engineFault !== '') warnings.add(`etcd does not stay up on this gateway: ${engineFault}`);
   const { external: where } = ports.settings.cluster;
-  const external = where && ports.file().engine === 'external' ? whereOf(where) : '';
+  const external = where && ports.file().engine === 'external' ? describeExternalEtcd(where) : '';
   const progress = [...(await progressOf(ports)), ...upgradesOf(view)];
   const { settling } = ports.reconciler;
   return {
@@ -63,7 +65,7 @@ export async function memberDetails(ports: DetailsPorts): Promise<ClusterDetails
   };
 }
 
-async function engineMembers(
+async function etcdMembers(
   { gateways }: DetailsPorts,
   administration: EtcdAdministration,
 ): Promise<{ readonly member: EtcdMember; readonly bytes: number }[]> {
@@ -87,20 +89,20 @@ async function engineMembers(
 }
 
 /** Returns null if the quorum does not respond. */
-async function roomOf(ports: DetailsPorts, bytes: number): Promise<EtcdStorage | null> {
+async function storageOf(ports: DetailsPorts, bytes: number): Promise<EtcdStorage | null> {
   const { settings, quorum, keyRing, gateways } = ports;
   const { clusterId } = ports.file();
   const rules = trimRules({ settings, clusterId, keys: keyRing }, quorum, gateways.members);
-  const state = await trimState({ ...rules, timeoutMs: ROOM_MS }).catch(() => null);
+  const state = await trimState({ ...rules, timeoutMs: STORAGE_TIMEOUT_MS }).catch(() => null);
   if (!state) return null;
   const { quotaBytes } = settings.cluster.etcd;
   const { floor, head, heldBy } = state;
-  const nameOf = gateways.members.find(({ node }) => heldBy.startsWith(`${node} `));
+  const holder = gateways.members.find(({ node }) => heldBy.startsWith(`${node} `));
   return {
     floor: String(floor),
     head: String(head),
-    heldBy: nameOf ? heldBy.replace(nameOf.node, () => nameOf.name) : heldBy,
-    ...{ bytes, quotaBytes, isLarge: bytes > quotaBytes * LARGE_PART },
+    heldBy: holder ? heldBy.replace(holder.node, () => holder.name) : heldBy,
+    ...{ bytes, quotaBytes, isLarge: bytes > quotaBytes * LARGE_FRACTION },
   };
 }
 
@@ -133,8 +135,8 @@ async function progressOf({ reconciler, gateways, keys, cluster }: DetailsPorts)
   const progress = reconciler.step === '' ? [] : [reconciler.step];
   if (gateways.removedKeyIsKnown) {
     const at = await keys.replacementProgress({}).catch(() => null);
-    const far = at ? ` (${at.done} of ${at.of} values)` : '';
-    progress.push(`the cluster key that a removed gateway knows is being replaced${far}`);
+    const count = at ? ` (${at.done} of ${at.of} values)` : '';
+    progress.push(`the cluster key that a removed gateway knows is being replaced${count}`);
   }
   return [...progress, ...renewalOf(gateways.cluster, await cluster.view())];
 }
@@ -148,11 +150,11 @@ function renewalOf(cluster: Cluster, { members }: Pick<ClusterView, 'members'>):
       ? ['the authorities of the cluster are renewed: a removed gateway knows their keys']
       : [];
   const silent = (node: string): boolean => members.some((member) => member.node === node && !member.alive);
-  const waited = waitedFor({ renewal, members: cluster.members });
-  const names = waited.gateways.map(({ node, name }) =>
+  const pending = pendingMembers({ renewal, members: cluster.members });
+  const names = pending.gateways.map(({ node, name }) =>
     silent(node) ? `${name}, which does not answer` : name,
   );
-  const [witness] = waited.witnesses;
+  const [witness] = pending.witnesses;
   const who =
     names.length > 0 || !witness
       ? `waits for ${names.join('; ')}`

@@ -12,7 +12,7 @@ import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 
 const CATCH_UP_POLL_MS = 100;
-const CATCH_UP_TELL_MS = 5000;
+const CATCH_UP_LOG_MS = 5000;
 
 /** Opens the log for reading, without etcd. */
 export function localLog(folder: string, { clusterId, signer }: LedgerIdentity): Promise<LevelEventLog> {
@@ -64,12 +64,12 @@ export async function caughtUp(
   logger: Log,
   stop: AbortSignal,
 ): Promise<void> {
-  let tellMs = performance.now() + CATCH_UP_TELL_MS;
+  let logAtMs = performance.now() + CATCH_UP_LOG_MS;
   while (log.status().localHead < position && !stop.aborted) {
-    if (performance.now() > tellMs) {
+    if (performance.now() > logAtMs) {
       const { localHead, reason } = log.status();
       logger.info({ at: String(localHead), of: String(position), reason }, 'catching up with the cluster');
-      tellMs = performance.now() + CATCH_UP_TELL_MS;
+      logAtMs = performance.now() + CATCH_UP_LOG_MS;
     }
     await new Promise((resolve) => setTimeout(resolve, CATCH_UP_POLL_MS));
   }

@@ -32,7 +32,7 @@ export class MembershipJobs {
   }
 
   start(): void {
-    this.#running = this.#goOn();
+    this.#running = this.#loop();
   }
 
   async close(): Promise<void> {
@@ -40,18 +40,18 @@ export class MembershipJobs {
     await this.#running;
   }
 
-  async #goOn(): Promise<void> {
+  async #loop(): Promise<void> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
-      await this.#look();
+      await this.#poll();
       await pause(POLL_MS, signal);
     }
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     try {
-      await this.#departure.look(this.#gateways.departure);
-      await this.#replacement.look();
+      await this.#departure.poll(this.#gateways.departure);
+      await this.#replacement.poll();
     } catch (error) {
       if (errorCode(error) === null) throw error;
       this.#log.debug({ problem: (error as Error).message }, 'membership change postponed');

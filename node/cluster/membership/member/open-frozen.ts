@@ -14,7 +14,7 @@ export interface FrozenLedger extends OpenedLedger {
   /** The underlying local log. */
   readonly local: LevelEventLog;
   /** Changes the reported reason. */
-  tell(reason: string): void;
+  setReason(reason: string): void;
 }
 
 export async function openFrozen(
@@ -94,7 +94,7 @@ export async function openFrozen(
       close: async () => {},
     },
     signers: () => ring.publicKeys(),
-    tell(next) {
+    setReason(next) {
       reason = next;
       for (const listener of listeners) listener(view());
     },

@@ -29,7 +29,7 @@ import { foldLog } from './member-log.ts';
 import { type FrozenLedger, openFrozen } from './open-frozen.ts';
 import { runMember } from './run-member.ts';
 
-const AGAIN_MS = 5000; // Retry interval for starting or adopting a generation.
+const RETRY_MS = 5000; // Retry interval for starting or adopting a generation.
 
 export async function openMember(
   context: ProcessContext,
@@ -66,11 +66,11 @@ export async function openMember(
   }
   const waiting = `generation ${newer.generation} of the cluster has begun; its gateways cannot take this one in yet`;
   const frozen = await openFrozen(context, identity, file, ring, ['fenced', waiting]);
-  const again = setTimeout(reopen, AGAIN_MS);
+  const retry = setTimeout(reopen, RETRY_MS);
   return withClient(client, {
     ...frozen,
     async close() {
-      clearTimeout(again);
+      clearTimeout(retry);
       await frozen.close();
     },
   });
@@ -102,23 +102,23 @@ async function openRecovering(
   file: ClusterFile,
   { ring, client, reopen }: { ring: ClusterKeyRing; client: PeerClient; reopen: () => void },
 ): Promise<OpenedLedger> {
-  const making = 'a new generation is being made';
-  const frozen = await openFrozen(context, identity, file, ring, ['no-quorum', making]);
+  const reason = 'a new generation is being made';
+  const frozen = await openFrozen(context, identity, file, ring, ['no-quorum', reason]);
   const keys = keysClient(context.layout);
   const stop = new AbortController();
   // An attempt before a restart may already have passed the point of no return.
   const votes = file.members.some(({ node, role }) => node === file.node && role === 'voter');
-  let isLate = votes && !etcdHasData(context.layout, file.generation);
+  let isIrreversible = votes && !etcdHasData(context.layout, file.generation);
   const running = begin(frozen);
 
   function pointOfNoReturn(): void {
     if (stop.signal.aborted) throw new Error('it was cancelled');
-    isLate = true;
+    isIrreversible = true;
   }
 
-  async function callOff({ cancel }: RecoverRequest): Promise<void> {
+  async function cancelRecovery({ cancel }: RecoverRequest): Promise<void> {
     if (!cancel) throw new ClusterError('no-quorum', 'a new generation is being made');
-    if (isLate) {
+    if (isIrreversible) {
       throw new ClusterError(
         'refused',
         'It is too late: the old etcd has been set aside and the new one is starting.',
@@ -129,12 +129,12 @@ async function openRecovering(
     reopen();
   }
 
-  async function begin({ local, tell: notify }: FrozenLedger): Promise<void> {
+  async function begin({ local, setReason: notify }: FrozenLedger): Promise<void> {
     const { settings, layout, log } = context;
     while (!stop.signal.aborted) {
       try {
         await beginGeneration({
-          ...{ settings, layout, log, keys, client, local, ring, file, tell: notify, pointOfNoReturn },
+          ...{ settings, layout, log, keys, client, local, ring, file, notify, pointOfNoReturn },
           signer: identity.signer,
         });
         reopen();
@@ -145,7 +145,7 @@ async function openRecovering(
         notify(`a new generation is being made; it is tried again: ${problem}`);
       }
       await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, AGAIN_MS);
+        const timer = setTimeout(resolve, RETRY_MS);
         stop.signal.addEventListener('abort', () => {
           clearTimeout(timer);
           resolve();
@@ -158,8 +158,8 @@ async function openRecovering(
     ...frozen,
     administration: {
       ...frozen.administration,
-      recover: callOff,
-      details: async () => ({ ...(await frozen.administration.details()), mayCallOff: !isLate }),
+      recover: cancelRecovery,
+      details: async () => ({ ...(await frozen.administration.details()), mayCallOff: !isIrreversible }),
     },
     async close() {
       stop.abort();

@@ -15,7 +15,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { type Execution, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-const STILL_MS = 60_000; // Longer than a first delivery attempt to a responsive server, and longer than recreating a copy.
+const STALL_MS = 60_000; // Longer than a first delivery attempt to a responsive server, and longer than recreating a copy.
 
 export interface OwnDeparturePorts {
   /** This gateway's node id. */
@@ -35,32 +35,33 @@ export class OwnDeparture {
   #begun = 0;
   /** Messages left at the last poll. Any change counts as progress. */
   #left = Number.POSITIVE_INFINITY;
-  #movedMs = 0;
+  #progressAtMs = 0;
 
   constructor(ports: OwnDeparturePorts) {
     this.#ports = ports;
   }
 
   /** Rejects with the log's errors. Unfinished work is retried at the next poll. */
-  async look(departure: Departure | null): Promise<void> {
+  async poll(departure: Departure | null): Promise<void> {
     const { node, drained } = this.#ports;
     if (departure?.node !== node || departure.givenUp !== '') return;
-    if (departure.at !== this.#begun) this.#moved(Number.POSITIVE_INFINITY);
+    if (departure.at !== this.#begun) this.#noteProgress(Number.POSITIVE_INFINITY);
     this.#begun = departure.at;
     const state = await drained();
-    if (state === null || !state.draining) return this.#moved(Number.POSITIVE_INFINITY);
+    if (state === null || !state.draining) return this.#noteProgress(Number.POSITIVE_INFINITY);
     if (isDrained(state)) {
-      this.#moved(Number.POSITIVE_INFINITY); // It may still adopt messages from a gateway that fails now.
+      this.#noteProgress(Number.POSITIVE_INFINITY); // It may still adopt messages from a gateway that fails now.
       if (departure.aim === 'out') await this.#leave(departure);
       return;
     }
-    if (state.left !== this.#left) this.#moved(state.left);
-    else if (this.#ports.nowMs() - this.#movedMs > STILL_MS) await this.#giveUp(departure, stillText(state));
+    if (state.left !== this.#left) this.#noteProgress(state.left);
+    else if (this.#ports.nowMs() - this.#progressAtMs > STALL_MS)
+      await this.#giveUp(departure, stallReason(state));
   }
 
-  #moved(left: number): void {
+  #noteProgress(left: number): void {
     this.#left = left;
-    this.#movedMs = this.#ports.nowMs();
+    this.#progressAtMs = this.#ports.nowMs();
   }
 
   async #leave({ node, at: started }: Departure): Promise<void> {
@@ -86,7 +87,7 @@ export class OwnDeparture {
   }
 }
 
-function stillText({ left, inLine, queued, held, waitsFor }: DrainState): string {
+function stallReason({ left, inLine, queued, held, waitsFor }: DrainState): string {
   const reason = waitsFor === '' ? '' : `; ${waitsFor}`;
   return `${left} mails are left (${inLine} in the line, ${queued} queued, ${held} held)${reason}, and nothing has moved for a minute`;
 }

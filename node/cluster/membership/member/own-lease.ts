@@ -11,9 +11,9 @@ import {
   ALIVE,
   type AliveMark,
   aliveOf,
+  jsonBytes,
   LOCK,
   lockHolderOf,
-  octetsOf,
 } from '#node/cluster/membership/etcd/member-keys.ts';
 
 const RENEWALS = 3; // Renewals per TTL, so two may be lost.
@@ -83,7 +83,7 @@ export class OwnLease {
     if (!found) {
       const key = ALIVE + this.#node;
       const compare = [{ key, createRevision: 0n }];
-      const value = octetsOf(this.#mark);
+      const value = jsonBytes(this.#mark);
       await this.#quorum.txn({ compare, success: [{ type: 'put', key, value, lease }] });
       return null;
     }
@@ -113,7 +113,7 @@ export class OwnLease {
     // The lock is free, or held by a removed gateway, or by this one from before a restart.
     const taken = await this.#quorum.txn({
       compare: [{ key, modRevision: found?.modRevision ?? 0n }],
-      success: [{ type: 'put', key, value: octetsOf({ node: this.#node }), lease }],
+      success: [{ type: 'put', key, value: jsonBytes({ node: this.#node }), lease }],
       failure: read,
     });
     return taken.succeeded || foundIn(taken)?.lease === lease; // A concurrent call on this gateway may have taken it first.
@@ -134,7 +134,7 @@ export class OwnLease {
       else {
         const { id } = await this.#quorum.grant(this.#ttlMs);
         const key = ALIVE + this.#node;
-        const value = octetsOf(this.#mark);
+        const value = jsonBytes(this.#mark);
         await this.#quorum.txn({ compare: [], success: [{ type: 'put', key, value, lease: id }] });
         this.#lease = id;
       }

@@ -102,14 +102,14 @@ export class Reconciler {
 
   start(): void {
     const tick = async (): Promise<void> => {
-      await this.look();
+      await this.reconcile();
       if (!this.#closed) this.#timer = setTimeout(() => void tick(), POLL_MS);
     };
     void tick();
   }
 
-  look(): Promise<void> {
-    this.#running ??= this.#lookOnce().finally(() => {
+  reconcile(): Promise<void> {
+    this.#running ??= this.#reconcileOnce().finally(() => {
       this.#running = null;
     });
     return this.#running;
@@ -138,16 +138,16 @@ export class Reconciler {
     return this.#administration.access;
   }
 
-  async #lookOnce(): Promise<void> {
+  async #reconcileOnce(): Promise<void> {
     const { cluster } = this.#ports.gateways;
     if (cluster.status !== 'formed') return;
     try {
       await this.#ownMember(cluster);
       await this.#otherMembers(cluster);
-      await this.#knownKeys.look(cluster);
+      await this.#knownKeys.reconcile(cluster);
       await this.#trim(cluster);
       await this.#renewAuthorities(cluster);
-      this.#tell('');
+      this.#reportProblem('');
     } catch (error) {
       const expected =
         error instanceof QuorumError ||
@@ -156,12 +156,12 @@ export class Reconciler {
         typeof (error as { code?: unknown }).code === 'string';
       if (!expected) throw error;
       if (this.#closed) return;
-      this.#tell((error as Error).message);
+      this.#reportProblem((error as Error).message);
     }
   }
 
   /** Logs each problem once. */
-  #tell(problem: string): void {
+  #reportProblem(problem: string): void {
     if (problem === this.#lastProblem) return;
     this.#lastProblem = problem;
     if (problem !== '') this.#ports.log.warn({ problem }, 'etcd is not yet reconciled with the event log');
@@ -190,11 +190,11 @@ export class Reconciler {
     this.#health.ended(folder);
     const { fault } = this.#health;
     if (fault !== '') this.#ownStep = `etcd has ended on this gateway and is started again: ${fault}`;
-    if (await this.#giveUpBroken(cluster)) return;
+    if (await this.#abandonBrokenData(cluster)) return;
     // If the member was removed from etcd while it was not a voter, its data is obsolete.
-    const isLeft =
+    const wasRemoved =
       cluster.members.filter(votes).length > 1 && !(await this.#isListed(self.etcdPeer).catch(() => true));
-    if (isLeft) setEtcdAside(layout, cluster.generation);
+    if (wasRemoved) setEtcdAside(layout, cluster.generation);
     if (etcdHasData(layout, cluster.generation)) {
       // etcd reads the member list from its own data.
       const members = [{ name: self.node, peerUrl: self.etcdPeer }];
@@ -206,7 +206,7 @@ export class Reconciler {
     if (!administration || cluster.members.filter(votes).length < 2) return;
     this.#ownStep ||= 'this gateway is becoming a voter and is copying the etcd data';
     setEtcdAside(layout, cluster.generation); // Left by a first start that reached no other member.
-    if (await this.#takenOut(administration, self)) return;
+    if (await this.#removeIfDataLost(administration, self)) return;
     await administration.addLearner(self.etcdPeer);
     const members = namedMembers(await administration.members(), cluster.members);
     await startLocalEtcd(this.#ports, file, { state: 'existing', members });
@@ -215,7 +215,7 @@ export class Reconciler {
   }
 
   /** Abandons unusable etcd data so that it is copied again, provided the others have a majority to copy from. */
-  async #giveUpBroken({ generation, members }: Formed): Promise<boolean> {
+  async #abandonBrokenData({ generation, members }: Formed): Promise<boolean> {
     if (!this.#health.isBroken || members.filter(votes).length < 3) return false;
     await this.#ports.leads('engine-repair'); // Rejects without a majority, in which case this data may still be needed.
     const aside = setEtcdAside(this.#ports.layout, generation);
@@ -225,7 +225,10 @@ export class Reconciler {
   }
 
   /** Removes our member if it is a voter whose data is lost. It must not vote again under the same id. */
-  async #takenOut(administration: EtcdAdministration, { etcdPeer }: ClusterMemberState): Promise<boolean> {
+  async #removeIfDataLost(
+    administration: EtcdAdministration,
+    { etcdPeer }: ClusterMemberState,
+  ): Promise<boolean> {
     const known = (await administration.members()).find(({ peerUrls }) => peerUrls.includes(etcdPeer));
     if (!known || known.learner) return false;
     await administration.remove(known.id);
@@ -257,12 +260,12 @@ export class Reconciler {
 
   async #otherMembers(cluster: Formed): Promise<void> {
     const administration = this.administration();
-    if (administration) await this.#members.look(administration, cluster);
+    if (administration) await this.#members.reconcile(administration, cluster);
   }
 
   async #renewAuthorities(cluster: Formed): Promise<void> {
     const self = cluster.members.find(({ node }) => node === this.#ports.file().node);
-    if (self) await this.#renewing.look(cluster, self, this.administration());
+    if (self) await this.#renewing.poll(cluster, self, this.administration());
   }
 
   async #trim({ members }: Formed): Promise<void> {

@@ -32,15 +32,15 @@ export async function removeMember(
   if ((member.alive || member.node === self) && member.role !== 'witness' && !force) {
     const state = await requestDrain(client, member.node);
     if (state === null || !isDrained(state))
-      throw new ClusterError('mail-under-way', underWay(member.name, state));
+      throw new ClusterError('mail-under-way', notDrainedMessage(member.name, state));
   }
   const command = { type: 'RemoveMember', node: member.node, toPair, at: meta.atMs } as const;
   const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
   if (done.kind === 'refused') throw refusedBecause(done.refusal);
 }
 
-function underWay(name: string, state: DrainState | null): string {
-  const far =
+function notDrainedMessage(name: string, state: DrainState | null): string {
+  const progress =
     state === null
       ? 'does not report whether it has messages left'
       : !state.draining
@@ -48,7 +48,7 @@ function underWay(name: string, state: DrainState | null): string {
         : `has ${state.left} messages left`;
   const reason = state?.waitsFor ? `: ${state.waitsFor}` : '';
   return (
-    `${name} is running and ${far}${reason}. Both sealgate cluster remove and, on that machine, sealgate cluster leave drain it first; ` +
+    `${name} is running and ${progress}${reason}. Both sealgate cluster remove and, on that machine, sealgate cluster leave drain it first; ` +
     'with --without-drain the others deliver its messages once it stops responding.'
   );
 }

@@ -11,8 +11,8 @@ import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import {
   type AuthorityRenewal,
   nextSeries,
+  pendingMembers,
   type RenewalCommand,
-  waitedFor,
 } from '#domain/cluster/authority-renewal.ts';
 import {
   CLUSTER_STREAM,
@@ -72,7 +72,7 @@ export class AuthorityRenewalJob {
   }
 
   /** `administration` is set on a voter. Rejects with ledger or etcd errors. Unfinished work is retried later. */
-  async look(
+  async poll(
     cluster: Formed,
     self: ClusterMemberState,
     administration: EtcdAdministration | null,
@@ -86,14 +86,15 @@ export class AuthorityRenewalJob {
     }
     const renewing = { ...cluster, renewal };
     if (!renewal.taken.includes(self.node)) {
-      if (await this.#engineIsReady(renewing, self, administration))
+      if (await this.#etcdIsReady(renewing, self, administration))
         await this.#record(renewal, self.node, self.node);
       return;
     }
-    const { gateways, witnesses } = waitedFor(renewing);
+    const { gateways, witnesses } = pendingMembers(renewing);
     if (gateways.length > 0 || !administration || !(await this.#ports.leads(JOB))) return;
     for (const witness of witnesses) {
-      if (await this.#hasTaken(renewing, self, witness)) await this.#record(renewal, witness.node, self.node);
+      if (await this.#witnessCompletedStep(renewing, self, witness))
+        await this.#record(renewal, witness.node, self.node);
     }
   }
 
@@ -127,7 +128,7 @@ export class AuthorityRenewalJob {
   }
 
   /** True once the local etcd, if there is one, trusts the CAs for this step. */
-  async #engineIsReady(
+  async #etcdIsReady(
     { renewal, members, generation, clusterId }: Renewing,
     self: ClusterMemberState,
     administration: EtcdAdministration | null,
@@ -140,9 +141,9 @@ export class AuthorityRenewalJob {
     if (runningEtcd(folder) === null) return false;
     if (!etcdTrustIsCurrent(layout, generation)) {
       const before = members.find(({ node, role }) => role === 'voter' && !renewal.taken.includes(node));
-      const silent = before?.node === self.node ? await firstSilent(administration, members) : before;
-      if (silent) {
-        this.#step = `the etcd of this gateway is to be restarted; it waits for that of ${silent.name}`;
+      const blocker = before?.node === self.node ? await firstUnresponsive(administration, members) : before;
+      if (blocker) {
+        this.#step = `the etcd of this gateway is to be restarted; it waits for that of ${blocker.name}`;
         return false;
       }
       await stopEtcd(folder, STOP_MS);
@@ -155,7 +156,7 @@ export class AuthorityRenewalJob {
   }
 
   /** Probes the witness's etcd: whether it trusts the new CA, presents a certificate from it, and finally rejects the old one. */
-  async #hasTaken(
+  async #witnessCompletedStep(
     { renewal: { step, other }, authorities }: Renewing,
     self: ClusterMemberState,
     witness: ClusterMemberState,
@@ -166,13 +167,19 @@ export class AuthorityRenewalJob {
     const own = credentialsOf(layout, 'etcd-root');
     switch (step) {
       case 'trust':
-        return answersTo(address, await this.#administratorOf(self, { ...authorities, ...other }));
+        return acceptsCredentials(address, await this.#administratorOf(self, { ...authorities, ...other }));
       case 'issue':
-        return answersTo(address, { ...own, ca: pemOf(fromBase64Url(authorities.client.certificate)) });
+        return acceptsCredentials(address, {
+          ...own,
+          ca: pemOf(fromBase64Url(authorities.client.certificate)),
+        });
       case 'retire':
         return (
-          (await answersTo(address, own)) &&
-          !(await answersTo(address, await this.#administratorOf(self, { ...authorities, ...other })))
+          (await acceptsCredentials(address, own)) &&
+          !(await acceptsCredentials(
+            address,
+            await this.#administratorOf(self, { ...authorities, ...other }),
+          ))
         );
     }
   }
@@ -189,7 +196,7 @@ export class AuthorityRenewalJob {
 }
 
 /** The first voting member whose etcd does not respond or knows no leader. */
-async function firstSilent(
+async function firstUnresponsive(
   administration: EtcdAdministration,
   members: readonly ClusterMemberState[],
 ): Promise<ClusterMemberState | null> {
@@ -200,7 +207,10 @@ async function firstSilent(
   return null;
 }
 
-async function answersTo(address: string, credentials: ReturnType<typeof credentialsOf>): Promise<boolean> {
+async function acceptsCredentials(
+  address: string,
+  credentials: ReturnType<typeof credentialsOf>,
+): Promise<boolean> {
   const access = new EtcdAdministration({ endpoints: [address], credentials });
   try {
     await access.status(address);

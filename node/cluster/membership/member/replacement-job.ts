@@ -42,9 +42,9 @@ export class ReplacementJob {
   }
 
   /** Rejects with errors from the log or etcd. Unfinished work is retried at the next poll. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { node, ledger, leads, seen } = this.#ports;
-    const request = (await this.#asked()).begun;
+    const request = (await this.#readReplacement()).begun;
     const isOurs = request !== null && request.withoutDrain !== null && request.node !== node;
     // One lock per member, because the holder of a lock may be the next to be replaced, and would then do nothing.
     if (!isOurs || !(await leads(`${JOB}/${request.node}`))) {
@@ -52,7 +52,7 @@ export class ReplacementJob {
       return;
     }
     const cluster = await seen();
-    const { begun: started, reason } = await this.#asked(); // Reading the cluster can take seconds, during which it may have been cancelled.
+    const { begun: started, reason } = await this.#readReplacement(); // Reading the cluster can take seconds, during which it may have been cancelled.
     if (started?.at !== request.at) return;
     const isGone = this.#isGone(cluster, started);
     const { now } = replacementProgress(cluster, started);
@@ -68,7 +68,7 @@ export class ReplacementJob {
     }
   }
 
-  async #asked(): Promise<{ begun: Replacement | null; reason: string }> {
+  async #readReplacement(): Promise<{ begun: Replacement | null; reason: string }> {
     const stored = await this.#ports.ledger.readStream(REPLACEMENT_STREAM);
     return { begun: foldStream(replacementDecider, stored), reason: stored.at(-1)?.reason ?? '' };
   }

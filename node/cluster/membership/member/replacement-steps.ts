@@ -67,16 +67,16 @@ const NEW_WITNESS: readonly ReplacementStep[] = ['free', 'witness-token', 'votes
 
 export function replacementPlan(
   { members }: Pick<SeenCluster, 'members'>,
-  lost: Pick<SeenMember, 'node' | 'role'>,
+  departing: Pick<SeenMember, 'node' | 'role'>,
 ): ReplacementPlan {
-  const spare = votes(lost) ? members.find((member) => isSpare(member, lost.node)) : undefined;
+  const spare = votes(departing) ? members.find((member) => isSpare(member, departing.node)) : undefined;
   if (spare) return { steps: SPARE_GATEWAY, spare: spare.name };
-  return { steps: lost.role === 'witness' ? NEW_WITNESS : NEW_GATEWAY, spare: '' };
+  return { steps: departing.role === 'witness' ? NEW_WITNESS : NEW_GATEWAY, spare: '' };
 }
 
 /** A non-voting gateway that has caught up. */
-function isSpare(member: SeenMember, lost: string): boolean {
-  return member.node !== lost && !votes(member) && member.alive === true && isCaughtUp(member);
+function isSpare(member: SeenMember, departing: string): boolean {
+  return member.node !== departing && !votes(member) && member.alive === true && isCaughtUp(member);
 }
 
 export function replacementProgress(cluster: SeenCluster, started: Replacement): ReplacementProgress {
@@ -86,11 +86,11 @@ export function replacementProgress(cluster: SeenCluster, started: Replacement):
   );
   if (!exists) return afterRemoval(cluster, started, newcomer !== undefined);
   const planned = replacementPlan(cluster, started);
-  if (isWitness(started)) return { ...planned, at: outOf(planned), now: { stage: 'remove' } };
+  if (isWitness(started)) return { ...planned, at: removalStepIndex(planned), now: { stage: 'remove' } };
   const plan = newcomer ? { steps: NEW_GATEWAY, spare: '' } : planned;
-  const missing = plan.spare === '' ? missingOf(newcomer) : null;
+  const missing = plan.spare === '' ? newcomerStage(newcomer) : null;
   if (missing) return { ...plan, at: 0, now: missing };
-  return { ...plan, at: outOf(plan), now: { stage: 'remove' } };
+  return { ...plan, at: removalStepIndex(plan), now: { stage: 'remove' } };
 }
 
 /** The progress as the admin API reports it. */
@@ -103,32 +103,32 @@ export function replacementRow(
 }
 
 const isWitness = ({ role }: Pick<SeenMember, 'role'>): boolean => role === 'witness';
-const outOf = ({ steps }: ReplacementPlan): number => Math.max(0, steps.indexOf('out'));
+const removalStepIndex = ({ steps }: ReplacementPlan): number => Math.max(0, steps.indexOf('out'));
 
 function afterRemoval(cluster: SeenCluster, started: Replacement, hasJoined: boolean): ReplacementProgress {
   const hasWitness = cluster.members.some(isWitness);
   const isFree = isWitness(started) && !hasWitness && votersOf(cluster) < started.voters;
   if (isFree) {
-    const left = voting(cluster, votersOf(cluster));
+    const left = votingStage(cluster, votersOf(cluster));
     const now = left ?? { stage: 'token', joins: 'witness' };
     return { steps: NEW_WITNESS, spare: '', at: left ? 0 : 1, now };
   }
   const isNewWitness = isWitness(started) && hasWitness;
   const steps = isNewWitness ? NEW_WITNESS : hasJoined ? NEW_GATEWAY : SPARE_GATEWAY;
-  const left = voting(cluster, started.voters);
+  const left = votingStage(cluster, started.voters);
   return { steps, spare: '', at: left ? steps.length - 1 : steps.length, now: left ?? { stage: 'done' } };
 }
 
 /** Returns null once the new member has caught up. */
-function missingOf(comer: SeenMember | undefined): ReplacementStage | null {
-  if (!comer) return { stage: 'token', joins: 'gateway' };
-  const { name, alive, behind } = comer;
+function newcomerStage(newcomer: SeenMember | undefined): ReplacementStage | null {
+  if (!newcomer) return { stage: 'token', joins: 'gateway' };
+  const { name, alive, behind } = newcomer;
   if (!alive) return { stage: 'starts', name };
-  return isCaughtUp(comer) ? null : { stage: 'catches-up', name, behind };
+  return isCaughtUp(newcomer) ? null : { stage: 'catches-up', name, behind };
 }
 
 /** Returns null once there are `count` voters and the cluster is waiting for nothing. */
-function voting(cluster: SeenCluster, count: number): ReplacementStage | null {
+function votingStage(cluster: SeenCluster, count: number): ReplacementStage | null {
   const { mode, members, writable, reason, settling } = cluster;
   // A non-voting gateway cannot see etcd's members, so it relies on the roles.
   const exists = (member: SeenMember): boolean =>

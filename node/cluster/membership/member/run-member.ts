@@ -17,7 +17,7 @@ import {
   quorumAccess,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { etcdHasData, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { keepSpools } from '#node/cluster/membership/generation/known-spools.ts';
+import { saveSpools } from '#node/cluster/membership/generation/known-spools.ts';
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { settleAside } from '#node/cluster/membership/generation/settle-aside.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -60,9 +60,9 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     writeClusterFile(layout, file);
   };
   await startIfVoter(context, file);
-  if (file.forming) save(await fillEngine(context, identity, file));
+  if (file.forming) save(await initialiseQuorum(context, identity, file));
   refuseOtherKey(identity, ring);
-  const opened = engineShape(file, ring);
+  const opened = replicationParams(file, ring);
   const quorum = memberQuorum(context, file, opened.endpoints);
   const stop = new AbortController();
   let onMembers: () => void = () => {};
@@ -101,11 +101,11 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   });
   const append = gatedAppend(log, () => cluster.view());
   const ledger = logAsLedger(log, append);
-  cluster.follow((view) => keepSpools(layout, view));
+  cluster.follow((view) => saveSpools(layout, view));
   onMembers = () => {
     save(withMembers(file, ring));
     cluster.changed();
-    if (file.removed !== '' || engineShape(file, ring).key !== opened.key) reopen();
+    if (file.removed !== '' || replicationParams(file, ring).key !== opened.key) reopen();
   };
   const keys = keysClient(layout);
   const reconciler = new Reconciler({
@@ -151,7 +151,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     logger.error({ error: error.message }, 'could not record the pending events of the new generation');
     if (!stop.signal.aborted) reopen();
   });
-  const looking = setInterval(() => void lookForNewer(), POLL_MS);
+  const pollTimer = setInterval(() => void checkForNewerGeneration(), POLL_MS);
   return {
     log,
     append,
@@ -161,7 +161,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     async close() {
       onMembers = () => {};
       stop.abort();
-      clearInterval(looking);
+      clearInterval(pollTimer);
       await jobs?.close();
       // Without a majority, pending calls get no response and would delay the shutdown.
       if (!log.status().writable) quorum.close();
@@ -214,7 +214,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     if ((await formatReached(log)) > readsFormat()) reopen();
   }
 
-  async function lookForNewer(): Promise<void> {
+  async function checkForNewerGeneration(): Promise<void> {
     if (log.status().writable) {
       await publishAddress();
       // The voter of a pair is a majority by itself, even after the standby has started a new generation without it.
@@ -239,8 +239,8 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
 }
 
 /** The parameters that the replicated log is opened with. A change of `key` requires reopening it. */
-function engineShape(file: ClusterFile, { gateways }: ClusterKeyRing) {
-  const members = tells(gateways, file) ? gateways.members : file.members;
+function replicationParams(file: ClusterFile, { gateways }: ClusterKeyRing) {
+  const members = logHasCurrentMembers(gateways, file) ? gateways.members : file.members;
   const role = members.find(({ node }) => node === file.node)?.role ?? 'gateway';
   const mode: 'voter' | 'client' = role === 'voter' ? 'voter' : 'client';
   const endpoints = etcdEndpoints({ node: file.node, members: members.map(knownMemberOf) });
@@ -250,14 +250,17 @@ function engineShape(file: ClusterFile, { gateways }: ClusterKeyRing) {
 }
 
 /** Whether the log's member list is current. During admission, and while a generation starts or is adopted, only the file's is. */
-function tells({ members, cluster }: GatewaysProjection, { pending, generation }: ClusterFile): boolean {
-  const isOfNow = cluster.status === 'formed' && cluster.generation >= generation;
-  return members.length > 0 && !pending && isOfNow;
+function logHasCurrentMembers(
+  { members, cluster }: GatewaysProjection,
+  { pending, generation }: ClusterFile,
+): boolean {
+  const isCurrentGeneration = cluster.status === 'formed' && cluster.generation >= generation;
+  return members.length > 0 && !pending && isCurrentGeneration;
 }
 
 function withMembers(file: ClusterFile, { gateways }: ClusterKeyRing): ClusterFile {
   const members: readonly ClusterMemberState[] = gateways.members;
-  if (!tells(gateways, file)) return file;
+  if (!logHasCurrentMembers(gateways, file)) return file;
   const wasRemoved = gateways.cluster.status === 'formed' && gateways.cluster.removed.includes(file.node);
   const removed = wasRemoved ? 'this gateway was removed from the cluster' : '';
   return { ...file, members: members.map(knownMemberOf), removed };
@@ -276,7 +279,7 @@ async function startIfVoter({ settings, layout, log }: ProcessContext, file: Clu
 }
 
 /** Initialises the quorum of a new cluster with the head of this gateway's log. */
-async function fillEngine(
+async function initialiseQuorum(
   context: ProcessContext,
   identity: LedgerIdentity,
   file: ClusterFile,

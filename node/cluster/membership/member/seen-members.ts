@@ -52,10 +52,10 @@ export function seenMembers({
     const { node, name, role } = member;
     const found = engine.find((one) => one.node === node);
     const position = positionOf(member);
-    const there = role === 'witness' ? (found?.answers ?? null) : isCutOff ? null : member.alive;
+    const isAlive = role === 'witness' ? (found?.answers ?? null) : isCutOff ? null : member.alive;
     return {
       ...{ node, name, role, position },
-      alive: node === view.self || there,
+      alive: node === view.self || isAlive,
       behind: position === null ? null : Number(head - position),
       engine: found
         ? { state: found.state, version: found.version, leader: found.leader, answers: found.answers }

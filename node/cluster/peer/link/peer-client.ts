@@ -16,7 +16,7 @@ import { nodeOf } from './peer-identity.ts';
 import { type PeerTls, SESSION_MEMORY_MB } from './peer-server.ts';
 import { authoritiesIn, nameOfAuthority } from './trusted-authorities.ts';
 
-const ANSWER_BYTES_MAX = 64 * 1024 * 1024; // Fits a log segment, the largest thing requested.
+const RESPONSE_BYTES_MAX = 64 * 1024 * 1024; // Fits a log segment, the largest thing requested.
 
 export interface PeerRequestOptions {
   readonly method: string;
@@ -132,7 +132,7 @@ export async function exchange(
     stream.close(constants.NGHTTP2_CANCEL);
   }, timeoutMs);
   try {
-    const response = answerOf(stream);
+    const response = readResponse(stream);
     const sent = send(stream, body);
     // A rejection may arrive before the body is fully sent, in which case the rest does not matter.
     sent.catch(() => {});
@@ -151,19 +151,19 @@ async function send(stream: ClientHttp2Stream, body: Uint8Array | Readable | und
   else await pipeline(body, stream);
 }
 
-function answerOf(stream: ClientHttp2Stream): Promise<PeerResponse> {
+function readResponse(stream: ClientHttp2Stream): Promise<PeerResponse> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let bytes = 0;
     let status = 0;
     let headers: Record<string, string> = {};
-    stream.on('response', (got) => {
-      status = Number(got[':status']);
-      headers = Object.fromEntries(Object.entries(got).map(([name, value]) => [name, String(value)]));
+    stream.on('response', (received) => {
+      status = Number(received[':status']);
+      headers = Object.fromEntries(Object.entries(received).map(([name, value]) => [name, String(value)]));
     });
     stream.on('data', (chunk: Buffer) => {
       bytes += chunk.length;
-      if (bytes > ANSWER_BYTES_MAX) stream.destroy(new Error('the response is too long'));
+      if (bytes > RESPONSE_BYTES_MAX) stream.destroy(new Error('the response is too long'));
       else chunks.push(chunk);
     });
     stream.on('end', () => {

@@ -90,8 +90,8 @@ export async function peerServer(options: PeerServerOptions): Promise<PeerServer
     endDistrusted() {
       renew();
       for (const session of sessions) {
-        const shown = (session.socket as TLSSocket | undefined)?.getPeerX509Certificate();
-        if (shown && !issuerAmong(used.ca, shown)) session.destroy();
+        const presented = (session.socket as TLSSocket | undefined)?.getPeerX509Certificate();
+        if (presented && !issuerAmong(used.ca, presented)) session.destroy();
       }
     },
     close: () =>

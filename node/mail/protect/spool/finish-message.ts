@@ -48,7 +48,7 @@ export function messageFinisher(layout: Layout, spares: SpareKeeper, log: Log): 
       await keep(job);
       forgetDone(layout, job.spoolId);
       const copies = recipients.flatMap((recipient) => recipient.copies.map(({ queueId }) => queueId));
-      progress.tell({
+      progress.notify({
         type: 'decided',
         spoolId: job.spoolId,
         recipients: recipients.map(({ recipient, end, copies: own }) => ({

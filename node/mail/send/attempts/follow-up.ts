@@ -11,7 +11,7 @@ export interface FollowPorts {
   /** Durable when it resolves. Rejects with `QueueWriteError`. */
   readonly follow: (mails: readonly FollowingMail[]) => Promise<void>;
   /** For the copy on another gateway. */
-  readonly news: Pick<ProgressClient, 'tell'>;
+  readonly news: Pick<ProgressClient, 'notify'>;
   readonly now: () => number;
   readonly log: Log;
 }
@@ -28,7 +28,7 @@ export async function queueFollowUps(
     // Its own time begins now: the mail before it may have waited for days.
     await follow(then.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })));
     for (const { header: next } of then)
-      news.tell({ type: 'reported', spoolId: header.spoolId, queueId: next.queueId });
+      news.notify({ type: 'reported', spoolId: header.spoolId, queueId: next.queueId });
     return true;
   } catch (error) {
     if (!(error instanceof QueueWriteError)) throw error;

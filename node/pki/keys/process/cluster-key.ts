@@ -5,7 +5,7 @@
  * all gateways the new one as a further key first, so none ever meets a value that it cannot open.
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
-import type { KeyHome } from '#domain/cluster/key-home.ts';
+import type { KeyStoreKind } from '#domain/cluster/key-home.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
@@ -66,7 +66,7 @@ export class ClusterKey {
   }
 
   /** Where the wrapping key lies. */
-  get home(): KeyHome {
+  get home(): KeyStoreKind {
     return this.#wrapping instanceof TokenKey ? 'token' : 'software';
   }
 
@@ -74,7 +74,7 @@ export class ClusterKey {
    * A new one that wraps nothing yet; for the same purpose the same again. What could not be given to all is tried every few seconds:
    * a key for each attempt would fill the token, and push the keys out of the boxes that still open something.
    */
-  async make(home: KeyHome, purpose: string): Promise<AnyClusterKey> {
+  async make(home: KeyStoreKind, purpose: string): Promise<AnyClusterKey> {
     const key = (await this.#madeFor(purpose)) ?? (await this.#makeNew(home));
     this.#made = { purpose, key };
     await selfTest(key);
@@ -88,7 +88,7 @@ export class ClusterKey {
     return key instanceof SoftwareClusterKey || (await key.isHere()) ? key : null;
   }
 
-  async #makeNew(home: KeyHome): Promise<AnyClusterKey> {
+  async #makeNew(home: KeyStoreKind): Promise<AnyClusterKey> {
     if (home === 'software') return new SoftwareClusterKey(randomBytes(CLUSTER_KEY_BYTES));
     const { tokens } = this.#deps;
     if (!tokens) throw new KeysError('unavailable', 'no HSM is configured on this gateway');

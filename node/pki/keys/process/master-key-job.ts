@@ -10,10 +10,10 @@ import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import {
   type GatewayToken,
   isSameToken,
-  KEY_HOME_STREAM,
-  type KeyHomeState,
+  KEY_STORE_STREAM,
   type KeyMove,
-  keyHomeDecider,
+  type KeyStoreState,
+  keyStoreDecider,
   secretSeries,
 } from '#domain/cluster/key-home.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -110,7 +110,7 @@ export class MasterKeyJob {
       this.#ports.log.warn({ problem }, 'the cluster key is not yet in its configured store');
   }
 
-  async #move(state: KeyHomeState, { number, to }: KeyMove): Promise<void> {
+  async #move(state: KeyStoreState, { number, to }: KeyMove): Promise<void> {
     const { node, ledger, replacing, log, leads } = this.#ports;
     if (!(await leads(JOB))) return;
     const { holders, removals } = await this.#gateways(state);
@@ -127,7 +127,7 @@ export class MasterKeyJob {
     const series = secretSeries(state, removals);
     const wrapped = await replacing.run({ replacement: `move-${number}`, series, holders, moveTo: to });
     const at = Date.now();
-    const begun = (await ledger.readStream(KEY_HOME_STREAM)).findLast(
+    const begun = (await ledger.readStream(KEY_STORE_STREAM)).findLast(
       ({ kind }) => kind === 'ClusterKeyMoveBegun',
     );
     const meta = {
@@ -136,12 +136,12 @@ export class MasterKeyJob {
       reason: begun?.reason ?? '',
       atMs: at,
     };
-    await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, { type: 'EndKeyMove', number, at }, meta);
+    await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, { type: 'EndKeyMove', number, at }, meta);
     log.info({ to, wrapped }, 'the cluster key was moved');
   }
 
   /** After a move: mails are sealed to new keys, and what the database keeps of the old ones goes. */
-  async #take(state: KeyHomeState): Promise<void> {
+  async #take(state: KeyStoreState): Promise<void> {
     const { node, ledger, clusterKey, takeSecrets } = this.#ports;
     const { removals } = await this.#gateways(state);
     await clusterKey.refresh();
@@ -163,7 +163,7 @@ export class MasterKeyJob {
   }
 
   /** To gateways that have come since, and to those whose token was replaced. */
-  async #give(state: KeyHomeState): Promise<void> {
+  async #give(state: KeyStoreState): Promise<void> {
     const { node, ledger, clusterKey, log } = this.#ports;
     const { holders } = await this.#gateways(state);
     const own = state.tokens.find((published) => published.node === node);
@@ -181,7 +181,7 @@ export class MasterKeyJob {
     }
   }
 
-  async #gateways(state: KeyHomeState): Promise<Gateways> {
+  async #gateways(state: KeyStoreState): Promise<Gateways> {
     const { node, nodeKey, ledger } = this.#ports;
     const cluster = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
     return cluster.status === 'single'
@@ -219,10 +219,10 @@ export class OwnToken {
   }
 
   /** What the log says after it. Rejects with the errors of the log and the security module. */
-  async publish(): Promise<KeyHomeState> {
+  async publish(): Promise<KeyStoreState> {
     const { node, ledger, hsm } = this.#ports;
-    const stored = await ledger.readStream(KEY_HOME_STREAM);
-    const state = foldStream(keyHomeDecider, stored);
+    const stored = await ledger.readStream(KEY_STORE_STREAM);
+    const state = foldStream(keyStoreDecider, stored);
     this.#known ??= await this.#readToken().catch((error: Error) => {
       // A token that has the key serves on, also when it is too full for a trial.
       if (state.home === 'token') return null;
@@ -248,7 +248,7 @@ export class OwnToken {
     // The same facts may need publishing again after another gateway's token was replaced.
     const requestId = `token|${node}|${stored.length}`;
     const meta = { requestId, actor: `node/${node}`, reason: '', atMs: at };
-    const done = await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, command, meta);
+    const done = await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
     return done.kind === 'done' ? done.state : state;
   }
 

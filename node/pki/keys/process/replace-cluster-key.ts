@@ -13,7 +13,7 @@
  * that broke off while it was spread begins anew, since nothing is wrapped with its key yet.
  */
 import { z } from 'zod';
-import type { KeyHome } from '#domain/cluster/key-home.ts';
+import type { KeyStoreKind } from '#domain/cluster/key-home.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
@@ -52,7 +52,7 @@ async function replaceClusterKey(
   ports: ReplacementPorts,
   replacement: string,
   holders: readonly ClusterKeyHolder[],
-  moveTo: KeyHome | null = null,
+  moveTo: KeyStoreKind | null = null,
 ): Promise<number> {
   await ports.clusterKey.refresh();
   let state = await readState(ports, replacement);
@@ -88,7 +88,7 @@ async function spread(
   ports: ReplacementPorts,
   replacement: string,
   holders: readonly ClusterKeyHolder[],
-  home: KeyHome,
+  home: KeyStoreKind,
 ): Promise<State> {
   // With the holders: one that was removed since the last attempt may know the key of that.
   const purpose = JSON.stringify([replacement, home, ...holders.map(({ node }) => node)]);
@@ -164,7 +164,7 @@ export interface ReplacementRequest {
   readonly series: number;
   readonly holders: readonly ClusterKeyHolder[];
   /** Null: the key lies where it does. */
-  readonly moveTo: KeyHome | null;
+  readonly moveTo: KeyStoreKind | null;
 }
 
 export class KeyReplacer {

@@ -6,7 +6,7 @@ import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { enableAccess } from '#consensus/etcd/gateway-access.ts';
 import { reclaimSpace } from '#consensus/etcd/reclaim-space.ts';
-import { writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { QuorumError, type QuorumErrorCode } from '#consensus/key-value-quorum.ts';
 import { EtcdMembers, installedVersion } from '../../../support/consensus/etcd/etcd-members.ts';
 import { until } from '../../../support/gateway/until.ts';
@@ -56,7 +56,7 @@ describe('members', () => {
 
   it('a member tells of itself', async () => {
     const status = await etcd.administration.status(etcd.addresses[0]!);
-    assert.equal(status.version, writeEtcdVersion(installedVersion));
+    assert.equal(status.version, formatEtcdVersion(installedVersion));
     assert.equal(status.leader, status.memberId);
     assert.ok(status.dbBytes > 0 && status.dbInUseBytes > 0 && status.dbInUseBytes <= status.dbBytes);
     assert.deepEqual(status.errors, []);

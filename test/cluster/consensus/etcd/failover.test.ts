@@ -84,7 +84,7 @@ describe('a member fails', () => {
       }
     }
     // A caller that stands still during the election does not see it, and waits for etcd's own word: then another round.
-    const isGivenUp = (told: unknown): boolean => /the leader that it went to is gone/.test(String(told));
+    const isGivenUp = (told: unknown): boolean => /the leader it was sent to is gone/.test(String(told));
     let told = await heldByLeader();
     for (let round = 1; round < 5 && !isGivenUp(told); round += 1) told = await heldByLeader();
     assert.ok(isGivenUp(told), String(told));

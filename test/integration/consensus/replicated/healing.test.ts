@@ -139,7 +139,7 @@ describe('a damaged log of a gateway in a cluster', () => {
     await writeFile(table!, octets);
     const report = await two.log.scrub({ unhurried: false });
     assert.equal(report.damage, null);
-    assert.match(report.mended, /rebuilt/);
+    assert.match(report.repaired, /rebuilt/);
     await assertHealed();
   });
 });

@@ -18,7 +18,7 @@ import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { ROOT_USER } from '#consensus/etcd/gateway-access.ts';
-import { readEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { freePort } from '../../free-port.ts';
 import { until } from '../../gateway/until.ts';
 import { TestAuthority } from './test-authority.ts';
@@ -29,7 +29,7 @@ const STARTS_MAX = 3; // Between choosing a free port and using it another test 
 /** Another version may be tried: `SEALGATE_TEST_ETCD=/path/to/etcd`. */
 export const ETCD = process.env.SEALGATE_TEST_ETCD ?? '/usr/bin/etcd';
 export const PREFIX = '/sealgate/test-cluster/';
-export const installedVersion = readEtcdVersion(execFileSync(ETCD, ['--version'], { encoding: 'utf8' }))!;
+export const installedVersion = parseEtcdVersion(execFileSync(ETCD, ['--version'], { encoding: 'utf8' }))!;
 
 export interface MembersOptions {
   readonly count: number;

@@ -5,20 +5,20 @@ import { commandLine, type MemberStart, startEnvironment } from '#consensus/etcd
 import {
   checkUpgrade,
   checkVersion,
-  readEtcdVersion,
-  writeEtcdVersion,
+  formatEtcdVersion,
+  parseEtcdVersion,
 } from '#consensus/etcd/version-rules.ts';
 
-const version = (text: string) => readEtcdVersion(text)!;
+const version = (text: string) => parseEtcdVersion(text)!;
 
 describe('the version of etcd', () => {
   it('is read from what the program prints', () => {
     const printed =
       'etcd Version: 3.4.23\nGit SHA: Not provided (use ./build instead of go build)\nGo Version: go1.19.8\n';
-    assert.deepEqual(readEtcdVersion(printed), { major: 3, minor: 4, patch: 23 });
-    assert.equal(writeEtcdVersion(version('3.6.0-rc.1')), '3.6.0');
+    assert.deepEqual(parseEtcdVersion(printed), { major: 3, minor: 4, patch: 23 });
+    assert.equal(formatEtcdVersion(version('3.6.0-rc.1')), '3.6.0');
     for (const no of ['', 'Go Version: go1.19.8', '3.5', 'x3.5.1', '3.5.99999'])
-      assert.equal(readEtcdVersion(no), null);
+      assert.equal(parseEtcdVersion(no), null);
   });
 
   for (const [verdict, versions] of [

@@ -191,7 +191,7 @@ describe('gateways over one quorum', () => {
     await gateway.log.append([draft('a'), draft('a')], { expect: 'any' });
     for (const [position, fill, reason] of [
       [1n, 0, /the quorum ends at 1, this gateway has 2/],
-      [2n, 7, /event 2 is another one in the quorum/],
+      [2n, 7, /event 2 differs from the one in the quorum/],
     ] as const) {
       const quorum = new FakeQuorum();
       const head = { position, hash: Buffer.alloc(32, fill), generation: 1 };

@@ -49,7 +49,7 @@ describe('a gateway that comes back from an older generation', () => {
     const surplus = await all(old.log.readStream('surplus'));
     await cluster.reopen(old, { quorum: quorum.client() });
     await eventually('it sees that its log is another', () =>
-      /is another one|missing, altered/.test(old.log.status().reason),
+      /differs from the one|missing, altered/.test(old.log.status().reason),
     );
     assert.equal(old.log.status().writable, false);
     await old.log.close();

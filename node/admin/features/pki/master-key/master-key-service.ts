@@ -2,10 +2,10 @@
 
 import {
   type GatewayToken,
-  isGuard,
-  KEY_HOME_STREAM,
-  type KeyHome,
-  keyHomeDecider,
+  isProtectionAttribute,
+  KEY_STORE_STREAM,
+  type KeyStoreKind,
+  keyStoreDecider,
   missingForTokens,
   surplusTrust,
 } from '#domain/cluster/key-home.ts';
@@ -18,10 +18,10 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 
 export interface MasterKeyStatus {
-  readonly home: KeyHome;
+  readonly home: KeyStoreKind;
   /** Under way; null: nothing is. */
   readonly move: {
-    readonly to: KeyHome;
+    readonly to: KeyStoreKind;
     readonly sinceMs: number;
     readonly by: string;
     readonly reason: string;
@@ -61,8 +61,8 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
 
   return {
     async status(): Promise<MasterKeyStatus> {
-      const [gateways, stored] = await Promise.all([gatewaysOf(deps), ledger.readStream(KEY_HOME_STREAM)]);
-      const state = foldStream(keyHomeDecider, stored);
+      const [gateways, stored] = await Promise.all([gatewaysOf(deps), ledger.readStream(KEY_STORE_STREAM)]);
+      const state = foldStream(keyStoreDecider, stored);
       const started = stored.findLast(({ kind }) => kind === 'ClusterKeyMoveBegun');
       const nameOf = (node: string): string => gateways.find((item) => item.node === node)?.name ?? node;
       const tokenOf = (node: string) => state.tokens.find((item) => item.node === node);
@@ -93,7 +93,7 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
           gateway: nameOf(item.node),
           ...(item.missing === 'mechanism' && {
             lacks: item.mechanism,
-            givesKeyAway: isGuard(item.mechanism),
+            givesKeyAway: isProtectionAttribute(item.mechanism),
           }),
           trust:
             item.missing === 'trust'
@@ -102,10 +102,10 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
         })),
       };
     },
-    async move({ to }: { to: KeyHome }, by: Actor) {
+    async move({ to }: { to: KeyStoreKind }, by: Actor) {
       const gateways = (await gatewaysOf(deps)).map(({ node }) => node);
       const command = { type: 'BeginKeyMove', to, gateways, at: by.atMs } as const;
-      await perform(deps, keyHomeDecider, KEY_HOME_STREAM, command, by);
+      await perform(deps, keyStoreDecider, KEY_STORE_STREAM, command, by);
     },
   };
 }

@@ -1,6 +1,6 @@
 /** The cluster of the management: the ledger's view of it, and the steps that the ledger does. */
 
-import { writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
@@ -8,7 +8,10 @@ import { metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/serv
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
-import { type ExternalSettings, whereOf } from '#node/cluster/membership/etcd/external-settings.ts';
+import {
+  describeExternalEtcd,
+  type ExternalSettings,
+} from '#node/cluster/membership/etcd/external-settings.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
@@ -151,7 +154,7 @@ export function clusterService(
     const { version, warning } = await etcdProgram(settings.cluster.etcd.binary);
     const { peerAddress, etcdClient, etcdPeer } = ownAddresses(settings);
     return [
-      `etcd ${writeEtcdVersion(version)} is started on ${etcdClient} and ${etcdPeer}, detached from the gateway`,
+      `etcd ${formatEtcdVersion(version)} is started on ${etcdClient} and ${etcdPeer}, detached from the gateway`,
       `other gateways reach this one on ${peerAddress}`,
       'three cluster CAs are created; their keys are stored in the vault',
       "the event log is kept and becomes the cluster's event log",
@@ -161,7 +164,7 @@ export function clusterService(
 
   function externalPlan(external: ExternalSettings): string[] {
     return [
-      `${whereOf(external)} orders the changes; nothing but this prefix is read or written there`,
+      `${describeExternalEtcd(external)} orders the changes; nothing but this prefix is read or written there`,
       `other gateways reach this one on ${ownAddresses(settings).peerAddress}`,
       'three cluster CAs are created; their keys are stored in the vault',
       "the event log is kept and becomes the cluster's event log; no gateway votes",

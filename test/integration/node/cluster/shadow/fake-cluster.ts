@@ -18,7 +18,7 @@ import {
   type PeerResponse,
 } from '#node/cluster/peer/link/peer-client.ts';
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
-import type { CopyAnswer, ProgressNotification, Verdict } from '#node/cluster/shadow/local-wire.ts';
+import type { CopyReply, ProgressNotification, Verdict } from '#node/cluster/shadow/local-wire.ts';
 import { type Shadow, startShadow } from '#node/cluster/shadow/start-shadow.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -311,7 +311,7 @@ function fakeGateway(
       mkdirSync(incoming, { recursive: true });
       const draft = join(incoming, `${spoolId}.tmp`);
       writeFileSync(draft, octets);
-      const answer = await put.call<CopyAnswer>('copy', {
+      const answer = await put.call<CopyReply>('copy', {
         spoolId,
         sizeBytes: octets.length,
         bytes: octets.length > 1000 ? null : octets,

@@ -151,14 +151,14 @@ class Gateway {
       publishFence: (fence) => {
         if (life === this.life) this.fence = fence;
       },
-      askPromise: (to, epoch, forMs) =>
+      requestPromise: (to, epoch, forMs) =>
         world.ask(node, to, (holder) => {
           if (holder.takeover.refusalOf(node, epoch) || holder.takeover.isClaiming(node)) return false;
           holder.promises.set(node, time.nowNs + BigInt(forMs) * 1_000_000n);
           world.promised += 1;
           return true;
         }),
-      askAdopted: async (to, since, epoch, ids) => {
+      queryAdopted: async (to, since, epoch, ids) => {
         const answer = await world.ask(node, to, (holder) => {
           holder.askedUnder.set(node, epoch);
           const notes = holder.notesOf(node);
@@ -178,14 +178,14 @@ class Gateway {
         }
         return answer;
       },
-      askTakenOver: async () => null,
-      mailsOnDisk: async () => [...this.mails],
-      dropMails: async (ids) => {
+      queryTakenOver: async () => null,
+      messagesOnDisk: async () => [...this.mails],
+      dropMessages: async (ids) => {
         for (const id of ids) this.mails.delete(id);
       },
       takeOver: (of) => this.takeover.takeOver(of),
       keepFrom: async (of, ids) => {
-        const stand = this.takeover.standOf(of);
+        const stand = this.takeover.stateOf(of);
         if (stand?.owner === node) this.note(of, ids, stand.epoch, node);
         for (const id of ids) world.keep(node, id);
       },
@@ -250,7 +250,7 @@ class Gateway {
     holder: string,
     ids: readonly string[],
   ): { granted: string[]; taken: string[] } | null {
-    const stand = this.takeover.standOf(of);
+    const stand = this.takeover.stateOf(of);
     if (stand?.owner !== this.node || stand.epoch !== epoch || (this.askedUnder.get(of) ?? 0) > epoch)
       return null;
     const { adopted } = this.notesOf(of);
@@ -304,7 +304,7 @@ export class FencingWorld {
     every(300, () => this.#push(gateway));
     every(250, () => {
       void gateway.ownSpool.tick();
-      void gateway.takeover.look(gateway.view);
+      void gateway.takeover.poll(gateway.view);
     });
     every(10_000, () => void gateway.compare());
     every(ACCEPT_MS, () => void this.#accept(gateway));

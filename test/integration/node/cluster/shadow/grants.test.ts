@@ -39,7 +39,7 @@ function claimant(t: TestContext): {
     self: () => 'c',
     store,
     notesOf: () => notes,
-    takeover: { standOf: () => ({ epoch: 2, owner: 'c' }), refusalOf: () => null },
+    takeover: { stateOf: () => ({ epoch: 2, owner: 'c' }), refusalOf: () => null },
   } as unknown as Parameters<typeof copyRoutes>[0]);
   const post = routes.find(({ method }) => method === 'POST')!;
   return {

@@ -11,7 +11,12 @@ import { isDeepStrictEqual } from 'node:util';
 import pino from 'pino';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
-import { KEY_HOME_STREAM, type KeyHome, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
+import {
+  KEY_STORE_STREAM,
+  type KeyStoreKind,
+  keyStoreDecider,
+  missingForTokens,
+} from '#domain/cluster/key-home.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { hsmClient } from '#node/pki/hsm/client.ts';
@@ -42,18 +47,18 @@ const made = gatewayTokens('gateway-1', 'gateway-2', 'gateway-3', 'replaced');
 after(() => made.remove());
 
 const stateOf = async (ledger: MemoryLedger) =>
-  foldStream(keyHomeDecider, await ledger.readStream(KEY_HOME_STREAM));
+  foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM));
 
-async function begin(ledger: MemoryLedger, to: KeyHome): Promise<void> {
+async function begin(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
   const { tokens: told } = await stateOf(ledger);
   const atMs = Date.now();
   const command = { type: 'BeginKeyMove', to, gateways: told.map(({ node }) => node), at: atMs } as const;
   const meta = { requestId: randomUUID(), actor: 'operator/admin', reason: 'a test', atMs };
-  const done = await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, command, meta);
+  const done = await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
   assert.equal(done.kind, 'done', JSON.stringify(done));
 }
 
-async function move(ledger: MemoryLedger, to: KeyHome): Promise<void> {
+async function move(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
   await begin(ledger, to);
   await until(
     async () => (await stateOf(ledger)).move === null,
@@ -127,7 +132,7 @@ describe('a gateway on its own', () => {
     await move(ledger, 'software');
     await running.restart(null);
     assert.ok(verify(null, tbs, after, await running.keys.sign({ keyId: 'after', scheme, tbs })));
-    const begun = (await ledger.readStream(KEY_HOME_STREAM)).filter(
+    const begun = (await ledger.readStream(KEY_STORE_STREAM)).filter(
       ({ kind }) => kind !== 'GatewayTokenTold',
     );
     assert.deepEqual(

@@ -10,10 +10,10 @@ import type { Residence } from '#domain/pki/keys/key-record.ts';
 import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { type PeerServer, peerServer } from '#node/cluster/peer/link/peer-server.ts';
 import {
-  askResidentKey,
-  gatewaysToAsk,
-  type ResidentKeyRoute,
-  residentKeyRoute,
+  candidateGateways,
+  type HsmKeyRoute,
+  hsmKeyRoute,
+  requestHsmOperation,
 } from '#node/cluster/peer/resident-key-route.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
@@ -153,12 +153,12 @@ describe('a gateway whose module has the key, and lacks the mechanism', () => {
 describe('a gateway of a cluster that does not reach the key', () => {
   let server: PeerServer;
   let client: PeerClient;
-  let route: ResidentKeyRoute;
+  let route: HsmKeyRoute;
 
   before(async () => {
     const authority = await scratchAuthority();
     const tls = await authority.tlsOf('gateway-1', ['127.0.0.1']);
-    route = residentKeyRoute(here.layout);
+    route = hsmKeyRoute(here.layout);
     server = await peerServer({
       address: '127.0.0.1',
       port: 0,
@@ -172,7 +172,7 @@ describe('a gateway of a cluster that does not reach the key', () => {
     client = peerClient({ tls: () => own, addressOf: () => `127.0.0.1:${server.port}` });
     there.joinCluster();
     const others = await ipcServer(there.layout.othersSocket, {
-      calls: { residentKey: (asked: ForwardRequest) => askResidentKey(client, ['gateway-1'], asked) },
+      calls: { residentKey: (asked: ForwardRequest) => requestHsmOperation(client, ['gateway-1'], asked) },
       onFault: assert.fail,
     });
     ends.push(
@@ -209,7 +209,7 @@ describe('a gateway of a cluster that does not reach the key', () => {
       place,
     });
     const operation = { do: 'sign', keyId: 'sealed', scheme: PKCS1, tbs: TBS } as const;
-    await assert.rejects(askResidentKey(client, ['gateway-1'], { gateways: null, operation }), {
+    await assert.rejects(requestHsmOperation(client, ['gateway-1'], { gateways: null, operation }), {
       code: 'unavailable',
     });
   });
@@ -221,9 +221,9 @@ describe('a gateway of a cluster that does not reach the key', () => {
       { node: 'witness', role: 'witness', alive: true },
       { node: 'running', role: 'voter', alive: true },
     ] as const;
-    assert.deepEqual(gatewaysToAsk({ self: 'gateway-2', members }), ['running', 'dead']);
+    assert.deepEqual(candidateGateways({ self: 'gateway-2', members }), ['running', 'dead']);
     const operation = { do: 'sign', keyId: 'resident', scheme: PKCS1, tbs: TBS } as const;
-    await assert.rejects(askResidentKey(client, ['running'], { gateways: ['gateway-1'], operation }), {
+    await assert.rejects(requestHsmOperation(client, ['running'], { gateways: ['gateway-1'], operation }), {
       message: /no gateway has a token with it$/,
     });
   });
@@ -233,7 +233,8 @@ describe('a gateway of a cluster that does not reach the key', () => {
     const request: PeerClient['request'] = (node, asked) =>
       node === 'lacking' ? Promise.resolve(lacks as never) : client.request(node, asked);
     const operation = { do: 'sign', keyId: 'resident', scheme: PKCS1, tbs: TBS } as const;
-    const ask = (...members: string[]) => askResidentKey({ request }, members, { gateways: null, operation });
+    const ask = (...members: string[]) =>
+      requestHsmOperation({ request }, members, { gateways: null, operation });
     await assert.doesNotReject(ask('lacking', 'gateway-1'));
     await assert.rejects(ask('lacking'), { code: 'wrong-key-type' });
     module.isAway = true;

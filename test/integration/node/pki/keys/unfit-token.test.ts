@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, afterEach, describe, it } from 'node:test';
 import pino from 'pino';
 import pkcs11 from 'pkcs11js';
-import { KEY_HOME_STREAM, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, keyStoreDecider, missingForTokens } from '#domain/cluster/key-home.ts';
 import { missingSteps } from '#node/admin/cli/commands/master-key.ts';
 import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
@@ -41,7 +41,7 @@ describe('a token that ignores the guard of a key', () => {
   const IGNORES = `ignores ${pkcs11.CKA_WRAP_WITH_TRUSTED}`;
   const begin = (ledger: MemoryLedger) => {
     const command = { type: 'BeginKeyMove', to: 'token', gateways: [node], at: 1 } as const;
-    return execute(ledger, keyHomeDecider, KEY_HOME_STREAM, command, meta);
+    return execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
   };
 
   it('is refused for the cluster key, with the reason', async () => {
@@ -113,7 +113,7 @@ describe('SoftHSM whose folder is away for a moment', () => {
   it('has withdrawn no trust', async () => {
     const ledger = memoryLedger();
     const told = { type: 'TellToken', token: 'pkcs11:', wrappingKey: 'a2V5', trusts: [], at: 1 } as const;
-    await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, { ...told, node: 'other' }, meta);
+    await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, { ...told, node: 'other' }, meta);
     let isTrusted: typeof hsm.isTrusted = async () => true;
     const own = new OwnToken({ node, ledger, hsm: { ...hsm, isTrusted: (asked) => isTrusted(asked) } });
     const before = await own.publish();

@@ -95,7 +95,7 @@ export const degraded: Readonly<Record<Exclude<ClusterCondition, 'well' | 'alone
       member('gw-3', { role: 'gateway', engine: null, position: null, behind: null }),
     ],
     warnings: ['a removed gateway still knows the cluster key: it is being replaced'],
-    progress: ['a new voter copies the state of the engine'],
+    progress: ['a new voter is copying the etcd data'],
     divergences: [{ node: second.node, generation: 1, from: '1201', events: 7, atMs: 0 }],
   },
   'witness-gone': {

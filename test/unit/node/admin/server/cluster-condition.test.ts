@@ -130,7 +130,7 @@ describe('health in a cluster', () => {
   });
 
   it('tells a notice of the log beside the condition, in a cluster and alone', () => {
-    const notice = 'the standby is away; 3 events stand on this gateway only';
+    const notice = 'the standby is away; 3 events are stored on this gateway only';
     for (const cluster of [degraded['one-copy'], single]) {
       const status = statusOf(cluster);
       const alarms = statusAlerts({ ...status, log: { ...status.log, notice } }, Date.now());

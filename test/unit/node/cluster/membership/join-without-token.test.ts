@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { it } from 'node:test';
-import { KEY_HOME_STREAM, type KeyHomeCommand, keyHomeDecider } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, type KeyStoreCommand, keyStoreDecider } from '#domain/cluster/key-home.ts';
 import { type AdmissionPorts, admitMember } from '#node/cluster/membership/join/admission.ts';
 import { issueToken, readToken } from '#node/cluster/membership/join/join-token.ts';
 import { joinRequestSchema } from '#node/cluster/membership/join-protocol.ts';
@@ -17,7 +17,7 @@ const text = (bytes: number): string => randomBytes(bytes).toString('base64url')
 
 it('is refused with the reason before it is admitted, and may use its token again', async () => {
   const ledger = memoryLedger();
-  const commands: KeyHomeCommand[] = [
+  const commands: KeyStoreCommand[] = [
     {
       type: 'TellToken',
       node: 'gateway-1',
@@ -31,7 +31,7 @@ it('is refused with the reason before it is admitted, and may use its token agai
   ];
   for (const command of commands) {
     const meta = { requestId: command.type, actor: 'operator/admin', reason: 'a test', atMs };
-    await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, command, meta);
+    await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
   }
   const quorum = new FakeQuorum().client();
   const wanted = { role: 'gateway', by: 'operator/admin', reason: 'a test', atMs } as const;

@@ -7,7 +7,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { carrySpools, keepSpools, keepSpoolsOf } from '#node/cluster/membership/generation/known-spools.ts';
+import {
+  carrySpools,
+  saveSpools,
+  saveSpoolsFromQuorum,
+} from '#node/cluster/membership/generation/known-spools.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
 import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
 
@@ -33,9 +37,9 @@ const member = (node: string, spoolEpoch: number, spoolOwner: string): ClusterMe
 describe('what is known of spools', () => {
   it('is what the quorum told last, and never an older epoch', async () => {
     const gone = { node: 'c', alive: false, spoolEpoch: 2, spoolOwner: 'a' };
-    keepSpools({ cluster }, { members: [member('a', 1, 'a'), member('b', 3, 'a')], former: [gone] });
+    saveSpools({ cluster }, { members: [member('a', 1, 'a'), member('b', 3, 'a')], former: [gone] });
     // After a restart without a quorum nothing has been told yet.
-    keepSpools({ cluster }, { members: [member('a', 1, 'a'), member('b', 1, 'b')], former: [] });
+    saveSpools({ cluster }, { members: [member('a', 1, 'a'), member('b', 1, 'b')], former: [] });
     const quorum = new FakeQuorum();
     const client = quorum.client();
     await client.txn({
@@ -60,7 +64,7 @@ describe('what is known of spools', () => {
       const value = Buffer.from(JSON.stringify(claim));
       await old.txn({ compare: [], success: [{ type: 'put', key: `spool/${node}`, value }] });
     }
-    await keepSpoolsOf({ cluster }, old);
+    await saveSpoolsFromQuorum({ cluster }, old);
     const next = new FakeQuorum().client();
     await carrySpools({ cluster }, next);
     const { values } = await next.range({ key: 'spool/', end: 'spool0' });

@@ -52,11 +52,11 @@ describe('a gateway that was told to leave', () => {
     const departure = await told('out');
     const gateway = chore();
     mails = { ...EMPTY, left: 2, queued: 2 };
-    await gateway.look(departure);
+    await gateway.poll(departure);
     assert.deepEqual(await kinds(), ['DepartureBegun']);
     mails = EMPTY;
-    await gateway.look(departure);
-    await gateway.look(departure); // It has not seen its own event yet.
+    await gateway.poll(departure);
+    await gateway.poll(departure); // It has not seen its own event yet.
     assert.deepEqual(await kinds(), ['DepartureBegun', 'GatewayRemoved']);
     assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, WHY);
   });
@@ -66,7 +66,7 @@ describe('a gateway that was told to leave', () => {
     for (const unknown of [null, { ...EMPTY, draining: false }]) {
       mails = unknown;
       nowMs += 10 * MINUTE_MS;
-      await chore().look(departure);
+      await chore().poll(departure);
     }
     assert.deepEqual(await kinds(), ['DepartureBegun']);
   });
@@ -76,17 +76,17 @@ describe('a gateway that was told to leave', () => {
     const gateway = chore();
     for (const left of [3, 2, 1]) {
       mails = { ...EMPTY, left, held: left, waitsFor: 'no other gateway takes 1 mails' };
-      await gateway.look(departure);
+      await gateway.poll(departure);
       nowMs += MINUTE_MS;
     }
     assert.deepEqual(await kinds(), ['DepartureBegun']);
     nowMs += 1;
-    await gateway.look(departure);
+    await gateway.poll(departure);
     assert.deepEqual(await kinds(), ['DepartureBegun', 'DepartureGivenUp']);
     const { departure: after } = await cluster.change({ type: 'CallOffDeparture', node: 'a', at: 3 });
     assert.match(after!.givenUp, /^1 mails are left .*no other gateway takes 1 mails/);
     mails = EMPTY;
-    await gateway.look(after);
+    await gateway.poll(after);
     assert.equal((await kinds()).length, 2);
   });
 
@@ -95,7 +95,7 @@ describe('a gateway that was told to leave', () => {
     const gateway = chore();
     for (const left of [5, 4000, 3000, 2000, 1000]) {
       mails = { ...EMPTY, left, queued: left };
-      await gateway.look(departure);
+      await gateway.poll(departure);
       nowMs += MINUTE_MS;
     }
     assert.deepEqual(await kinds(), ['DepartureBegun']);
@@ -104,10 +104,10 @@ describe('a gateway that was told to leave', () => {
   it('stays without mails when it was only to be emptied', async () => {
     const departure = await told('empty');
     const gateway = chore();
-    await gateway.look(departure);
+    await gateway.poll(departure);
     nowMs += 10 * MINUTE_MS;
     mails = { ...EMPTY, left: 1, held: 1 }; // Of a gateway that has died.
-    await gateway.look(departure);
+    await gateway.poll(departure);
     assert.deepEqual(await kinds(), ['DepartureBegun']);
   });
 });

@@ -68,14 +68,14 @@ describe('a replacement', () => {
   it('tells the old gateway to leave when the new one has all; one gateway does it, and not the old one', async () => {
     await asked();
     seen = { ...seen, members: [founder, member('b'), member('c', { behind: 5000 })] };
-    await chore().look();
+    await chore().poll();
     seen = { ...seen, members: [founder, member('b'), member('c')] };
     locks.set('replacement/b', 'c');
-    await chore('a').look();
+    await chore('a').poll();
     locks.clear();
-    await chore('b').look();
+    await chore('b').poll();
     assert.deepEqual(await changes(), []);
-    await chore().look();
+    await chore().poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
     assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, WHY);
   });
@@ -84,18 +84,18 @@ describe('a replacement', () => {
     await asked();
     for (const givenUp of ['', 'nothing has moved for a minute']) {
       departure = { node: 'b', aim: 'out', toPair: false, at: 3, givenUp };
-      await chore().look();
+      await chore().poll();
     }
     assert.deepEqual(await changes(), []);
     await asked(true);
-    await chore().look();
+    await chore().poll();
     assert.deepEqual(await changes(), ['GatewayRemoved']);
   });
 
   it('tells a gateway to leave that was emptied before', async () => {
     await asked();
     departure = { node: 'b', aim: 'empty', toPair: false, at: 1, givenUp: '' };
-    await chore().look();
+    await chore().poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
   });
 
@@ -108,15 +108,15 @@ describe('a replacement', () => {
       await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, end, meta);
       return members;
     });
-    await slow.look();
+    await slow.poll();
     assert.deepEqual(await changes(), []);
   });
 
   it('goes on when the gateway that did the last one is the next to go', async () => {
     locks.set('replacement/c', 'b'); // It has replaced `c`, and keeps that lock as long as it lives.
     await asked();
-    await chore('b').look();
-    await chore('a').look();
+    await chore('b').poll();
+    await chore('a').poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
   });
 
@@ -124,23 +124,23 @@ describe('a replacement', () => {
     await asked();
     seen = { ...seen, members: [founder, member('b', { alive: false }), member('c')] };
     const going = chore();
-    await going.look();
+    await going.poll();
     nowMs = 60_000;
-    await going.look();
+    await going.poll();
     assert.deepEqual(await changes(), []);
     nowMs = 60_001;
-    await going.look();
+    await going.poll();
     assert.deepEqual(await changes(), ['GatewayRemoved']);
   });
 
   it('ends when as many vote as before', async () => {
     await asked();
-    seen = { ...seen, members: [founder, member('c')], settling: 'a new voter copies the state' };
-    await chore().look();
+    seen = { ...seen, members: [founder, member('c')], settling: 'a new voter is copying the etcd data' };
+    await chore().poll();
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun']);
     seen = { ...seen, settling: '' };
-    await chore().look();
-    await chore().look();
+    await chore().poll();
+    await chore().poll();
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun', 'ReplacementEnded']);
   });
 });

@@ -58,7 +58,7 @@ describe('the replacement of a voter', () => {
       ['voter', 'voter', 'voter'],
     );
     assert.deepEqual(seen(removed), [2, { stage: 'votes', there: 1, count: 3, waitsFor: '' }]);
-    const waitsFor = 'a new voter copies the state of the engine';
+    const waitsFor = 'a new voter is copying the etcd data';
     const busy = { ...allVote(removed), settling: waitsFor, progress: [waitsFor] };
     assert.deepEqual(seen(busy), [2, { stage: 'votes', there: 3, count: 3, waitsFor }]);
     assert.deepEqual(seen({ ...allVote(removed), writable: false, reason: 'no leader' }), [

@@ -25,7 +25,7 @@ it('is known as one before the line can be done with it, or it would be copied a
     self: () => 'b',
     store,
     notesOf: () => notes,
-    askGrant: async () => null,
+    requestGrant: async () => null,
     admit: async (ids) => ({ ready: ids, owned: [] }),
     actsOn: async () => ({ deleted: [], bounced: [], deletedQueueIds: [], released: [] }),
     onAdopting: (mails) => known.push({ ids: mails.map(({ spoolId }) => spoolId), inLine: inLine() }),

@@ -24,7 +24,7 @@ it('asks again before a later attempt, as long as the fence is closed', async (t
     news: {
       verdicts: async (ids) => ids.map(() => answer),
       extension: async () => null,
-      tellDoubtful: () => assert.fail(),
+      reportDoubtful: () => assert.fail(),
     },
     nowNs: () => process.hrtime.bigint(),
     log: pino({ level: 'silent' }),
@@ -69,7 +69,7 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
     news: {
       verdicts: async () => null,
       extension: async () => (isAnswering ? teller.extension() : null),
-      tellDoubtful: () => assert.fail(),
+      reportDoubtful: () => assert.fail(),
     },
     nowNs: () => nowNs,
     log: pino({ level: 'silent' }),

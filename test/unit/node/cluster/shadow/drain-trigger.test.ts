@@ -25,32 +25,32 @@ function gateway() {
 describe('a gateway', () => {
   it('accepts no mail while the log says that it shall leave', () => {
     const { state, told } = gateway();
-    told.look(wanted);
+    told.update(wanted);
     assert.equal(state.drains, true);
-    told.look({ ...wanted, departure: { ...departure, givenUp: 'nothing has moved' } });
+    told.update({ ...wanted, departure: { ...departure, givenUp: 'nothing has moved' } });
     assert.equal(state.drains, false);
-    told.look({ ...wanted, departure: { ...departure, node: 'b' } });
+    told.update({ ...wanted, departure: { ...departure, node: 'b' } });
     assert.equal(state.drains, false);
   });
 
   it('accepts mail again when there has been no majority for a minute: nobody could tell it to stay', () => {
     const { state, told } = gateway();
-    told.look(wanted);
-    told.look({ ...wanted, quorum: false });
+    told.update(wanted);
+    told.update({ ...wanted, quorum: false });
     state.nowMs = 60_000;
-    told.look({ ...wanted, quorum: false });
+    told.update({ ...wanted, quorum: false });
     assert.equal(state.drains, true);
     state.nowMs = 60_001;
-    told.look({ ...wanted, quorum: false });
+    told.update({ ...wanted, quorum: false });
     assert.equal(state.drains, false);
-    told.look(wanted);
+    told.update(wanted);
     assert.equal(state.drains, true);
   });
 
   it('accepts no mail any more when it is a member no longer', () => {
     const { state, told } = gateway();
-    told.look(wanted);
-    told.look({ ...wanted, members: members.slice(1), quorum: false, departure: null });
+    told.update(wanted);
+    told.update({ ...wanted, members: members.slice(1), quorum: false, departure: null });
     assert.equal(state.drains, true);
   });
 });

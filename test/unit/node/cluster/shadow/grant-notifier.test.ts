@@ -18,14 +18,14 @@ describe('news of grants', () => {
     const told: string[][] = [];
     const before = new GrantNotifier(path);
     before.note([{ node: 'b', ids: [first] }]);
-    assert.equal(await before.tell('b', async () => false), false);
+    assert.equal(await before.notify('b', async () => false), false);
     const again = new GrantNotifier(path);
-    const knowsAll = await again.tell('b', async (ids) => {
+    const knowsAll = await again.notify('b', async (ids) => {
       if (told.push([...ids]) === 1) again.note([{ node: 'b', ids: [second] }]);
       return true;
     });
     assert.equal(knowsAll, true);
     assert.deepEqual(told, [[first], [first, second]]);
-    assert.equal(await new GrantNotifier(path).tell('b', async () => assert.fail('told again')), true);
+    assert.equal(await new GrantNotifier(path).notify('b', async () => assert.fail('told again')), true);
   });
 });

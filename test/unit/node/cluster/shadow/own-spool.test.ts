@@ -37,11 +37,11 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
       state = now;
     },
     publishFence: () => {},
-    askPromise: async () => null,
-    askAdopted: async () => ({ ids: [], claimants: [] }),
-    askTakenOver: async () => null,
-    mailsOnDisk: async () => [MAIL],
-    dropMails: async () => {},
+    requestPromise: async () => null,
+    queryAdopted: async () => ({ ids: [], claimants: [] }),
+    queryTakenOver: async () => null,
+    messagesOnDisk: async () => [MAIL],
+    dropMessages: async () => {},
     takeOver: async () => false,
     keepFrom: async () => {},
     onDoubtful: () => {},
@@ -58,9 +58,9 @@ describe('a gateway without a lease', () => {
   it('delivers a mail that has no copy, unless one may be left with a holder out of reach', () => {
     const registry = new MessageRegistry(() => 0n);
     registry.note(MAIL, 'b');
-    const news = { isUntold: () => false } as unknown as HolderNotifier;
+    const notifier = { hasPending: () => false } as unknown as HolderNotifier;
     const log = pino({ level: 'silent' });
-    const reconcile = new Reconcile({ registry, news, log } as unknown as ReconcilePorts);
+    const reconcile = new Reconcile({ registry, notifier, log } as unknown as ReconcilePorts);
     const { spool } = ownSpool({ registry, mayBeHeld: (id) => reconcile.mayBeHeld(id) });
     spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
     assert.equal(spool.verdict(MAIL), 'wait');
@@ -83,7 +83,7 @@ describe('a gateway that comes back', () => {
           return { renewed, ...engine };
         },
       },
-      askAdopted: async (node) => {
+      queryAdopted: async (node) => {
         asked.push(node);
         return { ids: [], claimants: [] };
       },
@@ -99,7 +99,7 @@ describe('a gateway that comes back', () => {
   it('does not forget that it was taken over again before it was back', async () => {
     let claimed = false;
     const { spool, state } = ownSpool({
-      async mailsOnDisk() {
+      async messagesOnDisk() {
         if (state().returning?.renewed && !claimed) {
           claimed = true;
           spool.onView(viewOf(4, 'c'));

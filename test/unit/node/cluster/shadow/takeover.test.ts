@@ -22,7 +22,7 @@ it('is noted with who had it before, also when the answer of the engine is lost'
     onFollowed: async (...told) => void followed.push(told),
     log: pino({ level: 'silent' }),
   });
-  await takeover.look({ self: 'c', quorum: true, members: gone, former: [] } as unknown as ClusterView);
+  await takeover.poll({ self: 'c', quorum: true, members: gone, former: [] } as unknown as ClusterView);
   assert.equal(owner, 'c');
   assert.deepEqual(followed, [['a', 3, 'b']]);
 });

@@ -57,11 +57,11 @@ describe('a copy that is to be discarded', () => {
     const reconcile = new Reconcile({
       layout,
       registry,
-      news: { isDiscarding: () => discarding, discard: assert.fail } as unknown as HolderNotifier,
+      notifier: { isDiscarding: () => discarding, discard: assert.fail } as unknown as HolderNotifier,
       kept: { end: () => assert.fail('not done') },
       copies: {} as CopyMaker,
       ownSpool: () => ({ isDropped: () => false, isInDoubt: () => false, dropAgain: async () => {} }),
-      drain: () => ({ isHanding: () => false, isHolding: () => false }),
+      drain: () => ({ isHandingOver: () => false, isHolding: () => false }),
       view: () => VIEW,
       async heldBy() {
         discarding = false; // Answered while the question was under way.
@@ -88,7 +88,7 @@ describe('a holder that failed in the middle', () => {
       mayHold: () => true,
       discard: (node, id) => discarded.push(`${node} ${id}`),
       isDiscarding: () => false,
-      owesAnswer: () => false,
+      hasPendingDiscards: () => false,
       onDeposed: assert.fail,
     });
     assert.deepEqual(await copies.copy(ID, 4, () => Buffer.from('mail'), 'prefer'), { holder: null });
@@ -121,7 +121,7 @@ describe('a holder that did not answer in time', () => {
           }, 300); // Some rounds of asking.
         },
         isDiscarding: () => discarding,
-        owesAnswer: () => discarding,
+        hasPendingDiscards: () => discarding,
         onDeposed: assert.fail,
       });
       assert.deepEqual(await copies.copy(ID, 4, () => Buffer.from('mail'), purpose), { holder: 'b' });
@@ -145,7 +145,7 @@ describe('a holder that did not answer in time', () => {
       mayHold: () => true,
       discard: () => {},
       isDiscarding: () => false,
-      owesAnswer: () => isSilent,
+      hasPendingDiscards: () => isSilent,
       onDeposed: assert.fail,
     });
     const copy = (): Promise<unknown> => copies.copy(ID, 0, () => Buffer.alloc(0), 'prefer');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import pino from 'pino';
-import { KEY_HOME_STREAM, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, keyStoreDecider, missingForTokens } from '#domain/cluster/key-home.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import {
   MasterKeyJob,
@@ -25,7 +25,7 @@ it('a gateway with such a copy says which trust is missing while it lacks the cl
   const ledger = memoryLedger();
   const gateways = ['original', 'copy'];
   const missing = async () =>
-    missingForTokens(foldStream(keyHomeDecider, await ledger.readStream(KEY_HOME_STREAM)), gateways);
+    missingForTokens(foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM)), gateways);
   let hasKey = false;
   const chore = new MasterKeyJob({
     ...{ node: 'copy', ledger, log: pino({ level: 'silent' }), leads: async () => false },
@@ -37,7 +37,7 @@ it('a gateway with such a copy says which trust is missing while it lacks the cl
   assert.deepEqual(await missing(), []);
   const meta = { requestId: 'move', actor: 'operator/admin', reason: 'a test', atMs: 1 };
   const begin = { type: 'BeginKeyMove', to: 'token', gateways, at: 1 } as const;
-  await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, begin, meta);
+  await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, begin, meta);
 
   for (let look = 0; look < 2; look++) await chore.poll();
   assert.deepEqual(await missing(), [
