@@ -8,7 +8,7 @@ import {
 } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { BACKUP_PLAN_STREAM, backupPlanDecider, placeOf } from '#domain/admin/backup/backup-plan.ts';
 import { settingsDecider } from '#domain/admin/setup/settings-record.ts';
-import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { UPGRADE_STREAM, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';

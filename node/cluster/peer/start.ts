@@ -25,9 +25,9 @@ import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { generationRoutes } from './generation-routes.ts';
+import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './hsm-key-route.ts';
 import { joinRoute } from './join-route.ts';
 import type { OthersCalls } from './others-wire.ts';
-import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './resident-key-route.ts';
 import { requestTrace, traceRoute } from './trace-routes.ts';
 import { requestWaiting, waitingRoute } from './waiting-routes.ts';
 

@@ -1,7 +1,7 @@
 /** Which gateways may know the cluster key, and what each is given it by. */
 
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
-import type { KeyStoreState } from '#domain/cluster/key-home.ts';
+import type { KeyStoreState } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { ClusterKeyHolder } from './port.ts';
 

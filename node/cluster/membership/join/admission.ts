@@ -12,7 +12,7 @@ import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts
 import { alsoTrusted, renewalForWitness } from '#domain/cluster/authority-renewal.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberFacts } from '#domain/cluster/cluster-messages.ts';
-import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import {

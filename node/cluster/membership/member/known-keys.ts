@@ -5,7 +5,7 @@ import {
   type KeyStoreState,
   keyStoreDecider,
   secretSeries,
-} from '#domain/cluster/key-home.ts';
+} from '#domain/cluster/master-key-store.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { clusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';

@@ -5,7 +5,7 @@
  * all gateways the new one as a further key first, so none ever meets a value that it cannot open.
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
-import type { KeyStoreKind } from '#domain/cluster/key-home.ts';
+import type { KeyStoreKind } from '#domain/cluster/master-key-store.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';

@@ -1,5 +1,5 @@
 /**
- * Carries out what the log says of the place of the cluster key (domain/cluster/key-home.ts): moves it, gives it to gateways
+ * Carries out what the log says of the place of the cluster key (domain/cluster/master-key-store.ts): moves it, gives it to gateways
  * that have come since, and takes the secrets that a move has begun.
  *
  * One gateway moves; another one goes on when it is lost. What cannot be done now is done at a later look.
@@ -15,7 +15,7 @@ import {
   type KeyStoreState,
   keyStoreDecider,
   secretSeries,
-} from '#domain/cluster/key-home.ts';
+} from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { HsmPort, HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';

@@ -13,7 +13,7 @@
  * that broke off while it was spread begins anew, since nothing is wrapped with its key yet.
  */
 import { z } from 'zod';
-import type { KeyStoreKind } from '#domain/cluster/key-home.ts';
+import type { KeyStoreKind } from '#domain/cluster/master-key-store.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';

@@ -8,7 +8,7 @@ import {
   keyStoreDecider,
   missingForTokens,
   surplusTrust,
-} from '#domain/cluster/key-home.ts';
+} from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';

@@ -16,7 +16,7 @@ import {
   type KeyStoreKind,
   keyStoreDecider,
   missingForTokens,
-} from '#domain/cluster/key-home.ts';
+} from '#domain/cluster/master-key-store.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { hsmClient } from '#node/pki/hsm/client.ts';

@@ -7,14 +7,14 @@ import { constants, createPublicKey, type KeyObject, publicEncrypt, randomBytes,
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import type { Residence } from '#domain/pki/keys/key-record.ts';
-import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { type PeerServer, peerServer } from '#node/cluster/peer/link/peer-server.ts';
 import {
   candidateGateways,
   type HsmKeyRoute,
   hsmKeyRoute,
   requestHsmOperation,
-} from '#node/cluster/peer/resident-key-route.ts';
+} from '#node/cluster/peer/hsm-key-route.ts';
+import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { type PeerServer, peerServer } from '#node/cluster/peer/link/peer-server.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, afterEach, describe, it } from 'node:test';
 import pino from 'pino';
 import pkcs11 from 'pkcs11js';
-import { KEY_STORE_STREAM, keyStoreDecider, missingForTokens } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, keyStoreDecider, missingForTokens } from '#domain/cluster/master-key-store.ts';
 import { missingSteps } from '#node/admin/cli/commands/master-key.ts';
 import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { it } from 'node:test';
-import { KEY_STORE_STREAM, type KeyStoreCommand, keyStoreDecider } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, type KeyStoreCommand, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { type AdmissionPorts, admitMember } from '#node/cluster/membership/join/admission.ts';
 import { issueToken, readToken } from '#node/cluster/membership/join/join-token.ts';
 import { joinRequestSchema } from '#node/cluster/membership/join-protocol.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import pino from 'pino';
-import { KEY_STORE_STREAM, keyStoreDecider, missingForTokens } from '#domain/cluster/key-home.ts';
+import { KEY_STORE_STREAM, keyStoreDecider, missingForTokens } from '#domain/cluster/master-key-store.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import {
   MasterKeyJob,

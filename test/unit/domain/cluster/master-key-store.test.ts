@@ -1,7 +1,7 @@
 /** What the tokens of the gateways have told, and what follows for the security officers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type GatewayToken, missingForTokens, surplusTrust } from '#domain/cluster/key-home.ts';
+import { type GatewayToken, missingForTokens, surplusTrust } from '#domain/cluster/master-key-store.ts';
 
 const told = (node: string, trusts: readonly string[], device = node): GatewayToken => ({
   node,
