@@ -67,7 +67,7 @@ describe('what follows a mail for a mailbox', () => {
     const ports = {
       follow: async (mails: readonly FollowingMail[]) =>
         void queued.push(...mails.map(({ header }) => header)),
-      ...{ news: { tell() {} }, now: () => END_MS, log: processLog('test') },
+      ...{ news: { notify() {} }, now: () => END_MS, log: processLog('test') },
     };
     const then = [{ header: { ...headerFor('one'), queueId: 'word' }, mail: '' }];
     const round = newAttempt({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
