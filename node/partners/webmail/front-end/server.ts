@@ -202,7 +202,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     /** Of an invitation. Nothing is opened before the button is pressed: programs that look at links press none. */
     forms.get<{ Params: { token: string } }>(INVITATION_ROUTE, async (request, reply) => {
       const invited = readInvitation(request.params.token);
-      if (!invited) return reply.redirect('./../', 303);
+      if (!invited) return reply.redirect('../', 303);
       return sendPage(reply, 200, welcomePage(await frameOf(request, null), invited));
     });
     for (const [place, kind] of ENDS)
