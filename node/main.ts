@@ -41,26 +41,26 @@ const PROCESSES: Record<ProcessName, () => Promise<{ start: StartProcess }>> = {
   webmail: () => import('#node/partners/webmail/start.ts'),
 };
 
-const asksForHelp = (words: readonly string[]): boolean => words.includes('--help') || words.includes('-h');
+const wantsHelp = (argv: readonly string[]): boolean => argv.includes('--help') || argv.includes('-h');
 
-function optionsIn(word: string, args: string[]): { readonly config?: string; readonly data?: string } {
+function parseOptions(command: string, args: string[]): { readonly config?: string; readonly data?: string } {
   try {
     return parseArgs({ args, options: { config: { type: 'string' }, data: { type: 'string' } } }).values;
   } catch (error) {
     const [problem] = (error as Error).message.split('. '); // The rest is about positional arguments.
-    throw new SettingsError(`${problem}\nsealgate ${word} [--config FILE] [--data FOLDER]`);
+    throw new SettingsError(`${problem}\nsealgate ${command} [--config FILE] [--data FOLDER]`);
   }
 }
 
 /** Loaded lazily: the schema and YAML parser take 3 MB, which a process saves if it gets its settings from the supervisor. */
-async function settingsReader(word: string, args: string[]): Promise<() => Settings> {
-  const { config, data } = optionsIn(word, args);
+async function settingsReader(command: string, args: string[]): Promise<() => Settings> {
+  const { config, data } = parseOptions(command, args);
   const { loadSettings } = await import('#node/platform/config/load-settings.ts');
   return () => loadSettings(config, data);
 }
 
-function contextOf(word: string, settings: Settings): ProcessContext {
-  const log = processLog(word);
+function contextOf(command: string, settings: Settings): ProcessContext {
+  const log = processLog(command);
   // The supervisor has already logged these warnings for its processes.
   if (!isSupervised())
     for (const { place, problem } of [...(settings.ignored ?? []), ...(settings.warnings ?? [])])
@@ -89,21 +89,24 @@ function stopOnSignals(running: RunningProcess, context: ProcessContext): () => 
 }
 
 /** The process that the arguments start, and its options. Returns null for a CLI command. */
-function processIn([word = '', ...rest]: readonly string[]): { name: ProcessName; args: string[] } | null {
-  if (word === 'run') {
+function parseProcessArgs([command = '', ...rest]: readonly string[]): {
+  name: ProcessName;
+  args: string[];
+} | null {
+  if (command === 'run') {
     const [name = '', ...args] = rest;
     if (isProcess(name)) return { name, args };
     throw new SettingsError(`sealgate run NAME: one of ${Object.keys(PROCESSES).join(', ')}`);
   }
-  if (!isProcess(word)) return null;
+  if (!isProcess(command)) return null;
   const isBare = (rest[0] ?? '-').startsWith('-') && !rest.includes('--json');
   const isCommand =
-    (['keys', 'hsm'].includes(word) && !(isBare && (isSupervised() || isUnit()))) ||
-    (word === 'webmail' && !isBare);
-  return isCommand ? null : { name: word, args: rest };
+    (['keys', 'hsm'].includes(command) && !(isBare && (isSupervised() || isUnit()))) ||
+    (command === 'webmail' && !isBare);
+  return isCommand ? null : { name: command, args: rest };
 }
 
-const isProcess = (word: string): word is ProcessName => Object.hasOwn(PROCESSES, word);
+const isProcess = (command: string): command is ProcessName => Object.hasOwn(PROCESSES, command);
 
 async function runProcess(name: ProcessName, args: string[], link: SupervisorLink | null): Promise<void> {
   // Checked once: if the supervisor dies during start-up, the next one must wait for this process, not refuse to start.
@@ -145,24 +148,24 @@ async function runSupervisor(args: string[]): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  const words = process.argv.slice(2);
-  const [word = '--help', ...args] = words;
+  const argv = process.argv.slice(2);
+  const [command = '--help', ...args] = argv;
   let link: SupervisorLink | null = null;
   try {
-    const own = asksForHelp(words) ? null : processIn(words);
-    if (own) {
+    const target = wantsHelp(argv) ? null : parseProcessArgs(argv);
+    if (target) {
       link = await supervisorLink();
-      await runProcess(own.name, own.args, link);
-    } else if (word === 'rights' && args.length === 0) {
+      await runProcess(target.name, target.args, link);
+    } else if (command === 'rights' && args.length === 0) {
       process.exitCode = await (await import('#node/host/systemd/prepare-units.ts')).prepareUnits();
-    } else if (word === 'network' && args[0] === 'serve' && !asksForHelp(words)) {
+    } else if (command === 'network' && args[0] === 'serve' && !wantsHelp(argv)) {
       // Runs as root, and therefore reads no settings.
       await (await import('#node/host/network/serve-network.ts')).serveNetwork(args.slice(1));
-    } else if (word === 'start' && !asksForHelp(words)) {
+    } else if (command === 'start' && !wantsHelp(argv)) {
       await runSupervisor(args);
     } else {
       const { commandLine } = await import('#node/admin/cli/command-line.ts');
-      process.exitCode = await commandLine([word, ...args]);
+      process.exitCode = await commandLine([command, ...args]);
     }
   } catch (error) {
     if (error instanceof SettingsError || error instanceof DataFolderInUseError) {

@@ -11,11 +11,11 @@ import { join, resolve } from 'node:path';
 import { debianPackage } from '../debian/build-package.ts';
 import { SUITE } from '../debian/debian-release.ts';
 import { putProvenance, toolVersions } from '../debian/provenance.ts';
-import { needTools, ROOT, runTool } from '../debian/run-tool.ts';
+import { ROOT, requireTools, runTool } from '../debian/run-tool.ts';
 import { sourceOf } from '../debian/source.ts';
 import { putFile } from '../debian/tree.ts';
 import { makeDebianLayer } from './debian-layer.ts';
-import { imageBill, ownEtcd } from './image-bill.ts';
+import { customEtcd, imageBill } from './image-bill.ts';
 import { writeArchive, writeLayout } from './oci-layout.ts';
 import { fillSealgateTree, packTree } from './sealgate-layer.ts';
 
@@ -40,7 +40,7 @@ export interface BuiltImage {
 }
 
 export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
-  needTools({
+  requireTools({
     umoci: 'umoci',
     skopeo: 'skopeo',
     ...(options.debian === undefined && { mmdebstrap: 'mmdebstrap' }),
@@ -48,7 +48,7 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
   const out = resolve(options.out ?? join(ROOT, '.build/container'));
   const source = sourceOf();
   const etcd = options.etcd === undefined ? [] : [resolve(options.etcd)];
-  const others = etcd.map(ownEtcd);
+  const others = etcd.map(customEtcd);
   const packageFile = debianPackage({ quick: options.quick ?? false });
   const architecture = runTool(ROOT, 'dpkg-deb', '--field', packageFile, 'Architecture').trim();
   mkdirSync(out, { recursive: true });

@@ -8,7 +8,7 @@ export const USER_ID = 10025;
 export const VOLUME = '/var/lib/sealgate';
 const PACKAGES = ['etcd-server', 'libstdc++6', 'tini'];
 /** Folders under /usr/share. Copyright files are kept. */
-const LEFT_OUT = ['doc', 'info', 'locale', 'man'];
+const EXCLUDED = ['doc', 'info', 'locale', 'man'];
 const HOOKS = [
   `chroot "$1" groupadd --gid ${USER_ID} sealgate`,
   `chroot "$1" useradd --uid ${USER_ID} --gid ${USER_ID} --home-dir ${VOLUME} --shell /usr/sbin/nologin --no-log-init sealgate`,
@@ -22,14 +22,14 @@ const HOOKS = [
 /** Writes the layer as a tar file, using the current Debian packages. Requires root or user namespaces. */
 export function makeDebianLayer(file: string): void {
   const draft = `${file}.draft.tar`;
-  const leftOut = LEFT_OUT.map((folder) => `--dpkgopt=path-exclude=/usr/share/${folder}/*`);
+  const excludeOptions = EXCLUDED.map((folder) => `--dpkgopt=path-exclude=/usr/share/${folder}/*`);
   execFileSync(
     'mmdebstrap',
     [
       '--variant=essential',
       `--include=${PACKAGES.join(',')}`,
       '--skip=output/dev',
-      ...leftOut,
+      ...excludeOptions,
       '--dpkgopt=path-include=/usr/share/doc/*/copyright',
       ...HOOKS.map((hook) => `--customize-hook=${hook}`),
       SUITE,

@@ -1,15 +1,15 @@
 /** The image's bill of materials: Sealgate's components, the Debian packages, and a custom etcd if there is one. */
-import { mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { checkVersion, formatEtcdVersion, parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
-import { billText, type Component, installedBill, withDebianPackages } from '../debian/bill-of-materials.ts';
-import { sha256Of } from '../debian/provenance.ts';
 import { ROOT, runTool } from '../debian/run-tool.ts';
+import { billText, installedBill, type Component, withDebianPackages } from '../debian/bill-of-materials.ts';
+import { checkVersion, formatEtcdVersion, parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { join } from 'node:path';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { sha256Of } from '../debian/provenance.ts';
 
 const STATUS = 'var/lib/dpkg/status';
 
 /** Describes a custom etcd binary. Throws if the gateway does not support its version. */
-export function ownEtcd(program: string): Component {
+export function customEtcd(program: string): Component {
   const found = parseEtcdVersion(runTool(ROOT, program, '--version'));
   if (!found) throw new Error(`${program} does not report an etcd version`);
   const verdict = checkVersion(found);
@@ -40,13 +40,13 @@ export function imageBill(
     type: 'container',
     root: scratch,
   });
-  const whole = bill.metadata.component['bom-ref'];
+  const imageRef = bill.metadata.component['bom-ref'];
   return billText({
     ...bill,
     components: [...bill.components, ...others],
     dependencies: bill.dependencies.map(({ ref, dependsOn }) => ({
       ref,
-      dependsOn: ref === whole ? [...dependsOn, ...others.map((one) => one['bom-ref'])] : dependsOn,
+      dependsOn: ref === imageRef ? [...dependsOn, ...others.map((one) => one['bom-ref'])] : dependsOn,
     })),
   });
 }

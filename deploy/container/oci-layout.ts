@@ -31,7 +31,7 @@ const CONFIGURATION = {
   // No `exposedports`, because `docker run -P` would publish them all on every interface.
 };
 
-export interface ImageParts {
+export interface ImageSpec {
   readonly tag: string;
   readonly architecture: string;
   /** ISO 8601. */
@@ -47,8 +47,8 @@ interface Descriptor {
   size: number;
 }
 
-const run = (program: string, ...words: string[]): unknown =>
-  execFileSync(program, words, { stdio: ['ignore', 'ignore', 'inherit'] });
+const run = (program: string, ...args: string[]): unknown =>
+  execFileSync(program, args, { stdio: ['ignore', 'ignore', 'inherit'] });
 
 /** `umoci` has no option for health checks. Returns the manifest's digest. */
 function addHealthCheck(layout: string): string {
@@ -75,7 +75,7 @@ function addHealthCheck(layout: string): string {
 /** Returns the digest of the image. */
 export function writeLayout(
   layout: string,
-  { tag, architecture, created, layers, labels }: ImageParts,
+  { tag, architecture, created, layers, labels }: ImageSpec,
 ): string {
   const image = `--image=${layout}:${tag}`;
   rmSync(layout, { recursive: true, force: true });
@@ -91,7 +91,9 @@ export function writeLayout(
       `--history.created_by=${about}`,
       file,
     );
-  const named = Object.entries(labels).map(([name, value]) => `org.opencontainers.image.${name}=${value}`);
+  const annotations = Object.entries(labels).map(
+    ([name, value]) => `org.opencontainers.image.${name}=${value}`,
+  );
   run(
     'umoci',
     ...[
@@ -102,10 +104,10 @@ export function writeLayout(
       '--os=linux',
       `--architecture=${architecture}`,
     ],
-    ...Object.entries({ ...CONFIGURATION, label: named }).flatMap(([key, values]) =>
+    ...Object.entries({ ...CONFIGURATION, label: annotations }).flatMap(([key, values]) =>
       values.map((value) => `--config.${key}=${value}`),
     ),
-    ...named.map((label) => `--manifest.annotation=${label}`),
+    ...annotations.map((label) => `--manifest.annotation=${label}`),
   );
   const digest = addHealthCheck(layout);
   run('umoci', 'gc', `--layout=${layout}`);

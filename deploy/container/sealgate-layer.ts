@@ -8,7 +8,7 @@ import { normaliseTree, putFile } from '../debian/tree.ts';
 
 const HERE = import.meta.dirname;
 const PROGRAM = 'usr/lib/sealgate';
-const PAPERS = 'usr/share/doc/sealgate';
+const DOC_DIR = 'usr/share/doc/sealgate';
 
 /** A single file that bundles `zod` and `yaml`. `dist/` bundles them too, so their licences are already shipped. */
 async function containerProgram(): Promise<string> {
@@ -28,7 +28,7 @@ export async function fillSealgateTree(
   etcd: string | undefined,
 ): Promise<void> {
   const unpack = 'dpkg-deb --fsys-tarfile "$0" | tar -x -C "$1" "./$2" "./$3"';
-  execFileSync('bash', ['-o', 'pipefail', '-c', unpack, packageFile, tree, PROGRAM, PAPERS], {
+  execFileSync('bash', ['-o', 'pipefail', '-c', unpack, packageFile, tree, PROGRAM, DOC_DIR], {
     stdio: 'inherit',
   });
   const [node] = globSync(`${PROGRAM}/**/bin/node`, { cwd: tree });
@@ -43,7 +43,7 @@ export async function fillSealgateTree(
     ];
     putFile(tree, `usr/bin/${name}`, lines.join('\n'), 0o755);
   }
-  putFile(tree, `${PAPERS}/compose.yaml`, readFileSync(join(HERE, 'compose.yaml')));
+  putFile(tree, `${DOC_DIR}/compose.yaml`, readFileSync(join(HERE, 'compose.yaml')));
   if (etcd !== undefined) putFile(tree, 'usr/bin/etcd', readFileSync(etcd), 0o755);
 }
 

@@ -109,13 +109,13 @@ export function withDebianPackages(
     .sort((a, b) => (a['bom-ref'] < b['bom-ref'] ? -1 : 1));
   if (packages.length === 0) throw new Error('the dpkg status file lists no installed package');
   const { name, type } = image;
-  const whole: Component = { 'bom-ref': `${type}:${name}`, type, name, version: sealgate.version };
+  const imageComponent: Component = { 'bom-ref': `${type}:${name}`, type, name, version: sealgate.version };
   const dependsOn = [sealgate, ...packages].map((component) => component['bom-ref']);
   return {
     ...bill,
-    metadata: { ...bill.metadata, component: whole },
+    metadata: { ...bill.metadata, component: imageComponent },
     components: [sealgate, ...bill.components, ...packages],
-    dependencies: [{ ref: whole['bom-ref'], dependsOn }, ...bill.dependencies],
+    dependencies: [{ ref: imageComponent['bom-ref'], dependsOn }, ...bill.dependencies],
   };
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Part } from './bill-of-materials.ts';
 import { embeddedComponents } from './embedded-components.ts';
 import { licenceTextOf } from './licences.ts';
-import { type Lockfile, lockfileOf, nameAt, neededBy } from './lockfile.ts';
+import { dependenciesOf, type Lockfile, lockfileOf, nameAt } from './lockfile.ts';
 
 const PACKAGE = '(?:@[^/\\s]+/)?[^/@.\\s][^/\\s]*';
 const PACKAGE_FOLDER = `node_modules/${PACKAGE}(?:/node_modules/${PACKAGE})*`;
@@ -30,7 +30,7 @@ function bundledIntoProgram(program: string): string[] {
 }
 
 /** Vite lists the bundled packages. It also adds runtime code of its own, and of rolldown if it uses that. */
-function bundledIntoPage(program: string, lockfile: Lockfile): string[] {
+function bundledIntoAdminUi(program: string, lockfile: Lockfile): string[] {
   const list = readFileSync(join(program, 'admin-ui/dist/licenses.md'), 'utf8');
   const folders = [...list.matchAll(/^## (\S+) - (\d\S*)/gm)].map(([, name, version]) => {
     const found = Object.keys(lockfile).find((f) => nameAt(f) === name && lockfile[f]!.version === version);
@@ -72,15 +72,15 @@ export function componentsOf(program: string, sources: string): { parts: Part[];
     if (!lockfile[folder]) throw new Error(`${folder} is not in the lockfile`);
     const inside = embeddedComponents(program, folder, nameAt(folder));
     add(program, folder, folder, [
-      ...neededBy(lockfile, folder, program).map(refOf),
+      ...dependenciesOf(lockfile, folder, program).map(refOf),
       ...inside.map(({ ref }) => ref),
     ]);
     for (const part of inside) parts.set(part.ref, part);
   }
   const direct = [
-    ...neededBy(lockfile, '', program).map(refOf),
+    ...dependenciesOf(lockfile, '', program).map(refOf),
     ...[...new Set(bundledIntoProgram(program))].map((folder) => add(sources, folder, 'dist', [])),
-    ...bundledIntoPage(program, lockfile).map((folder) => add(sources, folder, 'admin-ui/dist', [])),
+    ...bundledIntoAdminUi(program, lockfile).map((folder) => add(sources, folder, 'admin-ui/dist', [])),
   ];
   return {
     parts: [...parts.values()].sort((a, b) => (a.ref < b.ref ? -1 : 1)),

@@ -9,7 +9,7 @@ import { filesOf, putFile } from './tree.ts';
 const DEPENDS = ['adduser', 'init-system-helpers (>= 1.54)', 'debconf | debconf-2.0', 'systemd', 'acl'];
 const RECOMMENDS = ['etcd-server', 'iproute2'];
 /** Files that cannot affect stored data: the manual, the admin UI and the file with the version number. */
-const BESIDE_PROGRAM = /^usr\/(share\/|lib\/sealgate\/(admin-ui\/|package\.json$|CHANGELOG\.md$))/;
+const NON_PROGRAM_FILES = /^usr\/(share\/|lib\/sealgate\/(admin-ui\/|package\.json$|CHANGELOG\.md$))/;
 
 interface Control {
   /** The folder with postinst, prerm, postrm and the debconf templates. */
@@ -52,7 +52,7 @@ export function putControl(tree: string, { scripts, version, architecture }: Con
   for (const path of files) {
     const content = readFileSync(join(tree, path));
     count(path, content);
-    if (!BESIDE_PROGRAM.test(path)) program.update(`${path}\0${content.length}\0`).update(content);
+    if (!NON_PROGRAM_FILES.test(path)) program.update(`${path}\0${content.length}\0`).update(content);
   }
   const programHash = program.digest('hex'); // Compared by preinst.
   putFile(tree, 'usr/lib/sealgate/program.sha256', `${programHash}\n`);

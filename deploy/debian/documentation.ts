@@ -11,7 +11,7 @@ import type { Source } from './source.ts';
 import { filesOf, putFile } from './tree.ts';
 
 /** Top-level pages that are installed in `/usr/share/doc/sealgate` together with the content of `docs/`. */
-const BESIDE = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md'];
+const TOP_LEVEL_PAGES = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md'];
 const LINK = /(!?\[[^\]]*\])\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/g;
 
 /**
@@ -19,20 +19,20 @@ const LINK = /(!?\[[^\]]*\])\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/g;
  * file's name.
  */
 export function shippedDocs(sources: string): Map<string, string | Buffer> {
-  const paths = [...BESIDE, ...filesOf(join(sources, 'docs')).map((path) => `docs/${path}`)];
-  const placeOf = (path: string): string => path.replace(/^docs(\/|$)/, '');
+  const paths = [...TOP_LEVEL_PAGES, ...filesOf(join(sources, 'docs')).map((path) => `docs/${path}`)];
+  const installedPath = (path: string): string => path.replace(/^docs(\/|$)/, '');
   const relinked = (path: string, text: string): string =>
     text.replace(LINK, (whole, label: string, link: string, anchor = '') => {
       const target = posix.join(posix.dirname(path), link);
       if (!existsSync(join(sources, target))) return whole; // An example, not a link.
-      if (!BESIDE.includes(target) && !target.startsWith('docs/'))
+      if (!TOP_LEVEL_PAGES.includes(target) && !target.startsWith('docs/'))
         return `${label.slice(1, -1)} (\`${target}\` in the source)`;
-      return `${label}(${posix.relative(posix.dirname(placeOf(path)), placeOf(target))}${anchor})`;
+      return `${label}(${posix.relative(posix.dirname(installedPath(path)), installedPath(target))}${anchor})`;
     });
   return new Map(
     paths.map((path) => {
       const content = readFileSync(join(sources, path));
-      return [placeOf(path), path.endsWith('.md') ? relinked(path, content.toString()) : content];
+      return [installedPath(path), path.endsWith('.md') ? relinked(path, content.toString()) : content];
     }),
   );
 }

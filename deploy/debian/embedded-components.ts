@@ -36,10 +36,10 @@ const IN_NODE: Readonly<Record<string, string>> = {
   ...{ cldr: 'Unicode-3.0', icu: 'Unicode-3.0', unicode: 'Unicode-3.0', sqlite: 'blessing', zlib: 'Zlib' },
   tz: 'LicenseRef-public-domain',
 };
-const NUMBERS_OF_INTERFACES = ['modules', 'napi'];
-const USUAL_NAMES: Readonly<Record<string, string>> = { ares: 'c-ares', uv: 'libuv', tz: 'tzdata' };
+const ABI_VERSIONS = ['modules', 'napi'];
+const UPSTREAM_NAMES: Readonly<Record<string, string>> = { ares: 'c-ares', uv: 'libuv', tz: 'tzdata' };
 
-function inner(name: string, version: string, licence: string, path: string, text: string): Part {
+function embedded(name: string, version: string, licence: string, path: string, text: string): Part {
   const purl = `pkg:generic/${name}@${encodeURIComponent(version)}`;
   return {
     ref: `${path}#${name}`,
@@ -61,13 +61,15 @@ function inNode(program: string, folder: string): Part[] {
   const text = `Compiled into Node.js. Their notices are part of the text of node-linux-${process.arch} in this file.`;
   return [
     {
-      ...inner('node', node!, 'MIT', path, text),
+      ...embedded('node', node!, 'MIT', path, text),
       type: 'application',
       sha256: sha256Of(join(program, path)),
     },
     ...Object.entries(libraries)
-      .filter(([name, version]) => version !== '' && !NUMBERS_OF_INTERFACES.includes(name))
-      .map(([name, version]) => inner(USUAL_NAMES[name] ?? name, version, IN_NODE[name] ?? '', path, text)),
+      .filter(([name, version]) => version !== '' && !ABI_VERSIONS.includes(name))
+      .map(([name, version]) =>
+        embedded(UPSTREAM_NAMES[name] ?? name, version, IN_NODE[name] ?? '', path, text),
+      ),
   ];
 }
 
@@ -78,16 +80,16 @@ function inLevel(program: string, folder: string): Part[] {
   const header = read('deps/snappy/linux/snappy-stubs-public.h');
   const snappy = [...header.matchAll(/^#define SNAPPY_(?:MAJOR|MINOR|PATCHLEVEL) (\d+)/gm)].map(([, n]) => n);
   return [
-    inner('leveldb', leveldb!.split('-').at(-1)!, 'BSD-3-Clause', path, read(`${leveldb}/LICENSE`)),
-    inner('snappy', snappy.join('.'), 'BSD-3-Clause', path, read('deps/snappy/snappy/COPYING')),
+    embedded('leveldb', leveldb!.split('-').at(-1)!, 'BSD-3-Clause', path, read(`${leveldb}/LICENSE`)),
+    embedded('snappy', snappy.join('.'), 'BSD-3-Clause', path, read('deps/snappy/snappy/COPYING')),
   ];
 }
 
 function inHarfbuzz(program: string, folder: string): Part[] {
-  const ask = "console.log((await import('harfbuzzjs')).versionString())";
-  const version = runTool(program, process.execPath, '--input-type=module', '--eval', ask).trim();
+  const script = "console.log((await import('harfbuzzjs')).versionString())";
+  const version = runTool(program, process.execPath, '--input-type=module', '--eval', script).trim();
   const text = readFileSync(join(import.meta.dirname, 'licences/harfbuzz.txt'), 'utf8');
-  return [inner('harfbuzz', version, 'MIT-Modern-Variant', `${folder}/dist/harfbuzz.wasm`, text)];
+  return [embedded('harfbuzz', version, 'MIT-Modern-Variant', `${folder}/dist/harfbuzz.wasm`, text)];
 }
 
 function inPkcs11(program: string, folder: string): Part[] {
@@ -100,8 +102,8 @@ function inPkcs11(program: string, folder: string): Part[] {
   const compiled =
     'Compiled by the build of this package from the sources of pkcs11js, whose text is in this file.';
   return [
-    { ...inner('pkcs11.node', version, license, path, compiled), sha256: sha256Of(join(program, path)) },
-    inner(
+    { ...embedded('pkcs11.node', version, license, path, compiled), sha256: sha256Of(join(program, path)) },
+    embedded(
       'cryptoki-headers',
       cryptoki.join('.'),
       'LicenseRef-RSA-Cryptoki',

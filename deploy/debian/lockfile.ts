@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-interface Locked {
+interface LockedPackage {
   readonly version: string;
   readonly license?: string;
   readonly integrity?: string;
@@ -15,10 +15,10 @@ interface Locked {
   readonly peerDependenciesMeta?: Readonly<Record<string, { optional?: boolean }>>;
 }
 
-export type Lockfile = Readonly<Record<string, Locked>>;
+export type Lockfile = Readonly<Record<string, LockedPackage>>;
 
 /** A peer dependency of `@trpc/server`, needed only for type checking. */
-const NEVER_RUNS = ['typescript'];
+const TYPE_ONLY_PACKAGES = ['typescript'];
 
 export const lockfileOf = (sources: string): Lockfile =>
   JSON.parse(readFileSync(join(sources, 'package-lock.json'), 'utf8')).packages;
@@ -29,7 +29,7 @@ export const nameAt = (folder: string): string => folder.split('node_modules/').
  * Resolves the dependencies of the package in `folder` as Node does. An optional dependency counts if it is installed
  * under `root`.
  */
-export function neededBy(lockfile: Lockfile, folder: string, root: string): string[] {
+export function dependenciesOf(lockfile: Lockfile, folder: string, root: string): string[] {
   const {
     dependencies,
     optionalDependencies = {},
@@ -39,11 +39,11 @@ export function neededBy(lockfile: Lockfile, folder: string, root: string): stri
   const peers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta?.[name]?.optional);
   const names = new Set([...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers]);
   return [...names]
-    .filter((name) => !NEVER_RUNS.includes(name))
+    .filter((name) => !TYPE_ONLY_PACKAGES.includes(name))
     .flatMap((name) => {
       for (let from = folder; ; from = from.slice(0, Math.max(0, from.lastIndexOf('/node_modules/')))) {
-        const place = join(from, 'node_modules', name);
-        if (lockfile[place] && existsSync(join(root, place))) return [place];
+        const candidate = join(from, 'node_modules', name);
+        if (lockfile[candidate] && existsSync(join(root, candidate))) return [candidate];
         if (from !== '') continue;
         if (name in optionalDependencies) return [];
         throw new Error(`${name}, which ${folder || 'the program'} needs, is not installed`);
@@ -56,7 +56,7 @@ export function neededBy(lockfile: Lockfile, folder: string, root: string): stri
  * optional peers.
  */
 export function neededPackages(lockfile: Lockfile, root: string): Set<string> {
-  const needed = new Set(neededBy(lockfile, '', root));
-  for (const folder of needed) for (const next of neededBy(lockfile, folder, root)) needed.add(next);
+  const needed = new Set(dependenciesOf(lockfile, '', root));
+  for (const folder of needed) for (const next of dependenciesOf(lockfile, folder, root)) needed.add(next);
   return needed;
 }

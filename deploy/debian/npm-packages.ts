@@ -21,7 +21,7 @@ const ADDON = join(ROOT, 'node/pki/hsm/addon.ts');
 const NODE = `node-linux-${process.arch}`;
 
 /** Relative to `node_modules`. */
-const LEFT_OUT = [
+const EXCLUDED = [
   '.*', // npm's links to executables, and its metadata.
   '**/node_modules/.bin',
   `${NODE}/{include,share}`,
@@ -37,9 +37,9 @@ const LEFT_OUT = [
 ];
 
 /** npm verifies each tarball against the hash in the lockfile. Install scripts are disabled. */
-export function installNpmPackages(folder: string, ...words: string[]): void {
-  const quietly = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
-  runTool(folder, 'npm', 'ci', '--omit=dev', '--ignore-scripts', ...quietly, ...words);
+export function installNpmPackages(folder: string, ...args: string[]): void {
+  const quietOptions = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
+  runTool(folder, 'npm', 'ci', '--omit=dev', '--ignore-scripts', ...quietOptions, ...args);
 }
 
 /** Copies the packages from a fresh install in `sources`, or from a cache when building the checkout itself. */
@@ -90,7 +90,7 @@ function finish(sources: string, program: string): void {
   }
   const needed = neededPackages(lockfile, program);
   for (const folder of packageFolders(program)) if (!needed.has(folder)) remove(join(program, folder));
-  for (const path of globSync(LEFT_OUT, { cwd: modules })) remove(join(modules, path));
+  for (const path of globSync(EXCLUDED, { cwd: modules })) remove(join(modules, path));
   for (const path of globSync(['@*', '**/node_modules'], { cwd: modules }))
     if (readdirSync(join(modules, path)).length === 0) rmdirSync(join(modules, path));
   runTool(

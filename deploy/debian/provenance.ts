@@ -31,7 +31,7 @@ export function toolVersions(...programs: string[]): Record<string, string> {
   return { node: process.versions.node, ...Object.fromEntries(output) };
 }
 
-const described = (file: string) => ({ name: basename(file), digest: { sha256: sha256Of(file) } });
+const resourceDescriptor = (file: string) => ({ name: basename(file), digest: { sha256: sha256Of(file) } });
 
 /** All `files` are in one folder. The first is the artefact; the others accompany it, such as its bill of materials. */
 export function statementOf(
@@ -43,7 +43,7 @@ export function statementOf(
     : runTool(ROOT, 'git', 'show', `${source.commit}:package-lock.json`);
   const statement = {
     _type: 'https://in-toto.io/Statement/v1',
-    subject: files.map(described),
+    subject: files.map(resourceDescriptor),
     predicateType: 'https://slsa.dev/provenance/v1',
     predicate: {
       buildDefinition: {
@@ -56,7 +56,7 @@ export function statementOf(
             name: 'package-lock.json',
             digest: { sha256: createHash('sha256').update(lockfile).digest('hex') },
           },
-          ...inputs.map(described),
+          ...inputs.map(resourceDescriptor),
         ],
       },
       runDetails: { builder: { id: 'urn:sealgate:builder:local', version: tools } },

@@ -6,16 +6,16 @@ import { fileURLToPath } from 'node:url';
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
 
 /** Fails early if a tool is missing. `packages` maps each program to its Debian package. */
-export function needTools(packages: Readonly<Record<string, string>>): void {
-  const lacking = Object.entries(packages)
+export function requireTools(packages: Readonly<Record<string, string>>): void {
+  const missing = Object.entries(packages)
     .filter(([program]) => spawnSync('sh', ['-c', 'command -v "$0"', program]).status !== 0)
     .map(([, name]) => name);
-  if (lacking.length > 0) throw new Error(`tools are missing: apt-get install ${lacking.join(' ')}`);
+  if (missing.length > 0) throw new Error(`tools are missing: apt-get install ${missing.join(' ')}`);
 }
 
 /** Returns the tool's standard output and passes its standard error through. Throws if the tool fails. */
-export function runTool(cwd: string, program: string, ...words: string[]): string {
-  return execFileSync(program, words, {
+export function runTool(cwd: string, program: string, ...args: string[]): string {
+  return execFileSync(program, args, {
     cwd,
     env: { ...process.env, LC_ALL: 'C.UTF-8', LANGUAGE: '', TZ: 'UTC', NODE_ENV: 'production' },
     encoding: 'utf8',

@@ -22,13 +22,13 @@ const DEBIAN_VERSION = /^\d[A-Za-z0-9.+~]*$/;
  *
  * Without `commit`, the source is the working tree.
  */
-export function sourceOf(given: { commit?: string; version?: string } = {}, root = ROOT): Source {
-  const git = (...words: string[]): string => runTool(root, 'git', ...words).trim();
-  const commit = git('rev-parse', '--verify', '--end-of-options', `${given.commit ?? 'HEAD'}^{commit}`);
-  const dirty = given.commit === undefined && git('status', '--porcelain', '--untracked-files=all') !== '';
+export function sourceOf(options: { commit?: string; version?: string } = {}, root = ROOT): Source {
+  const git = (...args: string[]): string => runTool(root, 'git', ...args).trim();
+  const commit = git('rev-parse', '--verify', '--end-of-options', `${options.commit ?? 'HEAD'}^{commit}`);
+  const dirty = options.commit === undefined && git('status', '--porcelain', '--untracked-files=all') !== '';
   const seconds = Number(process.env.SOURCE_DATE_EPOCH || git('log', '-1', '--format=%ct', commit));
   if (!Number.isSafeInteger(seconds)) throw new Error('SOURCE_DATE_EPOCH is not a number of seconds');
-  const counted = (): string => {
+  const derivedVersion = (): string => {
     if (git('rev-parse', '--is-shallow-repository') === 'true')
       throw new Error('a shallow clone cannot count its commits: git fetch --unshallow, or give --version');
     const manifest = dirty
@@ -37,7 +37,7 @@ export function sourceOf(given: { commit?: string; version?: string } = {}, root
     const release = (JSON.parse(manifest) as { version: string }).version;
     return `${release}+${git('rev-list', '--count', commit)}.g${commit.slice(0, 8)}${dirty ? '.dirty' : ''}`;
   };
-  const version = given.version ?? counted();
+  const version = options.version ?? derivedVersion();
   if (!DEBIAN_VERSION.test(version))
     throw new Error(
       `${version} is not a valid version: it must start with a digit and contain only letters, digits and . + ~`,

@@ -22,8 +22,8 @@ export function filesOf(folder: string): string[] {
  * later ones.
  */
 export function normaliseTree(path: string, seconds: number): void {
-  const found = lstatSync(path);
-  if (!found.isSymbolicLink()) chmodSync(path, found.isDirectory() || found.mode & 0o100 ? 0o755 : 0o644);
-  if (found.isDirectory()) for (const name of readdirSync(path)) normaliseTree(join(path, name), seconds);
+  const stats = lstatSync(path);
+  if (!stats.isSymbolicLink()) chmodSync(path, stats.isDirectory() || stats.mode & 0o100 ? 0o755 : 0o644);
+  if (stats.isDirectory()) for (const name of readdirSync(path)) normaliseTree(join(path, name), seconds);
   lutimesSync(path, seconds, seconds);
 }

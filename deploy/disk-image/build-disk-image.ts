@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path';
 import { billText, installedBill, withDebianPackages } from '../debian/bill-of-materials.ts';
 import { debianPackage } from '../debian/build-package.ts';
 import { putProvenance, sha256Of, toolVersions } from '../debian/provenance.ts';
-import { needTools, ROOT, runTool } from '../debian/run-tool.ts';
+import { ROOT, requireTools, runTool } from '../debian/run-tool.ts';
 import { sourceOf } from '../debian/source.ts';
 import { putFile } from '../debian/tree.ts';
 import { debianBase } from './debian-base.ts';
@@ -41,7 +41,7 @@ function billOf(tree: string): string {
 export async function buildDiskImage(options: DiskImageOptions): Promise<string> {
   if (process.getuid?.() !== 0 || process.arch !== 'x64')
     throw new Error('the disk image must be built as root on an x86-64 machine');
-  needTools({ mmdebstrap: 'mmdebstrap', sfdisk: 'fdisk', mcopy: 'mtools' });
+  requireTools({ mmdebstrap: 'mmdebstrap', sfdisk: 'fdisk', mcopy: 'mtools' });
   process.umask(0o022);
   const out = resolve(options.out ?? CACHE);
   for (const folder of [CACHE, out]) mkdirSync(folder, { recursive: true });

@@ -34,24 +34,24 @@ const PACKAGES = [
 ];
 
 /** Files that are randomly generated or copied from the build machine. mmdebstrap(1) removes the others. */
-const OF_THIS_BUILD = ['etc/ssh/ssh_host_*', 'etc/hostname', 'etc/resolv.conf', 'etc/.resolv.conf.*'];
+const BUILD_SPECIFIC_FILES = ['etc/ssh/ssh_host_*', 'etc/hostname', 'etc/resolv.conf', 'etc/.resolv.conf.*'];
 
 export function debianBase(folder: string): string {
-  const words = [
+  const args = [
     ...['--variant=minbase', '--mode=root', '--format=tar', '--architectures=amd64'],
     `--include=${PACKAGES.join(',')}`,
-    `--customize-hook=cd "$1" && rm -f ${OF_THIS_BUILD.join(' ')}`,
+    `--customize-hook=cd "$1" && rm -f ${BUILD_SPECIFIC_FILES.join(' ')}`,
     SUITE,
   ];
   const sources = readFileSync(new URL('files/etc/apt/sources.list', import.meta.url), 'utf8');
-  const hash = createHash('sha256').update(JSON.stringify([words, sources, SUITE_SECONDS]));
+  const hash = createHash('sha256').update(JSON.stringify([args, sources, SUITE_SECONDS]));
   const file = join(
     folder,
     `base-${new Date().toISOString().slice(0, 10)}-${hash.digest('hex').slice(0, 8)}.tar`,
   );
   if (existsSync(file)) return file;
   for (const old of globSync('base-*', { cwd: folder })) rmSync(join(folder, old));
-  execFileSync('mmdebstrap', [...words, `${file}.part`, '-'], {
+  execFileSync('mmdebstrap', [...args, `${file}.part`, '-'], {
     env: { ...process.env, SOURCE_DATE_EPOCH: String(SUITE_SECONDS) },
     input: sources,
     stdio: ['pipe', 'ignore', 'inherit'],

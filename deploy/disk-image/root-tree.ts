@@ -35,7 +35,7 @@ web:
   tls: own-ca
 `;
 /** Backups and caches left by the installation. */
-const LEFT_OUT = [
+const EXCLUDED = [
   'tmp/*',
   'run/*',
   'var/lib/dpkg/*-old',
@@ -45,7 +45,7 @@ const LEFT_OUT = [
   'var/lib/etcd/*',
 ];
 
-interface Parts {
+interface RootTreeInputs {
   readonly base: string;
   readonly debianPackage: string;
   readonly identifiers: Identifiers;
@@ -57,7 +57,7 @@ function putFiles(tree: string, names: Readonly<Record<string, string>>): void {
   for (const name of globSync('**', { cwd: join(HERE, 'files') })) {
     const from = join(HERE, 'files', name);
     if (statSync(from).isDirectory()) continue;
-    const text = readFileSync(from, 'utf8').replace(/@([A-Z]+)@/g, (_, word) => names[word]!);
+    const text = readFileSync(from, 'utf8').replace(/@([A-Z]+)@/g, (_, placeholder) => names[placeholder]!);
     putFile(tree, name, text, text.startsWith('#!') ? 0o755 : 0o644);
   }
 }
@@ -82,7 +82,7 @@ async function putConsole(tree: string): Promise<void> {
 
 export async function makeRootTree(
   tree: string,
-  { base, debianPackage, identifiers, seconds }: Parts,
+  { base, debianPackage, identifiers, seconds }: RootTreeInputs,
 ): Promise<void> {
   const env = {
     PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
@@ -90,20 +90,20 @@ export async function makeRootTree(
     SOURCE_DATE_EPOCH: String(seconds),
   };
   // No network, and no mount or process outlives the command.
-  const apart = ['--net', '--pid', '--fork', '--mount-proc', `--root=${tree}`];
-  const inside = (...words: string[]): void =>
-    void execFileSync('unshare', [...apart, ...words], { env, stdio: ['ignore', 'ignore', 'inherit'] });
+  const isolation = ['--net', '--pid', '--fork', '--mount-proc', `--root=${tree}`];
+  const runInTree = (...args: string[]): void =>
+    void execFileSync('unshare', [...isolation, ...args], { env, stdio: ['ignore', 'ignore', 'inherit'] });
   mkdirSync(tree);
   execFileSync('tar', ['--numeric-owner', '--xattrs', '--xattrs-include=*', '-xpf', base, '-C', tree]);
   copyFileSync(debianPackage, join(tree, 'tmp/sealgate.deb'));
-  inside('dpkg', '--force-unsafe-io', '--log=/dev/null', '--install', '/tmp/sealgate.deb');
+  runInTree('dpkg', '--force-unsafe-io', '--log=/dev/null', '--install', '/tmp/sealgate.deb');
   appendFileSync(join(tree, 'etc/sealgate/sealgate.yaml'), WEB_SETTINGS);
 
   putFiles(tree, { ROOT: identifiers.root, EFI: identifiers.efi, KERNEL: KERNEL_OPTIONS });
   await putConsole(tree);
-  inside('systemctl', '--quiet', 'enable', ...ENABLED);
-  inside('systemctl', '--quiet', 'disable', 'etcd');
-  inside('systemctl', '--quiet', 'mask', 'etcd'); // The gateway starts its own.
+  runInTree('systemctl', '--quiet', 'enable', ...ENABLED);
+  runInTree('systemctl', '--quiet', 'disable', 'etcd');
+  runInTree('systemctl', '--quiet', 'mask', 'etcd'); // The gateway starts its own.
   // This generator would also expose SSH to the hypervisor.
   mkdirSync(join(tree, 'etc/systemd/system-generators'), { recursive: true });
   symlinkSync('/dev/null', join(tree, 'etc/systemd/system-generators/systemd-ssh-generator'));
@@ -116,5 +116,5 @@ export async function makeRootTree(
       cpSync(join(tree, 'usr/lib/grub', platform, name), join(tree, 'boot/grub', platform, name));
   writeFileSync(join(tree, 'etc/grub.d/enable_cloud'), ''); // Makes future GRUB updates install themselves on the disk.
   mkdirSync(join(tree, 'boot/efi'), { recursive: true });
-  for (const path of globSync(LEFT_OUT, { cwd: tree })) rmSync(join(tree, path), { recursive: true });
+  for (const path of globSync(EXCLUDED, { cwd: tree })) rmSync(join(tree, path), { recursive: true });
 }

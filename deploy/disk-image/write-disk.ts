@@ -31,20 +31,20 @@ interface Disk {
 
 const sectors = (mib: number): number => (mib * MIB) / SECTOR_BYTES;
 
-function run({ tree, seconds }: Disk, program: string, words: readonly string[], input = ''): void {
+function run({ tree, seconds }: Disk, program: string, args: readonly string[], input = ''): void {
   const times = { SOURCE_DATE_EPOCH: String(seconds), TZ: 'UTC', LC_ALL: 'C' };
   const env = { PATH: process.env.PATH, MKE2FS_CONFIG: join(tree, 'etc/mke2fs.conf'), ...times };
-  execFileSync(program, words, { env, input, stdio: ['pipe', 'ignore', 'inherit'] });
+  execFileSync(program, args, { env, input, stdio: ['pipe', 'ignore', 'inherit'] });
 }
 
 /** Runs the image's own version of a tool. GRUB must match its modules, and mke2fs honours SOURCE_DATE_EPOCH only since 1.47.1. */
-function runOwn(disk: Disk, program: string, words: readonly string[]): void {
+function runImageTool(disk: Disk, program: string, args: readonly string[]): void {
   const libraries = join(disk.tree, 'usr/lib/x86_64-linux-gnu');
   run(disk, join(libraries, 'ld-linux-x86-64.so.2'), [
     '--library-path',
     libraries,
     join(disk.tree, program),
-    ...words,
+    ...args,
   ]);
 }
 
@@ -74,15 +74,15 @@ function partition(disk: Disk): void {
 
 /** Does the work of grub-bios-setup, which requires a mounted disk: patches the sector of the next stage into each stage. */
 function putBiosLoader(disk: Disk): void {
-  const [modules, created] = [join(disk.tree, 'usr/lib/grub/i386-pc'), join(disk.scratch, 'core.img')];
-  const words = [
+  const [modules, coreImage] = [join(disk.tree, 'usr/lib/grub/i386-pc'), join(disk.scratch, 'core.img')];
+  const args = [
     '--format=i386-pc',
     `--directory=${modules}`,
     '--prefix=(,gpt3)/boot/grub',
-    `--output=${created}`,
+    `--output=${coreImage}`,
   ];
-  runOwn(disk, 'usr/bin/grub-mkimage', [...words, 'biosdisk', 'part_gpt', 'ext2']);
-  const [boot, core] = [readFileSync(join(modules, 'boot.img')), readFileSync(created)];
+  runImageTool(disk, 'usr/bin/grub-mkimage', [...args, 'biosdisk', 'part_gpt', 'ext2']);
+  const [boot, core] = [readFileSync(join(modules, 'boot.img')), readFileSync(coreImage)];
   boot.writeBigUInt64LE(BigInt(sectors(BIOS.startMib)), GRUB.coreSectorAt);
   boot.fill(NO_OPERATION, GRUB.driveCheckAt, GRUB.driveCheckAt + 2);
   core.writeBigUInt64LE(BigInt(sectors(BIOS.startMib) + 1), GRUB.restSectorAt);
@@ -95,7 +95,7 @@ function putEfiLoader(disk: Disk): void {
   const { tree, scratch, identifiers } = disk;
   const file = join(scratch, 'efi.img');
   const kind = ['--invariant', '-i', identifiers.efi.slice(0, 8), '-F', '32', '-s', '1'];
-  runOwn(disk, 'usr/sbin/mkfs.fat', [
+  runImageTool(disk, 'usr/sbin/mkfs.fat', [
     ...kind,
     '-h',
     String(sectors(EFI.startMib)),
@@ -122,8 +122,8 @@ function putEfiLoader(disk: Disk): void {
 function putRoot(disk: Disk): void {
   const { root, hashSeed } = disk.identifiers;
   const extended = `offset=${ROOT.startMib * MIB},hash_seed=${hashSeed},nodiscard,assume_storage_prezeroed=1`;
-  const words = ['-q', '-F', '-t', 'ext4', '-L', 'sealgate', '-U', root, '-J', 'size=128', '-E', extended];
-  runOwn(disk, 'usr/sbin/mke2fs', [...words, '-d', disk.tree, disk.file, `${ROOT.mib}M`]);
+  const args = ['-q', '-F', '-t', 'ext4', '-L', 'sealgate', '-U', root, '-J', 'size=128', '-E', extended];
+  runImageTool(disk, 'usr/sbin/mke2fs', [...args, '-d', disk.tree, disk.file, `${ROOT.mib}M`]);
 }
 
 export function writeDisk(disk: Disk): void {

@@ -48,7 +48,7 @@ export function AuthGate() {
   return (
     <SessionContext value={session.data}>
       <Pages mustSetUpFactor={session.data.mustSetUpFactor} />
-      <Confirmations />
+      <ReauthenticationPrompt />
     </SessionContext>
   );
 }
@@ -79,7 +79,7 @@ function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
 const ConfirmDialog = lazy(() => import('../auth/confirm-dialog.tsx'));
 
 /** Shows a single re-authentication dialog while any call is waiting for one. */
-function Confirmations() {
+function ReauthenticationPrompt() {
   const [dialog, setDialog] = useState<{ settle(isConfirmed: boolean): void } | null>(null);
   useEffect(() => {
     let pending: PromiseWithResolvers<boolean> | null = null;

@@ -22,9 +22,9 @@ export default function PastPages({ at }: { at: string }) {
   const { data, error } = useQuery({
     queryKey: ['moment', at],
     async queryFn() {
-      const found = await api.audit.moment.query({ at });
-      if (found.state === 'ready') stopClockAt(found.atMs);
-      return found;
+      const moment = await api.audit.moment.query({ at });
+      if (moment.state === 'ready') stopClockAt(moment.atMs);
+      return moment;
     },
     staleTime: Infinity,
     refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && RETRY_MS,
@@ -51,7 +51,7 @@ export default function PastPages({ at }: { at: string }) {
   );
   return (
     <SessionContext
-      value={{ ...session, allowed: session.allowed.filter((one) => data.answers.includes(one)) }}
+      value={{ ...session, allowed: session.allowed.filter((procedure) => data.answers.includes(procedure)) }}
     >
       <Shell>
         <section className="sg-past" aria-label={t('past.mark')}>

@@ -11,13 +11,13 @@ import { BodyText } from '../components/text.tsx';
 export default function PointInTimeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const [moment, setMoment] = useState(AT ?? '');
-  const go = (event: FormEvent): void => {
+  const submit = (event: FormEvent): void => {
     event.preventDefault();
     location.assign(urlAt(moment));
   };
   return (
     <Dialog opened title={t('past.open')} onClose={onClose}>
-      <StackForm onSubmit={go} gap="md">
+      <StackForm onSubmit={submit} gap="md">
         <BodyText>{t('past.explanation')}</BodyText>
         <PointInTimeFields label={t('past.moment')} initial={moment} onChange={setMoment} />
         <Group justify="flex-end">

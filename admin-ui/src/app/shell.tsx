@@ -66,15 +66,15 @@ export function Shell({ children }: { children: ReactNode }) {
   const session = useSession();
   const signOut = useSignOut();
   const isOffered = ({ needs }: (typeof NAV_ITEMS)[number]): boolean =>
-    [needs].flat().some((one) => session.allowed.includes(one));
+    [needs].flat().some((procedure) => session.allowed.includes(procedure));
   const items = NAV_ITEMS.filter((item) => isOffered(item) && (item.name !== 'mailbox' || session.mailbox));
   // The overview covers the whole gateway, so an operator limited to one organisation starts at their first available
   // page.
   const [home] = items;
   const path = useLocation({ select: ({ pathname }) => pathname });
   // At a past moment, a page is also unavailable if none of its data is in the log. The page reports that itself.
-  const closed = AT === null && NAV_ITEMS.find((item) => isAt(item.to, path) && !isOffered(item));
-  const shown = closed ? <Forbidden title={t(`${closed.name}.nav`)} /> : children;
+  const forbiddenItem = AT === null && NAV_ITEMS.find((item) => isAt(item.to, path) && !isOffered(item));
+  const content = forbiddenItem ? <Forbidden title={t(`${forbiddenItem.name}.nav`)} /> : children;
   return (
     <AppShell
       layout="alt"
@@ -152,7 +152,7 @@ export function Shell({ children }: { children: ReactNode }) {
       </FocusTrap>
       <AppShell.Main id="main" tabIndex={-1}>
         <Stack gap="lg" maw={1120} mx="auto">
-          {path === '/' && home && home.to !== '/' ? <Navigate to={home.to} replace /> : shown}
+          {path === '/' && home && home.to !== '/' ? <Navigate to={home.to} replace /> : content}
         </Stack>
       </AppShell.Main>
     </AppShell>

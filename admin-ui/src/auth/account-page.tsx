@@ -29,11 +29,11 @@ export function AccountPage() {
     mutationFn: ({ id }: { id: string }) => api.session.end.mutate({ id }),
     onSuccess: ({ isEverywhere }) => done(isEverywhere ? 'sessions.ended' : 'sessions.endedHere'),
   });
-  const isOwn = method !== 'provider' && method !== 'break-glass';
+  const isLocalAccount = method !== 'provider' && method !== 'break-glass';
   return (
     <>
       <PageHeader title={t('account.title')} lead={t('account.lead')} />
-      {isOwn ? <TwoFactorSettings /> : <Notice tone="calm">{t(`account.${method}`)}</Notice>}
+      {isLocalAccount ? <TwoFactorSettings /> : <Notice tone="calm">{t(`account.${method}`)}</Notice>}
       <ErrorNotice error={end.error} />
       <QueryResult query={sessions}>
         {(rows) => (
@@ -42,7 +42,7 @@ export function AccountPage() {
           </Surface>
         )}
       </QueryResult>
-      {isOwn && (
+      {isLocalAccount && (
         <Stack maw={420} gap="xs">
           <Title order={2}>{t('password.title')}</Title>
           <Text c="dimmed">{t('password.lead')}</Text>

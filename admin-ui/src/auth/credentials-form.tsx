@@ -26,21 +26,21 @@ function useCredentials({ signsIn, onAuthenticated }: CredentialsFormProps) {
   const typed = form.values;
   const [step, setStep] = useState<SecondStep | null>(null);
   const send = useMutation({
-    async mutationFn(by: 'typed' | 'passkey'): Promise<SignInResult> {
-      const passkey = by === 'passkey' ? await signWithPasskey(step?.passkeys ?? null) : null;
-      const isAlone = passkey !== null && step === null;
+    async mutationFn(method: 'typed' | 'passkey'): Promise<SignInResult> {
+      const passkey = method === 'passkey' ? await signWithPasskey(step?.passkeys ?? null) : null;
+      const isPasskeyOnly = passkey !== null && step === null;
       const proof = {
-        ...(!isAlone && { password: typed.password }),
+        ...(!isPasskeyOnly && { password: typed.password }),
         ...(passkey ? { passkey } : step && { code: typed.code }),
       };
       if (!signsIn) return api.session.confirm.mutate(proof);
-      return api.session.signIn.mutate({ ...proof, ...(!isAlone && { name: typed.name }) });
+      return api.session.signIn.mutate({ ...proof, ...(!isPasskeyOnly && { name: typed.name }) });
     },
     async onSuccess(result) {
       if (result.kind === 'second-step') setStep(result);
       else if (result.kind === 'wrong') setStep(null);
-      const staysAtSecond = result.kind === 'second-step' || (step !== null && result.kind !== 'wrong');
-      form.setValues({ code: '', password: staysAtSecond ? typed.password : '' });
+      const staysOnSecondStep = result.kind === 'second-step' || (step !== null && result.kind !== 'wrong');
+      form.setValues({ code: '', password: staysOnSecondStep ? typed.password : '' });
       if (result.kind === 'signed-in' || result.kind === 'confirmed') await onAuthenticated();
     },
   });
@@ -51,7 +51,7 @@ export function CredentialsForm(props: CredentialsFormProps) {
   const { t } = useTranslation();
   const { signsIn, offersPasskey } = props;
   const { step, send, form, back } = useCredentials(props);
-  const isBy = (by: string): boolean => send.isPending && send.variables === by;
+  const isSubmittingWith = (method: string): boolean => send.isPending && send.variables === method;
   return (
     <StackForm onSubmit={form.onSubmit(() => send.mutate('typed'))}>
       {step === null && signsIn && (
@@ -89,11 +89,11 @@ export function CredentialsForm(props: CredentialsFormProps) {
         <Rejection result={send.data} isPasskey={send.variables === 'passkey'} signsIn={signsIn} />
       )}
       <ErrorNotice error={send.error} />
-      <Button type="submit" loading={isBy('typed')}>
+      <Button type="submit" loading={isSubmittingWith('typed')}>
         {t(signsIn ? 'signIn.action' : 'confirm.action')}
       </Button>
       {supportsPasskeys() && (step ? step.passkeys.length > 0 : offersPasskey) && (
-        <SecondaryButton loading={isBy('passkey')} onClick={() => send.mutate('passkey')}>
+        <SecondaryButton loading={isSubmittingWith('passkey')} onClick={() => send.mutate('passkey')}>
           {t('secondStep.usePasskey')}
         </SecondaryButton>
       )}

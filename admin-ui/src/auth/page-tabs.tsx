@@ -18,7 +18,7 @@ export function PageTabs({ topic, tabs }: { topic: string; tabs: readonly PageTa
   const can = useCan();
   const shown = tabs.filter(({ needs }) => can(needs));
   if (shown.length < 2) return null;
-  const hasOthersBelow = (to: string): boolean => tabs.some((tab) => tab.to.startsWith(`${to}/`));
+  const hasNestedTabs = (to: string): boolean => tabs.some((tab) => tab.to.startsWith(`${to}/`));
   return (
     <nav className="sg-tabs" aria-label={t(`${topic}.nav`)}>
       {shown.map(({ to, name }) => (
@@ -26,7 +26,7 @@ export function PageTabs({ topic, tabs }: { topic: string; tabs: readonly PageTa
           key={to}
           to={to}
           className="sg-tab"
-          activeOptions={{ exact: hasOthersBelow(to), includeSearch: false }}
+          activeOptions={{ exact: hasNestedTabs(to), includeSearch: false }}
         >
           {t(`${topic}.tab.${name}`)}
         </Link>

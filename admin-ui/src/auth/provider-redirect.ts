@@ -12,11 +12,11 @@ export const CALLBACK_QUERY: string | null = location.pathname === '/sign-in/ret
 
 /** Returns the URL to send the browser to. */
 export async function beginProviderRedirect(confirms: boolean): Promise<string> {
-  const enrolment = await api.session.beginAtProvider.mutate({ page: location.origin, confirms });
-  if (enrolment.kind !== 'go') throw new TextError(`provider.${enrolment.kind}`);
+  const response = await api.session.beginAtProvider.mutate({ page: location.origin, confirms });
+  if (response.kind !== 'go') throw new TextError(`provider.${response.kind}`);
   const from = CALLBACK_QUERY === null ? location.pathname + location.search : '/';
-  localStorage.setItem(KEY, JSON.stringify({ ticket: enrolment.ticket, from }));
-  return enrolment.url;
+  localStorage.setItem(KEY, JSON.stringify({ ticket: response.ticket, from }));
+  return response.url;
 }
 
 export async function finishProviderRedirect(query: string) {

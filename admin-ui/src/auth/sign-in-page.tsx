@@ -5,8 +5,8 @@ import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
-import { runs, SecondaryButton } from '../components/buttons.tsx';
-import { LogoSign } from '../components/logo.tsx';
+import { actionProps, SecondaryButton } from '../components/buttons.tsx';
+import { LogoMark } from '../components/logo.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { Hint } from '../components/text.tsx';
@@ -29,14 +29,14 @@ export function SignInPage() {
     <Center mih="100vh" p="md" component="main">
       <Stack w="100%" maw={400} gap="lg">
         <Stack gap="xs" align="center">
-          <LogoSign size={52} />
+          <LogoMark size={52} />
           <Title order={1}>{t('signIn.title')}</Title>
           <Text c="dimmed" ta="center">
             {t('signIn.lead')}
           </Text>
         </Stack>
         {methods?.provider && (
-          <SecondaryButton {...runs(redirect)}>
+          <SecondaryButton {...actionProps(redirect)}>
             {t('provider.signIn', { name: methods.provider })}
           </SecondaryButton>
         )}

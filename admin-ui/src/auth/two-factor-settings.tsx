@@ -5,7 +5,7 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
-import { CopyTextButton, runs, SecondaryButton, SubtleButton } from '../components/buttons.tsx';
+import { actionProps, CopyTextButton, SecondaryButton, SubtleButton } from '../components/buttons.tsx';
 import { Dialog } from '../components/dialog.tsx';
 import { formatDate } from '../components/format.tsx';
 import { StackForm } from '../components/forms.tsx';
@@ -52,7 +52,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
     setCodes(recoveryCodes);
     if (recoveryCodes.length === 0) onSetUp();
   };
-  const onKept = (): void => {
+  const onCodesSaved = (): void => {
     setCodes([]);
     onSetUp();
   };
@@ -63,19 +63,29 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
   return (
     <>
       {appSinceMs !== null && (
-        <Line name={t('factors.app')} about={since(appSinceMs)} does="remove" act={remove('app')} />
+        <FactorItem
+          name={t('factors.app')}
+          details={since(appSinceMs)}
+          action="remove"
+          onConfirm={remove('app')}
+        />
       )}
       {passkeys.map(({ id, name, page, sinceMs }) => (
-        <Line
+        <FactorItem
           key={id}
           name={name}
-          about={`${t('factors.passkey')} · ${page} · ${since(sinceMs)}`}
-          does="remove"
-          act={remove(id)}
+          details={`${t('factors.passkey')} · ${page} · ${since(sinceMs)}`}
+          action="remove"
+          onConfirm={remove(id)}
         />
       ))}
       {(appSinceMs !== null || passkeys.length > 0) && (
-        <Line name={t('factors.recovery')} about={t('factors.left', { count })} does="renew" act={renew} />
+        <FactorItem
+          name={t('factors.recovery')}
+          details={t('factors.left', { count })}
+          action="renew"
+          onConfirm={renew}
+        />
       )}
       <Stack className="sg-row" gap="sm">
         <Hint>
@@ -83,7 +93,9 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
         </Hint>
         <ErrorNotice error={app.error} />
         <Group gap="sm">
-          {appSinceMs === null && <SecondaryButton {...runs(app)}>{t('factors.addApp')}</SecondaryButton>}
+          {appSinceMs === null && (
+            <SecondaryButton {...actionProps(app)}>{t('factors.addApp')}</SecondaryButton>
+          )}
           <SecondaryButton disabled={!supportsPasskeys()} onClick={() => setAddsPasskey(true)}>
             {t('factors.addPasskey')}
           </SecondaryButton>
@@ -91,37 +103,37 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
       </Stack>
       {app.data && <AppDialog enrolment={app.data} {...{ onAdded, onClose }} />}
       {addsPasskey && <PasskeyDialog known={passkeys.map(({ id }) => id)} {...{ onAdded, onClose }} />}
-      {codes.length > 0 && <RecoveryCodes codes={codes} onClose={onKept} />}
+      {codes.length > 0 && <RecoveryCodes codes={codes} onClose={onCodesSaved} />}
     </>
   );
 }
 
-interface LineProps {
+interface FactorItemProps {
   readonly name: string;
-  readonly about: ReactNode;
-  readonly does: 'remove' | 'renew';
-  act(): Promise<unknown>;
+  readonly details: ReactNode;
+  readonly action: 'remove' | 'renew';
+  onConfirm(): Promise<unknown>;
 }
 
-function Line({ name, about, does, act }: LineProps) {
+function FactorItem({ name, details, action, onConfirm }: FactorItemProps) {
   const { t } = useTranslation();
   const [confirming, setConfirming] = useState(false);
-  const acting = useMutation({ mutationFn: act, onSuccess: () => setConfirming(false) });
-  const title = `${name}: ${t(`factors.${does}`)}`;
+  const mutation = useMutation({ mutationFn: onConfirm, onSuccess: () => setConfirming(false) });
+  const title = `${name}: ${t(`factors.${action}`)}`;
   return (
     <Group className="sg-row" justify="space-between" gap="sm">
       <div className="sg-long">
         <RowTitle>{name}</RowTitle>
-        <Caption>{about}</Caption>
+        <Caption>{details}</Caption>
       </div>
       <SubtleButton aria-label={title} onClick={() => setConfirming(true)}>
-        {t(`factors.${does}`)}
+        {t(`factors.${action}`)}
       </SubtleButton>
       <Dialog opened={confirming} title={title} onClose={() => setConfirming(false)}>
         <Stack>
-          <BodyText>{t(`factors.${does}Text`)}</BodyText>
-          <ErrorNotice error={acting.error} />
-          <Button {...runs(acting)}>{t(`factors.${does}`)}</Button>
+          <BodyText>{t(`factors.${action}Text`)}</BodyText>
+          <ErrorNotice error={mutation.error} />
+          <Button {...actionProps(mutation)}>{t(`factors.${action}`)}</Button>
         </Stack>
       </Dialog>
     </Group>

@@ -38,7 +38,7 @@ interface RunnableAction {
 }
 
 /** Props for a button that runs an action and shows a spinner until it has finished. */
-export const runs = (action: RunnableAction) => ({
+export const actionProps = (action: RunnableAction) => ({
   loading: action.isPending,
   onClick: () => action.mutate(),
 });
@@ -48,7 +48,7 @@ export function ActionButton({ action, ...props }: Props & { action: RunnableAct
   return (
     <>
       <Group>
-        <SecondaryButton {...runs(action)} {...props} />
+        <SecondaryButton {...actionProps(action)} {...props} />
       </Group>
       <ErrorNotice error={action.error} />
     </>

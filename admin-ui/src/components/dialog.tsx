@@ -13,17 +13,17 @@ interface DialogProps {
 }
 
 /** The ids of the open dialogs, topmost last. */
-const open = new Set<string>();
+const openDialogs = new Set<string>();
 
 export function Dialog({ opened, title, size = 'md', children, onClose }: DialogProps) {
   const { t } = useTranslation();
   const id = useId();
   useEffect(() => {
-    if (opened) open.add(id);
-    return () => void open.delete(id);
+    if (opened) openDialogs.add(id);
+    return () => void openDialogs.delete(id);
   }, [opened, id]);
   const closeOnEscape = (event: KeyboardEvent): void => {
-    if (event.key !== 'Escape' || event.isComposing || [...open].at(-1) !== id) return;
+    if (event.key !== 'Escape' || event.isComposing || [...openDialogs].at(-1) !== id) return;
     // If a field's dropdown is open, Escape closes that first.
     if ((event.target as Element).matches('[data-mantine-stop-propagation=true]')) return;
     event.stopImmediatePropagation();

@@ -33,14 +33,14 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
   const [saved, setSaved] = useState<Saved<Row> | null>(null);
   const save = useMutation({
     async mutationFn({ part, get }: { part: number; get: typeof rows }) {
-      const given = await get();
-      const { rows: all, gaps = [], rest }: PartialRows<Row> = 'rows' in given ? given : { rows: given };
-      const words = [
+      const result = await get();
+      const { rows: all, gaps = [], rest }: PartialRows<Row> = 'rows' in result ? result : { rows: result };
+      const nameParts = [
         name,
         ...(rest || part > 1 ? [t('list.part', { part })] : []),
         ...(gaps.length > 0 ? [t('list.incomplete')] : []),
       ];
-      saveBlob(`${words.join(', ')}.csv`, new Blob([toCsv(all, columns)], { type: 'text/csv' }));
+      saveBlob(`${nameParts.join(', ')}.csv`, new Blob([toCsv(all, columns)], { type: 'text/csv' }));
       setSaved({ count: all.length, gaps, rest, part });
     },
   });

@@ -25,9 +25,9 @@ export function NumberField({ value, onChange, ...props }: NumberFieldProps) {
     <NumberInput
       {...props}
       value={isEmpty ? '' : value}
-      onChange={(given) => {
-        setIsEmpty(given === '');
-        if (given !== '') onChange(Number(given));
+      onChange={(input) => {
+        setIsEmpty(input === '');
+        if (input !== '') onChange(Number(input));
       }}
       onBlur={() => setIsEmpty(false)}
     />

@@ -7,7 +7,7 @@
 /** Overlays. When one closes, the focus returns to where it came from. */
 const LAYERS = '[role=dialog], [role=menu], .mantine-Notification-root';
 
-interface Place {
+interface FocusRecord {
   readonly element: HTMLElement;
   readonly layer: Element | null;
   /** Innermost first. Recorded because a removed element no longer knows its position. */
@@ -15,7 +15,7 @@ interface Place {
 }
 
 /** The last focused element in the page and in each overlay. */
-let places: Place[] = [];
+let records: FocusRecord[] = [];
 let isDropped = false;
 let usesKeyboard = false;
 
@@ -42,31 +42,34 @@ function rememberFocus({ target: element }: FocusEvent): void {
   for (let one: Element = element; one.parentElement; one = one.parentElement)
     ancestors.push({ parent: one.parentElement, before: one.previousElementSibling });
   const layer = element.closest(LAYERS);
-  places = [...places.filter((one) => layer !== null && one.layer !== layer), { element, layer, ancestors }];
+  records = [
+    ...records.filter((one) => layer !== null && one.layer !== layer),
+    { element, layer, ancestors },
+  ];
   isDropped = false;
   if (layer?.role === 'dialog') reveal(element); // A long dialog may open with the focus on a field near its end.
 }
 
-function findFocusTarget({ element, ancestors }: Place): HTMLElement | undefined {
-  const twin = `[aria-label="${CSS.escape(element.ariaLabel ?? '')}"]:not(button)`;
+function findFocusTarget({ element, ancestors }: FocusRecord): HTMLElement | undefined {
+  const sameLabel = `[aria-label="${CSS.escape(element.ariaLabel ?? '')}"]:not(button)`;
   if (isFocusable(element)) return element;
   const { parent, before } = ancestors.find((one) => isFocusable(one.parent)) ?? {};
   const successor = before ? before.nextElementSibling : parent?.firstElementChild;
   // Never another control, which a repeated key press would activate.
   const area = [successor, parent].filter(isFocusable).find((one) => one === parent || one.tabIndex < 0);
-  return [area?.querySelector(`[data-autofocus], ${twin}`), area].find(isFocusable);
+  return [area?.querySelector(`[data-autofocus], ${sameLabel}`), area].find(isFocusable);
 }
 
 function restore(): void {
   const focused = document.activeElement;
   if (focused !== document.body && !focused?.matches(':disabled')) return;
-  const last = places.at(-1);
+  const last = records.at(-1);
   // The user moved the focus away deliberately, by clicking elsewhere or going to the address bar.
   if (!isDropped && isFocusable(last?.element)) return;
   isDropped = true;
-  const place = places.findLast(({ layer }) => layer === null || isFocusable(layer));
-  if (!place || (place.element.isConnected && place.element.matches('[data-loading]'))) return;
-  const target = findFocusTarget(place);
+  const record = records.findLast(({ layer }) => layer === null || isFocusable(layer));
+  if (!record || (record.element.isConnected && record.element.matches('[data-loading]'))) return;
+  const target = findFocusTarget(record);
   if (!target) return;
   moveFocus(target);
   reveal(target);
@@ -95,5 +98,5 @@ export function keepFocus(): void {
  * link instead.
  */
 export function focusHeading(heading: HTMLElement | null): void {
-  if (heading && places.length > 0) moveFocus(heading);
+  if (heading && records.length > 0) moveFocus(heading);
 }

@@ -51,12 +51,12 @@ export function applyView<Row>(
     const all = columns.map((column) => textOf(column, row).toLowerCase());
     return words.every((word) => all.some((text) => text.includes(word)));
   });
-  const by = order === '' ? undefined : columns[Math.abs(Number(order))];
-  if (!by) return matching;
+  const sortColumn = order === '' ? undefined : columns[Math.abs(Number(order))];
+  if (!sortColumn) return matching;
   const sign = order.startsWith('-') ? -1 : 1;
   const { compare } = new Intl.Collator(undefined, { numeric: true });
   return matching.sort((a, b) => {
-    const [x, y] = [by.value(a), by.value(b)];
+    const [x, y] = [sortColumn.value(a), sortColumn.value(b)];
     if (x === null || y === null) return Number(x === null) - Number(y === null);
     return sign * (typeof x === 'number' && typeof y === 'number' ? x - y : compare(String(x), String(y)));
   });

@@ -16,7 +16,7 @@ import { Caption } from './text.tsx';
 
 const PAGE_ROWS = 25;
 const SHORT_LIST_ROWS_MAX = 7; // As many as fit on a phone screen.
-const ALL: ListView = { search: '', filters: {}, order: '' };
+const DEFAULT_VIEW: ListView = { search: '', filters: {}, order: '' };
 
 interface RowListProps<Row> {
   /** The translated name of the list, also used for the export file. */
@@ -38,14 +38,14 @@ interface RowListProps<Row> {
  */
 export function RowList<Row>({ name, rows, columns, renderRow, empty, cut }: RowListProps<Row>) {
   const { t } = useTranslation();
-  const [chosen, setChosen] = useState(ALL);
-  const [requested, setPage] = useState(0);
+  const [selectedView, setChosen] = useState(DEFAULT_VIEW);
+  const [requestedPage, setPage] = useState(0);
   if (rows.length === 0) return empty;
   if (rows.length === 1) return rows.map(renderRow);
   const isLong = rows.length > SHORT_LIST_ROWS_MAX;
-  const view = isLong ? chosen : ALL;
+  const view = isLong ? selectedView : DEFAULT_VIEW;
   const matching = applyView(rows, columns, view);
-  const page = Math.max(0, Math.min(requested, Math.ceil(matching.length / PAGE_ROWS) - 1));
+  const page = Math.max(0, Math.min(requestedPage, Math.ceil(matching.length / PAGE_ROWS) - 1));
   const onView = (change: Partial<ListView>): void => {
     setChosen({ ...view, ...change });
     setPage(0);

@@ -1,7 +1,7 @@
 /** The Sealgate logo: a gate with a seal in it. */
 import { Group, Text } from '@mantine/core';
 
-export function LogoSign({ size = 30 }: { size?: number }) {
+export function LogoMark({ size = 30 }: { size?: number }) {
   return (
     <svg width={size} height={size} viewBox="0 0 32 32" aria-hidden="true" focusable="false">
       <rect width="32" height="32" rx="8" fill="#0f6f68" />
@@ -21,7 +21,7 @@ export function LogoSign({ size = 30 }: { size?: number }) {
 export function Logo() {
   return (
     <Group gap="sm" wrap="nowrap">
-      <LogoSign />
+      <LogoMark />
       <Text fw={700} size="lg" lts="-0.01em">
         Sealgate
       </Text>

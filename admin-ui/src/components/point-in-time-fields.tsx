@@ -25,7 +25,7 @@ export function PointInTimeFields({ label, initial, onChange }: PointInTimeField
     time: localTime(initial),
     position: /^(\d+)(@|$)/.exec(initial)?.[1] ?? '',
   });
-  const type = (time: string, position: string): void => {
+  const update = (time: string, position: string): void => {
     setTyped({ time, position });
     const atMs = new Date(time).getTime();
     onChange(Number.isNaN(atMs) ? position : new Date(atMs).toISOString());
@@ -37,14 +37,14 @@ export function PointInTimeFields({ label, initial, onChange }: PointInTimeField
         type="datetime-local"
         label={label}
         value={typed.time}
-        onChange={(event) => type(event.currentTarget.value, '')}
+        onChange={(event) => update(event.currentTarget.value, '')}
       />
       <TextInput
         flex="1 1 110px"
         inputMode="numeric"
         label={t('past.orPosition')}
         value={typed.position}
-        onChange={(event) => type('', event.currentTarget.value.replace(/\D/g, ''))}
+        onChange={(event) => update('', event.currentTarget.value.replace(/\D/g, ''))}
       />
     </Group>
   );

@@ -13,15 +13,20 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { ContainerError, hasSettings, ownLayout } from './volume.ts';
 import { witnessIn } from './witness.ts';
 
-const ANSWER_MS = 10_000; // etcd times out after 7 s, the container runtime after 15 s.
+const TIMEOUT_MS = 10_000; // etcd times out after 7 s, the container runtime after 15 s.
 
-function askEngine({ cluster }: Layout, { etcdClient }: KnownMember, signal: AbortSignal): ClientRequest {
+function requestEtcdHealth(
+  { cluster }: Layout,
+  { etcdClient }: KnownMember,
+  signal: AbortSignal,
+): ClientRequest {
   const { hostname, port } = new URL(etcdClient);
   const read = (name: string): Buffer => readFileSync(`${cluster}/${name}`);
   return getOverTls({
     ...{ host: '127.0.0.1', port, path: '/health', signal },
     ...{ ca: read('client-ca.crt'), cert: read('etcd-server.crt'), key: read('etcd-server.key') },
-    checkServerIdentity: (_host, shown) => checkServerIdentity(hostname.replace(/^\[|\]$/g, ''), shown),
+    checkServerIdentity: (_host, certificate) =>
+      checkServerIdentity(hostname.replace(/^\[|\]$/g, ''), certificate),
   });
 }
 
@@ -29,9 +34,9 @@ export async function checkHealth(): Promise<number> {
   if (!hasSettings()) throw new ContainerError('Waiting for an invitation: sealgate-container join');
   const layout = ownLayout();
   const witness = witnessIn(layout);
-  const signal = AbortSignal.timeout(ANSWER_MS);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const request = witness
-    ? askEngine(layout, witness, signal)
+    ? requestEtcdHealth(layout, witness, signal)
     : get({ socketPath: layout.webSocket, path: '/readyz', signal });
   const [response] = (await once(request, 'response').catch((error: Error) => {
     throw new ContainerError(`${witness ? 'etcd' : 'The gateway'} is not responding: ${error.message}`);

@@ -18,7 +18,15 @@ import { pathsIn } from '#node/platform/config/settings-files.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { ContainerError, hasSettings, joinsAs, ownEntries, ownLayout, type Role, VOLUME } from './volume.ts';
+import {
+  ContainerError,
+  hasSettings,
+  joinsAs,
+  memberSettings,
+  ownLayout,
+  type Role,
+  VOLUME,
+} from './volume.ts';
 import { witnessIn } from './witness.ts';
 
 const DRAFT = `${SETTINGS_FILE}.joining`;
@@ -32,8 +40,8 @@ const invitationSchema = z.object({
 type Invitation = z.infer<typeof invitationSchema>;
 
 /** Runs the CLI and returns its output. On failure, throws an error with that output. */
-function sealgate(words: readonly string[], input = ''): string {
-  const { status, stdout, stderr } = spawnSync('sealgate', words, { input, encoding: 'utf8' });
+function sealgate(args: readonly string[], input = ''): string {
+  const { status, stdout, stderr } = spawnSync('sealgate', args, { input, encoding: 'utf8' });
   if (status !== 0) throw new ContainerError(`${stdout}${stderr}`.trim());
   return stdout;
 }
@@ -46,8 +54,8 @@ export async function invite(role: Role): Promise<number> {
       'This gateway is in demo mode and delivers no mail. Finish the setup in the admin UI first.',
     );
   if (readClusterFile(ownLayout()) === null) {
-    const engine = cluster.external ? ['--external'] : [];
-    sealgate(['cluster', 'init', ...engine, '--reason', `a ${role} is invited`]);
+    const etcdOptions = cluster.external ? ['--external'] : [];
+    sealgate(['cluster', 'init', ...etcdOptions, '--reason', `a ${role} is invited`]);
   }
   const request = ['--role', role === 'witness' ? role : 'auto', '--reason', `a ${role} is invited`];
   const { address, token } = JSON.parse(sealgate(['cluster', 'token', ...request, '--json'])) as Invitation;
@@ -61,9 +69,9 @@ export async function invite(role: Role): Promise<number> {
   return 0;
 }
 
-function invitationIn(given: string): Invitation {
+function parseInvitation(json: string): Invitation {
   try {
-    return invitationSchema.parse(JSON.parse(given));
+    return invitationSchema.parse(JSON.parse(json));
   } catch {
     throw new ContainerError(
       'There is no invitation on standard input: sealgate-container invite prints one.',
@@ -73,7 +81,7 @@ function invitationIn(given: string): Invitation {
 
 /** Throws if the settings refer to a file that does not exist in this container. */
 function writeDraft({ settings }: Invitation): void {
-  const { node, data, cluster } = ownEntries();
+  const { node, data, cluster } = memberSettings();
   const document = parseDocument(settings);
   document.set('node', node);
   document.set('data', data);
@@ -91,26 +99,26 @@ function writeDraft({ settings }: Invitation): void {
 }
 
 export async function acceptInvitation(): Promise<number> {
-  const invitation = invitationIn(await text(process.stdin));
+  const invitation = parseInvitation(await text(process.stdin));
   const { role, address, token } = invitation;
   if (role !== joinsAs())
     throw new ContainerError(
       `The invitation is for a ${role}, and this container does not have SEALGATE_JOINS_AS=${role}.`,
     );
-  const words = [role === 'witness' ? role : 'cluster', 'join', address, '--token-file', '-'];
+  const args = [role === 'witness' ? role : 'cluster', 'join', address, '--token-file', '-'];
   if (hasSettings()) {
     if (!witnessIn(ownLayout()))
       throw new ContainerError(
         'This volume already belongs to a gateway. To join, start with an empty volume.',
       );
-    sealgate(words, token);
+    sealgate(args, token);
     console.log('The witness has new certificates.');
     return 0;
   }
   // If both exist, an earlier join was interrupted just before its last step.
   if (readClusterFile(ownLayout()) === null || !existsSync(DRAFT)) {
     writeDraft(invitation);
-    sealgate([...words, '--config', DRAFT], token);
+    sealgate([...args, '--config', DRAFT], token);
   }
   renameSync(DRAFT, SETTINGS_FILE);
   syncFolder(VOLUME);

@@ -22,12 +22,12 @@ import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
-import { ContainerError, hasSettings, joinsAs, ownEntries, ownLayout, VOLUME } from './volume.ts';
+import { ContainerError, hasSettings, joinsAs, memberSettings, ownLayout, VOLUME } from './volume.ts';
 import { witnessIn } from './witness.ts';
 
 const POLL_MS = 500;
 
-function takeVolume(): void {
+function lockVolume(): void {
   try {
     accessSync(VOLUME, constants.W_OK);
   } catch {
@@ -39,8 +39,8 @@ function takeVolume(): void {
 }
 
 /** Starts in demo mode: the SMTP ports stay closed until the internal networks have been entered in the setup wizard. */
-function writeFirstSettings(): void {
-  const entries = stringify({ ...ownEntries(), tryOut: true, web: { address: '0.0.0.0' } });
+function writeInitialSettings(): void {
+  const entries = stringify({ ...memberSettings(), tryOut: true, web: { address: '0.0.0.0' } });
   const text = `# Settings of this container. All keys: /usr/share/doc/sealgate/reference/configuration.md\n${entries}`;
   settingsOfText(
     { text, lossIn: () => null },
@@ -52,12 +52,12 @@ function writeFirstSettings(): void {
 }
 
 /** No process of the previous container survives, and its PIDs will be reused. */
-function forgetEngine({ etcd }: Layout): void {
+function removeEtcdPidFiles({ etcd }: Layout): void {
   for (const file of globSync('*/etcd.pid', { cwd: etcd })) rmSync(join(etcd, file));
 }
 
 /** Retries, because the command fails while processes of a gateway that was stopped during start-up are still exiting. */
-async function stopEngine(): Promise<boolean> {
+async function stopEtcd(): Promise<boolean> {
   for (const endMs = performance.now() + STOP_WAIT_MS; performance.now() < endMs; await wait(POLL_MS))
     if (spawnSync('sealgate', ['cluster', 'stop-engine'], { stdio: ['ignore', 1, 1] }).status === 0)
       return true;
@@ -67,12 +67,12 @@ async function stopEngine(): Promise<boolean> {
 export async function keepRunning(): Promise<number> {
   const stopping = new AbortController();
   for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => stopping.abort());
-  takeVolume();
+  lockVolume();
   const isNew = !hasSettings();
   const role = joinsAs();
-  if (isNew && role === null) writeFirstSettings();
+  if (isNew && role === null) writeInitialSettings();
   else if (isNew) console.log(`This ${role} is waiting for an invitation: sealgate-container join`);
-  forgetEngine(ownLayout());
+  removeEtcdPidFiles(ownLayout());
   while (!hasSettings()) {
     if (stopping.signal.aborted) return 0;
     await wait(POLL_MS);
@@ -81,13 +81,13 @@ export async function keepRunning(): Promise<number> {
   if (process.env.SEALGATE_HOST_IS_INSIDE !== 'yes')
     process.env[NEVER_INSIDE_VARIABLE] = mappedAddresses().join(' ');
   const layout = ownLayout();
-  const words = witnessIn(layout) ? ['witness', 'start'] : ['start'];
-  const child = spawn('sealgate', words, { stdio: ['ignore', 1, 1] });
+  const args = witnessIn(layout) ? ['witness', 'start'] : ['start'];
+  const child = spawn('sealgate', args, { stdio: ['ignore', 1, 1] });
   stopping.signal.addEventListener('abort', () => child.kill('SIGTERM'));
   const [code] = (await once(child, 'exit')) as [number | null];
-  const isEngineGone = readClusterFile(layout) === null || (await stopEngine());
+  const isEtcdStopped = readClusterFile(layout) === null || (await stopEtcd());
   // A witness does not exit by itself; the signal terminates it.
-  return isEngineGone ? (code ?? (stopping.signal.aborted ? 0 : 1)) : 1;
+  return isEtcdStopped ? (code ?? (stopping.signal.aborted ? 0 : 1)) : 1;
 }
 
 /** The router addresses in one hexadecimal column of a routing table (proc_net(5)). */

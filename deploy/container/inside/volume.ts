@@ -27,7 +27,7 @@ export function joinsAs(): Role | null {
 }
 
 /** The settings that differ between cluster members. Only ports that the host publishes are reachable from outside. */
-export function ownEntries() {
+export function memberSettings() {
   const node = process.env.SEALGATE_NODE || 'gateway-1';
   const host = process.env.SEALGATE_CLUSTER_HOST || node;
   return {

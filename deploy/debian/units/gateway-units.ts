@@ -40,7 +40,7 @@ RuntimeDirectoryMode=0750
 ${sandbox({
   network: true,
   writes: '-/etc/sealgate',
-  instead: { AmbientCapabilities: 'CAP_KILL', CapabilityBoundingSet: 'CAP_KILL', ProtectProc: 'default' },
+  overrides: { AmbientCapabilities: 'CAP_KILL', CapabilityBoundingSet: 'CAP_KILL', ProtectProc: 'default' },
 })}
 [Install]
 WantedBy=multi-user.target
@@ -61,7 +61,7 @@ ExecStart=/usr/bin/sealgate rights
 SyslogIdentifier=sealgate-rights
 ${sandbox({
   links: true,
-  instead: {
+  overrides: {
     ReadWritePaths: `-${PACKAGE_DATA} /etc/sealgate`,
     CapabilityBoundingSet: 'CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID',
     RestrictSUIDSGID: 'no',

@@ -1,17 +1,17 @@
 /** A service and its activation socket (node/platform/runtime/unit.ts) for each process, for the backup job and for etcd. */
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { PACKAGE_DATA, UNIT_SOCKETS, UNIT_VARIABLE, unitNameOf } from '#node/platform/runtime/unit.ts';
-import { type Needs, sandbox } from './sandbox.ts';
+import { type SandboxOptions, sandbox } from './sandbox.ts';
 
 export const RUN_WORDS = '/usr/lib/sealgate/run-words';
 const NODE = `/usr/lib/sealgate/node_modules/node-linux-${process.arch}/bin/node`;
 const CLEAR_UNPACKED = `/usr/bin/find ${PACKAGE_DATA}/unpacked -mindepth 1 -delete`;
-const SERVER: Needs = { network: true, lowPorts: true };
+const SERVER: SandboxOptions = { network: true, lowPorts: true };
 
-const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
+const PROCESSES: Readonly<Record<ProcessName, readonly [string, SandboxOptions]>> = {
   ledger: ['event log', { network: true }],
   // A vendor's module may need anything: the network for a remote device, or shared memory.
-  hsm: ['hardware security module', { network: true, instead: { PrivateIPC: 'no' } }],
+  hsm: ['hardware security module', { network: true, overrides: { PrivateIPC: 'no' } }],
   keys: ['private keys', {}],
   peer: ['communication with other gateways', SERVER],
   mailbox: ['demo mailbox', { network: true }],
@@ -24,7 +24,7 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
   render: [
     'HTML rendering',
     {
-      instead: {
+      overrides: {
         RestrictNamespaces: 'user pid net',
         RestrictAddressFamilies: 'AF_UNIX AF_NETLINK',
         SystemCallFilter: '@system-service chroot capset seccomp',
@@ -37,7 +37,7 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
       ...SERVER,
       writes: '-/etc/sealgate',
       runsIp: true,
-      instead: { Environment: 'SEALGATE_NETWORK_SOCKET=/run/sealgate-network/network.sock' },
+      overrides: { Environment: 'SEALGATE_NETWORK_SOCKET=/run/sealgate-network/network.sock' },
     },
   ],
   portal: ['reply portal', SERVER],
@@ -46,17 +46,17 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
   receive: ['SMTP server', SERVER],
 };
 
-interface Started {
+interface ActivatedService {
   readonly name: string;
   readonly description: string;
   readonly user: string;
   /** The user who may start the service. */
   readonly caller: string;
   readonly commands: string;
-  readonly needs: Needs;
+  readonly needs: SandboxOptions;
 }
 
-const STARTED: readonly Started[] = [
+const SERVICES: readonly ActivatedService[] = [
   ...PROCESS_NAMES.map((name) => ({
     name,
     description: PROCESSES[name][0],
@@ -85,9 +85,9 @@ const STARTED: readonly Started[] = [
 
 /** The services that stop with the gateway. */
 export const SUPERVISED = [...PROCESS_NAMES, 'backup'].map((name) => `${unitNameOf(name)}.service`);
-export const SOCKET_UNITS = STARTED.map(({ name }) => `${unitNameOf(name)}.socket`);
+export const SOCKET_UNITS = SERVICES.map(({ name }) => `${unitNameOf(name)}.socket`);
 
-const serviceOf = ({ name, description, user, commands, needs }: Started): string => `[Unit]
+const serviceOf = ({ name, description, user, commands, needs }: ActivatedService): string => `[Unit]
 Description=Sealgate: ${description}
 Documentation=man:sealgate(1)
 Requires=${unitNameOf(name)}.socket
@@ -107,7 +107,7 @@ KillMode=mixed
 TimeoutStopSec=30
 ${sandbox(needs)}`;
 
-const socketOf = ({ name, caller }: Started): string => `[Unit]
+const socketOf = ({ name, caller }: ActivatedService): string => `[Unit]
 Description=Sealgate: starts ${unitNameOf(name)}.service
 Documentation=man:sealgate(1)
 
@@ -123,7 +123,7 @@ TriggerLimitIntervalSec=0
 /** Unit file contents by file name. */
 export const processUnits = (): Record<string, string> =>
   Object.fromEntries(
-    STARTED.flatMap((unit) => [
+    SERVICES.flatMap((unit) => [
       [`${unitNameOf(unit.name)}.service`, serviceOf(unit)],
       [`${unitNameOf(unit.name)}.socket`, socketOf(unit)],
     ]),

@@ -1,6 +1,6 @@
 /** The exceptions that a service may need from the `[Service]` sandbox that all gateway services share (systemd.exec(5)). */
 
-export interface Needs {
+export interface SandboxOptions {
   /** Without this, the service runs in an empty network namespace. */
   readonly network?: true;
   /** Ports below 1024. */
@@ -12,10 +12,17 @@ export interface Needs {
   /** `ip` drops its inherited capabilities, and fails if it is not allowed to. */
   readonly runsIp?: true;
   /** Directives that override the defaults of the same name. */
-  readonly instead?: Readonly<Record<string, string | readonly string[]>>;
+  readonly overrides?: Readonly<Record<string, string | readonly string[]>>;
 }
 
-export function sandbox({ network, lowPorts, writes, links, runsIp, instead }: Needs): string {
+export function sandbox({
+  network,
+  lowPorts,
+  writes,
+  links,
+  runsIp,
+  overrides: instead,
+}: SandboxOptions): string {
   const capabilities = lowPorts ? 'CAP_NET_BIND_SERVICE' : '';
   const lines: Record<string, string | readonly string[]> = {
     UMask: '0077',
@@ -28,7 +35,7 @@ export function sandbox({ network, lowPorts, writes, links, runsIp, instead }: N
     PrivateNetwork: network ? 'no' : 'yes',
     // The resolver queries the host's addresses over netlink.
     RestrictAddressFamilies: network ? 'AF_UNIX AF_INET AF_INET6 AF_NETLINK' : 'AF_UNIX',
-    ...Object.fromEntries(SWITCHED_ON.map((name) => [name, 'yes'])),
+    ...Object.fromEntries(ENABLED_PROTECTIONS.map((name) => [name, 'yes'])),
     ProtectProc: 'invisible',
     SystemCallArchitectures: 'native',
     SystemCallFilter: [
@@ -45,7 +52,7 @@ export function sandbox({ network, lowPorts, writes, links, runsIp, instead }: N
 }
 
 /** MemoryDenyWriteExecute is omitted because Node compiles JavaScript at run time. */
-const SWITCHED_ON =
+const ENABLED_PROTECTIONS =
   `NoNewPrivileges ProtectHome PrivateTmp PrivateDevices PrivateIPC ProtectClock ProtectHostname ProtectKernelLogs
   ProtectKernelModules ProtectKernelTunables ProtectControlGroups RestrictNamespaces RestrictRealtime RestrictSUIDSGID
   LockPersonality`.split(/\s+/);

@@ -12,19 +12,19 @@ export interface SystemFile {
   readonly mode: number;
 }
 
-const beside = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
+const readSibling = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
 
 /**
  * sysusers.d(5). All users are in the supervisor's group, which may read the settings. The supervisor is in the group
  * of `web`, which may write them.
  */
 const USERS = [
-  ...ALL_PROCESSES.map((who) => `u ${userOf(who)} - "Sealgate${who === 'start' ? '' : ` ${who}`}"\n`),
-  ...ALL_PROCESSES.filter((who) => who !== 'start').map((who) => `m ${userOf(who)} sealgate\n`),
+  ...ALL_PROCESSES.map((name) => `u ${userOf(name)} - "Sealgate${name === 'start' ? '' : ` ${name}`}"\n`),
+  ...ALL_PROCESSES.filter((name) => name !== 'start').map((name) => `m ${userOf(name)} sealgate\n`),
   `m sealgate ${userOf('web')}\n`,
 ].join('');
 
-const DEBIANS_ETCD = `# Sealgate runs its own etcd on the same ports. Start Debian's service only if it already has data.
+const DEBIAN_ETCD_DROP_IN = `# Sealgate runs its own etcd on the same ports. Start Debian's service only if it already has data.
 [Unit]
 ConditionDirectoryNotEmpty=/var/lib/etcd
 `;
@@ -33,8 +33,8 @@ export function systemFiles(): SystemFile[] {
   const units = {
     ...GATEWAY_UNITS,
     ...processUnits(),
-    'sealgate-network.service': beside('sealgate-network.service'),
-    'etcd.service.d/sealgate.conf': DEBIANS_ETCD,
+    'sealgate-network.service': readSibling('sealgate-network.service'),
+    'etcd.service.d/sealgate.conf': DEBIAN_ETCD_DROP_IN,
   };
   return [
     ...Object.entries(units).map(([name, text]) => ({
@@ -43,7 +43,7 @@ export function systemFiles(): SystemFile[] {
       mode: 0o644,
     })),
     { path: 'usr/lib/sysusers.d/sealgate.conf', text: USERS, mode: 0o644 },
-    { path: RUN_WORDS.slice(1), text: beside('run-words.sh'), mode: 0o755 },
+    { path: RUN_WORDS.slice(1), text: readSibling('run-words.sh'), mode: 0o755 },
     ...UPGRADE_FILES,
   ];
 }

@@ -18,21 +18,21 @@ async function apply(change: NetworkChange): Promise<void> {
 }
 
 /** Returns false after printing the reason for a failure. Rejects if the user cancels. */
-export async function changeNetwork(dialogue: Dialog): Promise<boolean> {
+export async function changeNetwork(dialog: Dialog): Promise<boolean> {
   const { interfaces } = await readNetwork('/');
   if (interfaces.length === 0) {
-    dialogue.say('No network card was found.');
+    dialog.say('No network card was found.');
     return false;
   }
-  dialogue.say('Press Ctrl-C to leave the network unchanged.');
-  const change = await askNetwork(dialogue, interfaces);
-  dialogue.say('Please wait.');
+  dialog.say('Press Ctrl-C to leave the network unchanged.');
+  const change = await askNetwork(dialog, interfaces);
+  dialog.say('Please wait.');
   try {
     await apply(change);
   } catch (error) {
-    dialogue.say(`The change failed: ${(error as Error).message}`);
+    dialog.say(`The change failed: ${(error as Error).message}`);
     return false;
   }
-  dialogue.say('The network is configured.');
+  dialog.say('The network is configured.');
   return true;
 }

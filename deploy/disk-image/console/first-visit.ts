@@ -18,12 +18,12 @@ const CERTIFICATE_DAYS = '820'; // Apple systems accept at most 825.
 const DAY_MS = 86_400_000;
 
 /** `event` is the hash of the event that set the password. */
-type Kept =
+type State =
   | { stage: 'certificate' | 'password' | 'over' }
   | { stage: 'shown'; password: string; event: string };
 
-const kept = (): Kept => JSON.parse(readTextIfExists(FILE) ?? '{"stage":"certificate"}') as Kept;
-const keep = (next: Kept): void => writeDurable(FILE, JSON.stringify(next));
+const readState = (): State => JSON.parse(readTextIfExists(FILE) ?? '{"stage":"certificate"}') as State;
+const writeState = (next: State): void => writeDurable(FILE, JSON.stringify(next));
 
 /** The latest event that affects the validity of the `admin` password. */
 async function newestEvent(): Promise<AuditRow | undefined> {
@@ -36,10 +36,10 @@ async function newestEvent(): Promise<AuditRow | undefined> {
  * The certificate is self-signed. One from the gateway's own CA would be replaced when the wizard sets the host name
  * and CA, and the browser would lose the page halfway through.
  */
-async function giveCertificate(): Promise<void> {
+async function installCertificate(): Promise<void> {
   const [certificate, key] = [`${RUN_FOLDER}/certificate.pem`, `${RUN_FOLDER}/key.pem`];
   // Backdated by a day, because a new machine's clock may be hours fast.
-  const since = new Date(Date.now() - DAY_MS).toISOString().replace(/[-:T]|\.\d+/g, '');
+  const notBefore = new Date(Date.now() - DAY_MS).toISOString().replace(/[-:T]|\.\d+/g, '');
   const extensions = [
     'subjectAltName=DNS:sealgate',
     'basicConstraints=critical,CA:FALSE',
@@ -59,7 +59,7 @@ async function giveCertificate(): Promise<void> {
         '-subj',
         '/CN=sealgate',
       ],
-      ...['-not_before', since, '-days', CERTIFICATE_DAYS, '-out', certificate, '-keyout', key],
+      ...['-not_before', notBefore, '-days', CERTIFICATE_DAYS, '-out', certificate, '-keyout', key],
       ...extensions.flatMap((one) => ['-addext', one]),
     ]);
     await gatewayCommand('system', 'upload', 'web', certificate, key, '--other-name', '--reason', REASON);
@@ -73,20 +73,20 @@ async function giveCertificate(): Promise<void> {
  * resumes from there.
  */
 export async function firstPassword(): Promise<string | null> {
-  const now = kept();
-  if (now.stage === 'over') return null;
+  const state = readState();
+  if (state.stage === 'over') return null;
   const event = await newestEvent();
   if (!event) throw new Error('the gateway has no operator yet');
-  if (now.stage === 'shown' && event.hash === now.event) return now.password;
+  if (state.stage === 'shown' && event.hash === state.event) return state.password;
   // An event with our own reason means that the machine went down before the password was stored.
   const isUntouched = event.kind === 'OperatorAdded' || event.reason.startsWith(REASON);
-  if (now.stage === 'shown' || !isUntouched) {
-    keep({ stage: 'over' });
+  if (state.stage === 'shown' || !isUntouched) {
+    writeState({ stage: 'over' });
     return null;
   }
-  if (now.stage === 'certificate') {
-    await giveCertificate();
-    keep({ stage: 'password' });
+  if (state.stage === 'certificate') {
+    await installCertificate();
+    writeState({ stage: 'password' });
     throw new Error('the admin UI is restarting with its new certificate');
   }
   const { password } = await gatewayCommand<{ password: string }>(
@@ -98,6 +98,6 @@ export async function firstPassword(): Promise<string | null> {
   );
   const created = await newestEvent();
   if (!created?.reason.startsWith(REASON)) throw new Error('somebody else has set a password');
-  keep({ stage: 'shown', password, event: created.hash });
+  writeState({ stage: 'shown', password, event: created.hash });
   return password;
 }

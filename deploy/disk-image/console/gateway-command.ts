@@ -2,11 +2,11 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-const COMMAND_MS = 300_000; // A settings change waits for processes to restart.
-const ANSWER_BYTES_MAX = 2 ** 26;
+const TIMEOUT_MS = 300_000; // A settings change waits for processes to restart.
+const OUTPUT_BYTES_MAX = 2 ** 26;
 
 /** Rejects with the command's error output. */
-export async function gatewayCommand<T>(...words: string[]): Promise<T> {
-  const limits = { timeout: COMMAND_MS, maxBuffer: ANSWER_BYTES_MAX };
-  return JSON.parse((await promisify(execFile)('sealgate', [...words, '--json'], limits)).stdout) as T;
+export async function gatewayCommand<T>(...args: string[]): Promise<T> {
+  const limits = { timeout: TIMEOUT_MS, maxBuffer: OUTPUT_BYTES_MAX };
+  return JSON.parse((await promisify(execFile)('sealgate', [...args, '--json'], limits)).stdout) as T;
 }

@@ -11,36 +11,36 @@ export interface Dialog {
 
 type Card = Pick<LinkState, 'name' | 'mac' | 'isUp'>;
 
-async function answerTo(
+async function promptUntilValid(
   { ask, say }: Dialog,
   query: string,
-  problemOf: (response: string) => string | null,
+  validate: (response: string) => string | null,
 ): Promise<string> {
   for (;;) {
     const response = (await ask(`${query}: `)).trim();
-    const problem = problemOf(response);
+    const problem = validate(response);
     if (problem === null) return response;
     say(`  ${problem}`);
   }
 }
 
-async function cardOf(dialogue: Dialog, cards: readonly Card[]): Promise<string> {
+async function chooseCard(dialog: Dialog, cards: readonly Card[]): Promise<string> {
   for (const { name, mac, isUp } of cards)
-    dialogue.say(`Network card ${name}, ${mac}, ${isUp ? 'connected' : 'no link'}`);
+    dialog.say(`Network card ${name}, ${mac}, ${isUp ? 'connected' : 'no link'}`);
   const names = cards.map(({ name }) => name);
-  const usual = (cards.find(({ isUp }) => isUp) ?? cards[0]!).name;
-  if (cards.length === 1) return usual;
-  const chosen = await answerTo(dialogue, `Card (empty: ${usual})`, (response) =>
+  const defaultName = (cards.find(({ isUp }) => isUp) ?? cards[0]!).name;
+  if (cards.length === 1) return defaultName;
+  const chosen = await promptUntilValid(dialog, `Card (empty: ${defaultName})`, (response) =>
     response === '' || names.includes(response) ? null : `Type one of ${names.join(', ')}.`,
   );
-  return chosen || usual;
+  return chosen || defaultName;
 }
 
 /** The first and last address of a subnet are not host addresses, except in /31 and /32 networks (RFC 3021). */
-function isEdge(host: string, bits: number): boolean {
+function isNetworkOrBroadcast(host: string, bits: number): boolean {
   const size = 2 ** (32 - bits);
-  const place = host.split('.').reduce((sum, part) => sum * 256 + Number(part), 0) % size;
-  return bits < 31 && (place === 0 || place === size - 1);
+  const offset = host.split('.').reduce((sum, part) => sum * 256 + Number(part), 0) % size;
+  return bits < 31 && (offset === 0 || offset === size - 1);
 }
 
 function addressProblem(name: string, range: string): string | null {
@@ -48,16 +48,18 @@ function addressProblem(name: string, range: string): string | null {
   const change = { interfaces: [{ name, dhcp: false, addresses: [range], routes: [] }] };
   if (!isIPv4(host) || !networkChange.safeParse(change).success)
     return 'Type an IPv4 address of this machine with its prefix, such as 192.0.2.10/24.';
-  return isEdge(host, Number(bits)) ? 'That is the address of the network, or its broadcast address.' : null;
+  return isNetworkOrBroadcast(host, Number(bits))
+    ? 'That is the address of the network, or its broadcast address.'
+    : null;
 }
 
 function routerProblem(range: string, router: string): string | null {
   const [host = '', bits] = range.split('/');
-  const near = new BlockList();
-  near.addSubnet(host, Number(bits));
+  const subnet = new BlockList();
+  subnet.addSubnet(host, Number(bits));
   if (!isIPv4(router)) return 'Type an IPv4 address, such as 192.0.2.1.';
   if (router === host) return 'That is the address of this machine.';
-  return near.check(router) && !isEdge(router, Number(bits))
+  return subnet.check(router) && !isNetworkOrBroadcast(router, Number(bits))
     ? null
     : `That is not a host address in the network of ${range}.`;
 }
@@ -65,33 +67,33 @@ function routerProblem(range: string, router: string): string | null {
 const dnsOf = (response: string) => ({ servers: response.split(/[\s,]+/).filter(Boolean), search: [] });
 
 /** `cards` must not be empty. If the result has no `dns`, only DNS servers from DHCP are used. */
-export async function askNetwork(dialogue: Dialog, cards: readonly Card[]): Promise<NetworkChange> {
+export async function askNetwork(dialog: Dialog, cards: readonly Card[]): Promise<NetworkChange> {
   for (;;) {
-    const name = await cardOf(dialogue, cards);
+    const name = await chooseCard(dialog, cards);
     const isDhcp = (response: string): boolean => response.toLowerCase() === 'dhcp';
-    const range = await answerTo(dialogue, 'Address (such as 192.0.2.10/24, or dhcp)', (response) =>
+    const range = await promptUntilValid(dialog, 'Address (such as 192.0.2.10/24, or dhcp)', (response) =>
       isDhcp(response) ? null : addressProblem(name, response),
     );
     const dhcp = isDhcp(range);
     const router = dhcp
       ? ''
-      : await answerTo(dialogue, 'Default gateway (empty: none)', (response) =>
+      : await promptUntilValid(dialog, 'Default gateway (empty: none)', (response) =>
           response === '' ? null : routerProblem(range, response),
         );
-    const servers = await answerTo(
-      dialogue,
+    const servers = await promptUntilValid(
+      dialog,
       `DNS servers (empty: ${dhcp ? 'from DHCP' : 'none'})`,
       (response) =>
         response === '' || networkChange.safeParse({ dns: dnsOf(response) }).success
           ? null
           : 'Type one to three IP addresses, with spaces between them.',
     );
-    const agreed = await answerTo(
-      dialogue,
+    const confirmation = await promptUntilValid(
+      dialog,
       `Replace the addresses and routes of ${name}? (yes, no)`,
       (response) => (/^(?:y|yes|n|no)$/i.test(response) ? null : 'Type yes, or no to answer again.'),
     );
-    if (/^n/i.test(agreed)) continue;
+    if (/^n/i.test(confirmation)) continue;
     const routes = router === '' ? [] : [{ to: 'default', via: router }];
     return networkChange.parse({
       interfaces: [{ name, dhcp, addresses: dhcp ? [] : [range], routes }],

@@ -1,5 +1,5 @@
 /** Renders the console screen as 80 columns by 24 lines of ASCII. Pure. */
-import type { AdminPage, Situation } from './situation.ts';
+import type { AdminPage, ConsoleStatus } from './situation.ts';
 
 const ADDRESSES_MAX = 4; // More would push the top off the screen.
 const HALF_CHARS = 48; // 16 of the fingerprint's 32 bytes.
@@ -18,9 +18,9 @@ function pageLines({ address, port, fingerprint }: AdminPage, addresses: readonl
   ];
 }
 
-function situationLines(situation: Situation | null): string[] {
-  if (!situation) return ['Waiting for the network (DHCP).'];
-  const { addresses, page, firstPassword } = situation;
+function statusLines(status: ConsoleStatus | null): string[] {
+  if (!status) return ['Waiting for the network (DHCP).'];
+  const { addresses, page, firstPassword } = status;
   if (addresses.length === 0) return ['This machine has no network address.'];
   if (!page)
     return [
@@ -38,11 +38,11 @@ function situationLines(situation: Situation | null): string[] {
   ];
 }
 
-export function screenText(situation: Situation | null, hasRootPassword: boolean): string {
+export function screenText(status: ConsoleStatus | null, hasRootPassword: boolean): string {
   const choices = hasRootPassword
     ? ['l  log in (to change the network, then run sealgate-console network)']
     : ['n  change the network', 'p  set a password for root, which locks this menu'];
-  const lines = ['Sealgate email encryption gateway', '', ...situationLines(situation), '', ...choices, ''];
+  const lines = ['Sealgate email encryption gateway', '', ...statusLines(status), '', ...choices, ''];
   // Some of this text comes from gateway processes, which must not be able to send control sequences to root's
   // terminal.
   return lines.map((line) => `${line.replace(/[^ -~]/g, '?')}\n`).join('');

@@ -3,7 +3,7 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 
 /** In memory, and accessible only to root. */
 export const RUN_FOLDER = '/run/sealgate-console';
-export const SITUATION_FILE = `${RUN_FOLDER}/situation.json`;
+export const STATUS_FILE = `${RUN_FOLDER}/situation.json`;
 
 export interface AdminPage {
   readonly address: string;
@@ -12,7 +12,7 @@ export interface AdminPage {
   readonly fingerprint: string | null;
 }
 
-export interface Situation {
+export interface ConsoleStatus {
   /** IPv4 addresses, excluding loopback. */
   readonly addresses: readonly string[];
   /** Null if the admin UI is not responding or not yet ready for the first sign-in. */
@@ -21,5 +21,5 @@ export interface Situation {
 }
 
 /** Returns null while the machine is waiting for DHCP. */
-export const readSituation = (): Situation | null =>
-  JSON.parse(readTextIfExists(SITUATION_FILE) ?? 'null') as Situation | null;
+export const readStatus = (): ConsoleStatus | null =>
+  JSON.parse(readTextIfExists(STATUS_FILE) ?? 'null') as ConsoleStatus | null;

@@ -9,8 +9,8 @@ export interface Terminal extends Dialog {
 }
 
 /** Returns null if cancelled by Ctrl-C, Ctrl-D or `signal`. Releases the terminal for other programs afterwards. */
-export async function atTerminal<T>(
-  talk: (terminal: Terminal) => Promise<T>,
+export async function withTerminal<T>(
+  interact: (terminal: Terminal) => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T | null> {
   let isSecret = false;
@@ -29,7 +29,7 @@ export async function atTerminal<T>(
   });
   // Buffers lines that are pasted before their prompt appears.
   const typed = lines[Symbol.asyncIterator]();
-  const brokenOff = new Error('cancelled');
+  const cancelled = new Error('cancelled');
   let isOpen = true;
   lines.once('close', () => {
     isOpen = false;
@@ -41,7 +41,7 @@ export async function atTerminal<T>(
       lines.prompt();
     }
     const { done, value } = await typed.next();
-    if (done) throw brokenOff;
+    if (done) throw cancelled;
     return value;
   }
   async function askSecret(query: string): Promise<string> {
@@ -53,9 +53,9 @@ export async function atTerminal<T>(
     return secret;
   }
   try {
-    return await talk({ ask, askSecret, say: (line) => console.log(line) });
+    return await interact({ ask, askSecret, say: (line) => console.log(line) });
   } catch (error) {
-    if (error === brokenOff) return null;
+    if (error === cancelled) return null;
     throw error;
   } finally {
     lines.close();

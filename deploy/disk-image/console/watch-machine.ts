@@ -9,25 +9,25 @@ import { connect } from 'node:tls';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { firstPassword } from './first-visit.ts';
 import { gatewayCommand } from './gateway-command.ts';
-import { type AdminPage, SITUATION_FILE, type Situation } from './situation.ts';
+import { type AdminPage, type ConsoleStatus, STATUS_FILE } from './situation.ts';
 
 const SETTINGS_FILE = '/etc/sealgate/sealgate.yaml';
-const SOON_MS = 3000; // While someone is waiting at the screen.
-const LATER_MS = 15_000;
-const ANSWER_MS = 20_000;
-const ASK_AGAIN_MS = 30_000; // A starting gateway needs the CPU.
+const FAST_POLL_MS = 3000; // While someone is waiting at the screen.
+const SLOW_POLL_MS = 15_000;
+const TIMEOUT_MS = 20_000;
+const CONFIG_RETRY_MS = 30_000; // A starting gateway needs the CPU.
 
 type Listener = Pick<AdminPage, 'address' | 'port'>;
 
 /** The image's default. If the admin UI has moved, the gateway reports its address. */
-const FIRST_LISTENER: Listener = { address: '0.0.0.0', port: 8080 };
+const DEFAULT_LISTENER: Listener = { address: '0.0.0.0', port: 8080 };
 
 const ownAddresses = (): string[] =>
   Object.values(networkInterfaces()).flatMap((all = []) =>
     all.filter(({ family, internal }) => family === 'IPv4' && !internal).map(({ address }) => address),
   );
 
-async function listenerOfPage(): Promise<Listener> {
+async function configuredListener(): Promise<Listener> {
   const { entries } = await gatewayCommand<{ entries: { name: string; value: string }[] }>('config');
   const entry = (wanted: string): string =>
     entries
@@ -38,10 +38,10 @@ async function listenerOfPage(): Promise<Listener> {
 }
 
 /** Connects to the admin UI, so that the fingerprint is the one a browser sees. Returns null if it does not respond. */
-function pageAt({ address, port }: Listener): Promise<AdminPage | null> {
+function probeAdminUi({ address, port }: Listener): Promise<AdminPage | null> {
   const host = ['0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address;
   return new Promise((resolve) => {
-    const socket = connect({ host, port, rejectUnauthorized: false, timeout: ANSWER_MS });
+    const socket = connect({ host, port, rejectUnauthorized: false, timeout: TIMEOUT_MS });
     const end = (page: AdminPage | null): void => {
       socket.destroy();
       resolve(page);
@@ -57,34 +57,34 @@ function pageAt({ address, port }: Listener): Promise<AdminPage | null> {
 }
 
 export async function watchMachine(): Promise<never> {
-  let known = { listener: FIRST_LISTENER, changedMs: 0 };
-  let askedMs = performance.now();
+  let known = { listener: DEFAULT_LISTENER, changedMs: 0 };
+  let queriedMs = performance.now();
   let [written, lastError] = ['', ''];
-  function show(found: Omit<Situation, 'addresses'>): boolean {
-    const situation: Situation = { addresses: ownAddresses(), ...found };
-    const text = JSON.stringify(situation);
-    if (text !== written) writeDurable(SITUATION_FILE, text);
+  function show(found: Omit<ConsoleStatus, 'addresses'>): boolean {
+    const status: ConsoleStatus = { addresses: ownAddresses(), ...found };
+    const text = JSON.stringify(status);
+    if (text !== written) writeDurable(STATUS_FILE, text);
     written = text;
-    return situation.page !== null && situation.addresses.length > 0;
+    return status.page !== null && status.addresses.length > 0;
   }
-  const nothing = { page: null, firstPassword: null };
-  async function check(): Promise<Omit<Situation, 'addresses'>> {
+  const notReady = { page: null, firstPassword: null };
+  async function check(): Promise<Omit<ConsoleStatus, 'addresses'>> {
     const changedMs = statSync(SETTINGS_FILE).mtimeMs;
-    const answers = (await pageAt(known.listener)) !== null;
-    if (known.changedMs !== changedMs && (answers || performance.now() - askedMs > ASK_AGAIN_MS)) {
-      askedMs = performance.now();
-      known = { listener: await listenerOfPage(), changedMs };
+    const isResponding = (await probeAdminUi(known.listener)) !== null;
+    if (known.changedMs !== changedMs && (isResponding || performance.now() - queriedMs > CONFIG_RETRY_MS)) {
+      queriedMs = performance.now();
+      known = { listener: await configuredListener(), changedMs };
     }
-    if (!answers) return nothing;
-    return { firstPassword: await firstPassword(), page: await pageAt(known.listener) };
+    if (!isResponding) return notReady;
+    return { firstPassword: await firstPassword(), page: await probeAdminUi(known.listener) };
   }
-  show(nothing);
+  show(notReady);
   for (;;) {
     const found = await check().catch(({ message }: Error) => {
       if (message !== lastError) console.error(message.trim());
       lastError = message;
-      return nothing;
+      return notReady;
     });
-    await wait(show(found) ? LATER_MS : SOON_MS);
+    await wait(show(found) ? SLOW_POLL_MS : FAST_POLL_MS);
   }
 }

@@ -65,12 +65,12 @@ export async function readErasureProof(text: string): Promise<ProvenErasure | { 
     if (line.kind !== 'event') throw new Error('no event');
     const { event } = line;
     const key = Buffer.from(keys[event.node] ?? '', 'base64url');
-    const isWhole = hashOf(encodeCanonical(event)).equals(event.hash);
-    if (!isWhole || !(await verifySignature(event, () => ed25519PublicKey(key))))
+    const isIntact = hashOf(encodeCanonical(event)).equals(event.hash);
+    if (!isIntact || !(await verifySignature(event, () => ed25519PublicKey(key))))
       return { problem: 'its signature is invalid' };
-    const created = proofOf(clusterId, key, event);
-    if (created.text !== text) return { problem: 'its text is not the one that was signed' };
-    return { address: created.address, clusterId, event };
+    const expected = proofOf(clusterId, key, event);
+    if (expected.text !== text) return { problem: 'its text is not the one that was signed' };
+    return { address: expected.address, clusterId, event };
   } catch {
     return { problem: 'it is not the statement of an erasure' };
   }

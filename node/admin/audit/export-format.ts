@@ -110,19 +110,19 @@ export function headLine(kind: 'checkpoint' | 'end', head: SignedHead): string {
 
 /** `line` includes its line feed. Throws an Error that describes the problem. */
 export function parseHeader(line: Buffer): ExportHeader {
-  const header = headerSchema.safeParse(parsed(line));
+  const header = headerSchema.safeParse(parseJson(line));
   if (!header.success) throw new Error('is not the header of an exported log');
-  const again = headerLine(header.data.clusterId, header.data.keys);
-  if (!Buffer.from(again).equals(line)) throw new Error('is not in the canonical export format');
+  const canonical = headerLine(header.data.clusterId, header.data.keys);
+  if (!Buffer.from(canonical).equals(line)) throw new Error('is not in the canonical export format');
   return header.data;
 }
 
 export function parseLine(line: Buffer): ExportLine {
-  const read = lineSchema.safeParse(parsed(line));
+  const read = lineSchema.safeParse(parseJson(line));
   if (!read.success) throw new Error('is not a line of an exported log');
   const result = lineOf(read.data);
-  const again = result.kind === 'event' ? eventLine(result.event) : headLine(result.kind, result.head);
-  if (!Buffer.from(again).equals(line)) throw new Error('is not in the canonical export format');
+  const canonical = result.kind === 'event' ? eventLine(result.event) : headLine(result.kind, result.head);
+  if (!Buffer.from(canonical).equals(line)) throw new Error('is not in the canonical export format');
   return result;
 }
 
@@ -152,7 +152,7 @@ function headOf(purpose: HeadPurpose, read: z.infer<typeof headSchema>): SignedH
   };
 }
 
-function parsed(line: Buffer): unknown {
+function parseJson(line: Buffer): unknown {
   try {
     return JSON.parse(line.toString('utf8'));
   } catch {

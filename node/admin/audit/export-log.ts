@@ -10,14 +10,14 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { eventLine, headerLine, headLine } from './export-format.ts';
 import { readUntil } from './read-until.ts';
 
-const CHECKPOINTS_A_TIME = 100;
+const CHECKPOINT_BATCH = 100;
 const WRITE_CHARS = 1024 * 1024;
 
 /** The ledger operations that an export needs. */
 export type ExportSource = Pick<LedgerPort, 'identity' | 'signers' | 'read' | 'checkpoints' | 'signExport'>;
 
 /** The JSON-serialisable result of an export. */
-export interface Exported {
+export interface ExportSummary {
   /** The position of the last event, which equals the number of events. */
   readonly events: string;
   /** Hash of the last event, hex. */
@@ -25,27 +25,27 @@ export interface Exported {
   readonly exportedAtMs: number;
 }
 
-export async function exportLog(ledger: ExportSource, path: string): Promise<Exported> {
-  const created = `${path}.part`;
-  const file = await open(created, 'w', 0o600);
+export async function exportLog(ledger: ExportSource, path: string): Promise<ExportSummary> {
+  const partialFile = `${path}.part`;
+  const file = await open(partialFile, 'w', 0o600);
   try {
-    const chunks = exportPieces(ledger);
+    const chunks = exportChunks(ledger);
     let chunk = await chunks.next();
     for (; !chunk.done; chunk = await chunks.next()) await file.writeFile(chunk.value);
     const { position, hash, atMs } = chunk.value;
     await file.sync();
     await file.close();
-    await rename(created, path);
+    await rename(partialFile, path);
     return { events: String(position), head: Buffer.from(hash).toString('hex'), exportedAtMs: atMs };
   } catch (error) {
     await file.close();
-    await rm(created, { force: true });
+    await rm(partialFile, { force: true });
     throw error;
   }
 }
 
 /** Yields the export in chunks, and returns the signed head that ends it. */
-export async function* exportPieces(ledger: ExportSource): AsyncGenerator<string, SignedHead> {
+export async function* exportChunks(ledger: ExportSource): AsyncGenerator<string, SignedHead> {
   const { clusterId } = await ledger.identity();
   const head = await ledger.signExport();
   const checkpoints = checkpointsUntil(ledger, head.position);
@@ -70,7 +70,7 @@ export async function* exportPieces(ledger: ExportSource): AsyncGenerator<string
 
 async function* checkpointsUntil(ledger: ExportSource, last: Position): AsyncGenerator<SignedHead> {
   for (let from = 1n; ; ) {
-    const chunk = await ledger.checkpoints(from, CHECKPOINTS_A_TIME);
+    const chunk = await ledger.checkpoints(from, CHECKPOINT_BATCH);
     for (const checkpoint of chunk) {
       if (checkpoint.position > last) return;
       yield checkpoint;

@@ -16,7 +16,7 @@ import { readUntil } from './read-until.ts';
 type ReadableLog = Pick<LedgerPort, 'read' | 'head'>;
 
 /** Called after each event with the number folded and an upper bound on the total. Throwing aborts the fold. */
-type Tell = (progress: { readonly done: number; readonly total: number }) => void;
+type ProgressListener = (progress: { readonly done: number; readonly total: number }) => void;
 
 export class LogFold {
   readonly models: ReadModels;
@@ -24,16 +24,16 @@ export class LogFold {
   /** The time of the last event folded, or null before the first. */
   atMs: number | null = null;
   readonly #ledger: ReadableLog;
-  readonly #tell: Tell;
+  readonly #onProgress: ProgressListener;
 
-  constructor(ledger: ReadableLog, texts?: TextStore, notify: Tell = () => {}) {
-    this.#tell = notify;
+  constructor(ledger: ReadableLog, texts?: TextStore, onProgress: ProgressListener = () => {}) {
+    this.#onProgress = onProgress;
     this.#ledger = ledger;
     this.models = new ReadModels(texts);
   }
 
   /** `onEvent` is called for each event after it has been applied to the models. */
-  async goOn(moment: Moment, on?: (event: StoredEvent) => void): Promise<void> {
+  async advanceTo(moment: Moment, onEvent?: (event: StoredEvent) => void): Promise<void> {
     const head = (await this.#ledger.head()).position;
     const limit = moment ?? { position: head };
     const end = 'position' in limit ? limit.position : head;
@@ -44,8 +44,8 @@ export class LogFold {
       this.models.apply(event);
       this.atMs = event.atMs;
       this.settings.apply(event);
-      on?.(event);
-      this.#tell({ done: Number(event.position), total: Number(end) });
+      onEvent?.(event);
+      this.#onProgress({ done: Number(event.position), total: Number(end) });
     }
   }
 }

@@ -36,7 +36,7 @@ const stateOf = (fold: LogFold): PastState => ({
 
 /** `fold` must not be past `moment`. */
 export async function stateAt(fold: LogFold, moment: Moment): Promise<PastState> {
-  await fold.goOn(moment);
+  await fold.advanceTo(moment);
   return stateOf(fold);
 }
 
@@ -46,15 +46,15 @@ export async function changesBetween(fold: LogFold, from: Moment, to: Moment): P
   if (to && !('position' in to) && to.atMs < (before.atMs ?? 0))
     throw new MomentError('the second moment is before the first');
   const causes = new RowCauses(fold);
-  await fold.goOn(to, ({ stream, position, atMs, kind, actor, reason }) =>
+  await fold.advanceTo(to, ({ stream, position, atMs, kind, actor, reason }) =>
     causes.note(stream, { position: String(position), atMs, kind, actor, reason }),
   );
   const after = stateOf(fold);
   const differences: Changes['differences'][number][] = [];
   for (const section of STATE_SECTIONS) {
     await othersFirst();
-    for (const one of sectionDifference(section, before[section], after[section]))
-      differences.push({ ...one, events: causes.of(one) });
+    for (const difference of sectionDifference(section, before[section], after[section]))
+      differences.push({ ...difference, events: causes.of(difference) });
   }
   const streams = [...causes.streams].map(([stream, events]) => ({ stream, events }));
   return { from: before, to: after, differences, streams };

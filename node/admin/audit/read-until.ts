@@ -7,7 +7,7 @@
 import type { Position, StoredEvent } from '#consensus/event-log.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-const PIECE_EVENTS = 1000;
+const BATCH_SIZE = 1000;
 
 export type AuditLimit =
   | { readonly from?: Position; readonly position: Position }
@@ -19,7 +19,7 @@ export async function* readUntil(
 ): AsyncGenerator<StoredEvent> {
   let next = limit.from ?? 1n;
   for (;;) {
-    const events = await ledger.read(next, PIECE_EVENTS);
+    const events = await ledger.read(next, BATCH_SIZE);
     if (events.length === 0) return;
     for (const event of events) {
       const beyond = 'position' in limit ? event.position > limit.position : event.atMs > limit.atMs;

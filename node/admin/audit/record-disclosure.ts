@@ -24,7 +24,7 @@ import {
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const TIMEOUT_MS = 3000; // A user is waiting, and a leader election takes longer.
-const WAITING = /^unrecorded-[0-9a-f-]+\.json$/;
+const PENDING_FILE = /^unrecorded-[0-9a-f-]+\.json$/;
 
 export interface DisclosurePorts {
   readonly ledger: Pick<LedgerPort, 'append' | 'status' | 'readStream'>;
@@ -46,8 +46,8 @@ function append({ ledger }: DisclosurePorts, { disclosure, meta }: PendingDisclo
 async function tryAppend(ports: DisclosurePorts, pending: PendingDisclosure): Promise<boolean> {
   try {
     if (!(await ports.ledger.status()).writable) return false;
-    const reached = foldStream(logFormatDecider, await ports.ledger.readStream(LOG_FORMAT_STREAM));
-    if (reached < (formatOf({ kind: pending.disclosure.type, schema: 1 }) ?? 1)) return false;
+    const logFormat = foldStream(logFormatDecider, await ports.ledger.readStream(LOG_FORMAT_STREAM));
+    if (logFormat < (formatOf({ kind: pending.disclosure.type, schema: 1 }) ?? 1)) return false;
     await append(ports, pending);
     return true;
   } catch (error) {
@@ -62,10 +62,10 @@ async function tryAppend(ports: DisclosurePorts, pending: PendingDisclosure): Pr
  */
 export async function recordDisclosure(
   ports: DisclosurePorts,
-  output: Omit<Disclosure, 'at'>,
+  details: Omit<Disclosure, 'at'>,
   meta: CommandMeta,
 ): Promise<void> {
-  const pending = { disclosure: { ...output, at: meta.atMs }, meta };
+  const pending = { disclosure: { ...details, at: meta.atMs }, meta };
   if (await Promise.race([tryAppend(ports, pending), wait(TIMEOUT_MS, false, { ref: false })])) return;
   // `web` must be able to read the file even if root ran the command. The folder's permissions keep others out.
   writeDurable(join(ports.layout.web, `unrecorded-${meta.requestId}.json`), JSON.stringify(pending), 0o644);
@@ -74,7 +74,7 @@ export async function recordDisclosure(
 /** Appends the pending records if the log is writable. */
 export async function recordWaitingDisclosures(ports: DisclosurePorts): Promise<void> {
   const { web } = ports.layout;
-  const names = existsSync(web) ? readdirSync(web).filter((name) => WAITING.test(name)) : [];
+  const names = existsSync(web) ? readdirSync(web).filter((name) => PENDING_FILE.test(name)) : [];
   for (const name of names) {
     if (!(await tryAppend(ports, JSON.parse(readFileSync(join(web, name), 'utf8')) as PendingDisclosure)))
       return;

@@ -51,7 +51,7 @@ const LARGE: Partial<Record<StateSection, readonly [kind: string, nameOf?: (id: 
   webmailAccounts: ['webmail-account'],
 };
 /** High-volume streams that affect no section. Recomputing after their events would only waste time. */
-const BUSY_KINDS = [
+const HIGH_VOLUME_KINDS = [
   'mail',
   'operator-session',
   'api-request',
@@ -63,7 +63,7 @@ const BUSY_KINDS = [
   'pdf-session',
   'key-export',
 ];
-const LARGE_KINDS = new Set([...Object.values(LARGE).map(([kind]) => kind), ...BUSY_KINDS]);
+const LARGE_KINDS = new Set([...Object.values(LARGE).map(([kind]) => kind), ...HIGH_VOLUME_KINDS]);
 const SMALL = STATE_SECTIONS.filter((section) => !LARGE[section]);
 
 /** Create it at the earlier moment, then pass each later event to `note`. */

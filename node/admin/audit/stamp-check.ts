@@ -53,7 +53,7 @@ export class StampCheck {
 
   /** Call for every event in order, once its hash is verified. Returns the problem, or null if there is none. */
   take(event: StoredEvent, clusterId: string): string | null {
-    this.#placeOf(Number(event.position)).set(event.hash);
+    this.#hashSlot(Number(event.position)).set(event.hash);
     return event.stream === STAMPS_STREAM && event.kind === 'CheckpointStamped'
       ? this.#check(event, clusterId)
       : null;
@@ -70,14 +70,14 @@ export class StampCheck {
   }
 
   #check(event: StoredEvent, clusterId: string): string | null {
-    const output = payloadSchema.safeParse(jsonOf(event.payload)).data;
-    if (!output) return 'is not a time stamp';
-    const position = Number(output.position);
+    const payload = payloadSchema.safeParse(jsonOf(event.payload)).data;
+    if (!payload) return 'is not a time stamp';
+    const position = Number(payload.position);
     const isBetween = position > Number(this.#last?.position ?? 0) && position < event.position;
-    if (!isBetween || this.#placeOf(position).toString('hex') !== output.hash)
+    if (!isBetween || this.#hashSlot(position).toString('hex') !== payload.hash)
       return 'stamps a head that this log never had';
-    const text = stampedText(clusterId, output);
-    const token = Buffer.from(output.token, 'base64url');
+    const text = stampedText(clusterId, payload);
+    const token = Buffer.from(payload.token, 'base64url');
     const stamp = readTimeStamp(token, Buffer.from(text));
     if (!stamp) return 'has a time stamp that does not cover this log';
     const { certificate, certificates, atMs } = stamp;
@@ -86,7 +86,7 @@ export class StampCheck {
     if (roots) {
       const pools = {
         anchors: new CertificatePool(roots),
-        intermediates: new CertificatePool(readable(certificates)),
+        intermediates: new CertificatePool(parseCertificates(certificates)),
       };
       const path = findPath(certificate, { ...pools, usage: 'time-stamp', atMs });
       if (!path.ok)
@@ -94,14 +94,14 @@ export class StampCheck {
     }
     this.#authorities.set(certificate.sha256, name);
     this.#count += 1;
-    this.#last = { position: output.position, atMs };
+    this.#last = { position: payload.position, atMs };
     for (const block of this.#blocks.keys())
       if ((block + 1) * BLOCK_HASHES <= position) this.#blocks.delete(block);
-    this.#options.onStamp?.(output.position, text, token);
+    this.#options.onStamp?.(payload.position, text, token);
     return null;
   }
 
-  #placeOf(position: number): Buffer {
+  #hashSlot(position: number): Buffer {
     const number = Math.floor(position / BLOCK_HASHES);
     const block = this.#blocks.get(number) ?? Buffer.alloc(BLOCK_HASHES * HASH_BYTES);
     this.#blocks.set(number, block);
@@ -110,7 +110,7 @@ export class StampCheck {
   }
 }
 
-function readable(certificates: readonly Uint8Array[]): X509Certificate[] {
+function parseCertificates(certificates: readonly Uint8Array[]): X509Certificate[] {
   return certificates.flatMap((der) => {
     try {
       return [readCertificate(der)];

@@ -55,7 +55,7 @@ export async function verifyExport(path: string, options: VerifyOptions = {}): P
 }
 
 /** A problem with an event or head. Without a position, it refers to the next expected event. */
-class Wrong extends Error {
+class VerificationError extends Error {
   readonly position: Position | undefined;
   constructor(problem: string, position?: Position) {
     super(problem);
@@ -87,7 +87,7 @@ class ExportCheck {
       if (this.#line === 1) this.#takeHeader(parseHeader(line));
       else await this.#take(line);
     } catch (error) {
-      if (error instanceof Wrong) this.#fail(error.message, error.position);
+      if (error instanceof VerificationError) this.#fail(error.message, error.position);
       else this.#fail(`the line ${(error as Error).message}`);
     }
   }
@@ -131,7 +131,7 @@ class ExportCheck {
   }
 
   async #take(bytes: Buffer): Promise<void> {
-    if (this.#end) throw new Wrong('there is data after the signed end', this.#position);
+    if (this.#end) throw new VerificationError('there is data after the signed end', this.#position);
     const line = parseLine(bytes);
     if (line.kind === 'event') await this.#takeEvent(line.event);
     else this.#takeHead(line.kind, line.head);
@@ -140,16 +140,18 @@ class ExportCheck {
   async #takeEvent(event: StoredEvent): Promise<void> {
     const expected = this.#position + 1n;
     if (event.position !== expected) {
-      throw new Wrong(`event ${expected} is missing; found event ${event.position} instead`);
+      throw new VerificationError(`event ${expected} is missing; found event ${event.position} instead`);
     }
-    if (Buffer.compare(event.prev, this.#hash) !== 0) throw new Wrong('does not follow the event before it');
+    if (Buffer.compare(event.prev, this.#hash) !== 0)
+      throw new VerificationError('does not follow the event before it');
     if (Buffer.compare(hashOf(encodeCanonical(event)), event.hash) !== 0) {
-      throw new Wrong('does not match its hash');
+      throw new VerificationError('does not match its hash');
     }
-    if (event.generation < this.#generation) throw new Wrong('is from an older generation');
-    if (!(await verifySignature(event, this.#keys))) throw new Wrong(`is not signed by ${event.node}`);
+    if (event.generation < this.#generation) throw new VerificationError('is from an older generation');
+    if (!(await verifySignature(event, this.#keys)))
+      throw new VerificationError(`is not signed by ${event.node}`);
     const problem = this.#stamps.take(event, this.#header?.clusterId ?? '');
-    if (problem !== null) throw new Wrong(problem);
+    if (problem !== null) throw new VerificationError(problem);
     this.#options.onEvent?.(event);
     this.#position = expected;
     this.#generation = event.generation;
@@ -161,14 +163,15 @@ class ExportCheck {
     const at = this.#position;
     // A head beyond the current position refers to events that are not in the file.
     if (head.position > at)
-      throw new Wrong(`events ${at + 1n} to ${head.position} are missing before ${what}`);
-    const fits =
+      throw new VerificationError(`events ${at + 1n} to ${head.position} are missing before ${what}`);
+    const matches =
       head.position === at &&
       head.generation === this.#generation &&
       head.clusterId === this.#header?.clusterId &&
       Buffer.compare(head.hash, this.#hash) === 0;
-    if (!fits) throw new Wrong(`${what} does not belong to this log`, at);
-    if (!verifySignedHead(head, this.#keys)) throw new Wrong(`${what} is not signed by ${head.node}`, at);
+    if (!matches) throw new VerificationError(`${what} does not belong to this log`, at);
+    if (!verifySignedHead(head, this.#keys))
+      throw new VerificationError(`${what} is not signed by ${head.node}`, at);
     if (kind === 'end') this.#end = head;
     else this.#checkpoints += 1;
   }

@@ -26,7 +26,7 @@ export const mailFolders = (layout: Layout): string[] => [
   layout.queueReady,
 ];
 
-function leftOut(layout: Layout): ReadonlySet<string> {
+function excludedPaths(layout: Layout): ReadonlySet<string> {
   const { root, ledger, web } = layout;
   return new Set([
     // Specific to the running processes or to this machine.
@@ -49,35 +49,35 @@ function leftOut(layout: Layout): ReadonlySet<string> {
 }
 
 /** Temporary files, and whole data folders that were set aside. */
-const PASSING = /\.(tmp|new)$|^before-join-/;
+const TRANSIENT = /\.(tmp|new)$|^before-join-/;
 
 /**
  * Yields paths, listing each folder only when it is reached. Message files can be yielded repeatedly; the caller copies
  * each once.
  */
 export function* dataFiles(layout: Layout): Generator<string> {
-  const never = leftOut(layout);
+  const excluded = excludedPaths(layout);
   const messages = mailFolders(layout);
-  const marks = [layout.spoolDone, layout.queueCommands, layout.queueState];
-  for (const folder of [...messages, ...marks, ...messages]) yield* filesBelow(folder, never);
-  yield* filesBelow(layout.root, new Set([...never, ...messages, ...marks]));
+  const markers = [layout.spoolDone, layout.queueCommands, layout.queueState];
+  for (const folder of [...messages, ...markers, ...messages]) yield* filesBelow(folder, excluded);
+  yield* filesBelow(layout.root, new Set([...excluded, ...messages, ...markers]));
 }
 
-export function* filesBelow(folder: string, never: ReadonlySet<string> = new Set()): Generator<string> {
+export function* filesBelow(folder: string, excluded: ReadonlySet<string> = new Set()): Generator<string> {
   for (const entry of entriesOf(folder)) {
     const path = join(folder, entry.name);
-    if (never.has(path) || PASSING.test(entry.name)) continue;
+    if (excluded.has(path) || TRANSIENT.test(entry.name)) continue;
     if (entry.isFile()) yield path;
-    else if (entry.isDirectory()) yield* filesBelow(path, never);
-    else if (entry.isSymbolicLink()) yield* linked(path, never);
+    else if (entry.isDirectory()) yield* filesBelow(path, excluded);
+    else if (entry.isSymbolicLink()) yield* followLink(path, excluded);
   }
 }
 
 /** Follows a symbolic link, since an operator may have moved part of the data to another disk. A cycle fails with ELOOP. */
-function* linked(path: string, never: ReadonlySet<string>): Generator<string> {
+function* followLink(path: string, excluded: ReadonlySet<string>): Generator<string> {
   const target = statSync(path, { throwIfNoEntry: false });
   if (target?.isFile()) yield path;
-  else if (target?.isDirectory()) yield* filesBelow(path, never);
+  else if (target?.isDirectory()) yield* filesBelow(path, excluded);
 }
 
 function entriesOf(folder: string): Dirent[] {

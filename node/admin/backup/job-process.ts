@@ -19,11 +19,11 @@ import type { JobMessage, JobRequest } from './job-messages.ts';
 
 const PROGRAM = fileURLToPath(new URL('./job.ts', import.meta.url));
 /** A connection made while the previous backup's service is still exiting is closed without a response. */
-const TRIES = 20;
-const AGAIN_MS = 250;
+const ATTEMPTS_MAX = 20;
+const RETRY_MS = 250;
 
 export interface JobProcess {
-  readonly news: AsyncIterator<[JobMessage]>;
+  readonly notifications: AsyncIterator<[JobMessage]>;
   readonly output: Readable;
   readonly input: Writable;
   /** Stops the process and removes the files of its restore test. */
@@ -35,42 +35,42 @@ export function clearJobFolder(data: string): void {
   if (!isPackaged()) rmSync(layoutOf(data).unpacked, { recursive: true, force: true });
 }
 
-export const jobProcess = (order: JobRequest, signal: AbortSignal): Promise<JobProcess> =>
-  (isPackaged() ? jobUnit : jobChild)(order, signal);
+export const jobProcess = (request: JobRequest, signal: AbortSignal): Promise<JobProcess> =>
+  (isPackaged() ? startUnit : spawnChild)(request, signal);
 
-async function jobChild(order: JobRequest, signal: AbortSignal): Promise<JobProcess> {
-  const clear = () => rm(layoutOf(order.data).unpacked, { recursive: true, force: true });
+async function spawnChild(request: JobRequest, signal: AbortSignal): Promise<JobProcess> {
+  const clear = () => rm(layoutOf(request.data).unpacked, { recursive: true, force: true });
   await clear();
   const child = spawn(process.execPath, ['--max-semi-space-size=4', PROGRAM], {
     stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
     killSignal: 'SIGKILL',
     signal,
   });
-  const gone = new Promise((resolve) =>
+  const exited = new Promise((resolve) =>
     child.once('exit', resolve).on('error', () => child.pid ?? resolve(null)),
   );
-  const notification = on(child, 'message', { close: ['disconnect'] }) as AsyncIterator<[JobMessage]>;
+  const notifications = on(child, 'message', { close: ['disconnect'] }) as AsyncIterator<[JobMessage]>;
   // Attach a listener immediately: Node discards the unread output of a child that has exited.
   const output = child.stdout!.on('readable', () => {});
-  child.send(order, () => {}); // If the child has died, the missing response reveals it.
+  child.send(request, () => {}); // If the child has died, the missing response reveals it.
   return {
-    news: notification,
+    notifications,
     output,
     input: child.stdin!,
     async end() {
       child.kill('SIGKILL');
-      await gone;
+      await exited;
       await clear();
     },
   };
 }
 
-async function jobUnit(order: JobRequest, signal: AbortSignal): Promise<JobProcess> {
-  for (let tries = 0; tries < TRIES; tries += 1) {
+async function startUnit(request: JobRequest, signal: AbortSignal): Promise<JobProcess> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
     const emitter = new EventEmitter();
-    const notification = on(emitter, 'message', { close: ['close'] }) as AsyncIterator<[JobMessage]>;
-    const messages = await called();
-    const bytes = await called();
+    const notifications = on(emitter, 'message', { close: ['close'] }) as AsyncIterator<[JobMessage]>;
+    const messages = await connectToService();
+    const bytes = await connectToService();
     const end = async (): Promise<void> => {
       signal.removeEventListener('abort', end);
       messages.destroy();
@@ -85,16 +85,16 @@ async function jobUnit(order: JobRequest, signal: AbortSignal): Promise<JobProce
       frameReader((message) => emitter.emit('message', message)),
     );
     messages.on('end', () => messages.destroy()).on('close', () => emitter.emit('close'));
-    messages.write(encodeFrame(order));
-    if (!signal.aborted && !(await notification.next()).done)
-      return { news: notification, output, input: bytes, end };
+    messages.write(encodeFrame(request));
+    if (!signal.aborted && !(await notifications.next()).done)
+      return { notifications, output, input: bytes, end };
     await end();
-    await wait(AGAIN_MS, null, { signal });
+    await wait(RETRY_MS, null, { signal });
   }
   throw new BackupError('The backup service does not start. See journalctl -u sealgate-backup.');
 }
 
-async function called(): Promise<Socket> {
+async function connectToService(): Promise<Socket> {
   const socket = connectToUnit('backup');
   await once(socket, 'connect').catch((error: Error) => {
     throw new BackupError(`The backup service cannot be started: ${error.message}`);

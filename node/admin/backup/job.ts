@@ -12,7 +12,7 @@ import { rmSync, statfsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { newAgeKey, sealed } from '#node/admin/backup/format/age-file.ts';
+import { encryptBackup, newAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
@@ -26,34 +26,38 @@ import { writeBackup } from './write-backup.ts';
 
 const MEGABYTE = 1024 * 1024;
 
-interface Ends {
-  readonly order: JobRequest;
+interface JobChannel {
+  readonly request: JobRequest;
   readonly input: Readable;
   readonly output: Writable;
-  tell(notification: JobMessage): Promise<unknown>;
+  notify(notification: JobMessage): Promise<unknown>;
 }
 
-async function run({ order, input, output, tell: notify }: Ends): Promise<void> {
-  const { data, settingsFile, name, madeAtMs, publicKeys } = order;
+async function run({ request, input, output, notify }: JobChannel): Promise<void> {
+  const { data, settingsFile, name, madeAtMs, publicKeys } = request;
   // Read the settings afresh, since they may have changed after the gateway started.
   const settings =
     settingsFile === null ? { ...settingsSchema.parse({}), data } : loadSettings(settingsFile, data);
-  const own = await newAgeKey();
+  const ephemeralKey = await newAgeKey();
   let plainBytes = 0;
-  const backup = sealed([...publicKeys, own.publicKey], async (write) => {
+  const backup = encryptBackup([...publicKeys, ephemeralKey.publicKey], async (write) => {
     plainBytes = await writeBackup({ settings, name, madeAtMs }, write);
   });
   await pipeline(backup, output);
   await notify({ kind: 'written' });
   await once(input, 'readable');
-  refuseFullDisk(settings, plainBytes);
+  requireFreeSpace(settings, plainBytes);
   const { unpacked } = layoutOf(data);
-  const manifest = await unpackBackup({ source: input, privateKeys: [own.privateKey] }, unpacked, false);
+  const manifest = await unpackBackup(
+    { source: input, privateKeys: [ephemeralKey.privateKey] },
+    unpacked,
+    false,
+  );
   await notify({ kind: 'proved', proof: await verifyBackup(unpackedLayout(unpacked), manifest) });
 }
 
 /** The restore test must not use up disk space that mail needs. */
-function refuseFullDisk({ data, receive }: Settings, plainBytes: number): void {
+function requireFreeSpace({ data, receive }: Settings, plainBytes: number): void {
   const { bavail, bsize } = statfsSync(data);
   const neededBytes = plainBytes + 2 * receive.freeBytesMin;
   if (bavail * bsize >= neededBytes) return;
@@ -62,28 +66,28 @@ function refuseFullDisk({ data, receive }: Settings, plainBytes: number): void {
 }
 
 /** The unpacked files contain keys that may be erased later, so they are removed even if `web` dies. */
-async function asChild(): Promise<Ends> {
-  const [order] = (await once(process, 'message')) as [JobRequest];
+async function asChild(): Promise<JobChannel> {
+  const [request] = (await once(process, 'message')) as [JobRequest];
   process.once('disconnect', () => {
-    rmSync(layoutOf(order.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
+    rmSync(layoutOf(request.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
     process.exit(1);
   });
-  const notify: Ends['tell'] = (notification) =>
+  const notify: JobChannel['notify'] = (notification) =>
     new Promise((resolve) => process.send?.(notification, resolve));
-  return { order, input: process.stdin, output: process.stdout, tell: notify };
+  return { request, input: process.stdin, output: process.stdout, notify };
 }
 
 /** systemd removes the unpacked files. */
-async function asUnit(): Promise<Ends> {
+async function asUnit(): Promise<JobChannel> {
   const [messages, bytes] = (await unitCallers(2)) as [Socket, Socket];
   messages.once('end', () => process.exit(0)).once('close', () => process.exit(0));
-  const order = await new Promise<unknown>((resolve) => messages.on('data', frameReader(resolve)));
-  const notify: Ends['tell'] = (notification) =>
+  const request = await new Promise<unknown>((resolve) => messages.on('data', frameReader(resolve)));
+  const notify: JobChannel['notify'] = (notification) =>
     new Promise((resolve) => messages.write(encodeFrame(notification), resolve));
   await notify({ kind: 'begun' });
-  return { order: order as JobRequest, input: bytes, output: bytes, tell: notify };
+  return { request: request as JobRequest, input: bytes, output: bytes, notify };
 }
 
-const ends = await (isStartedBySocket() ? asUnit() : asChild());
-await run(ends).catch((error: Error) => ends.tell({ kind: 'problem', problem: error.message }));
+const channel = await (isStartedBySocket() ? asUnit() : asChild());
+await run(channel).catch((error: Error) => channel.notify({ kind: 'problem', problem: error.message }));
 process.exit(0);

@@ -18,10 +18,10 @@ import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { mailFolders } from './data-files.ts';
 import { type RestoredSettings, restoreSettings } from './restore-settings.ts';
-import { type SealedBackup, unpackBackup, unpackedLayout } from './unpack-backup.ts';
+import { type EncryptedBackup, unpackBackup, unpackedLayout } from './unpack-backup.ts';
 import { verifyBackup } from './verify-backup.ts';
 
-export interface RestoreRequest extends SealedBackup {
+export interface RestoreRequest extends EncryptedBackup {
   /** The fingerprint of the required signer. If null, any signer is accepted and the caller displays it. */
   readonly signer: string | null;
 }
@@ -42,15 +42,15 @@ export interface RestoreNote {
 
 /** Unpacks the backup into `folder` and verifies it. The caller removes the folder. */
 export async function verifiedBackup(
-  order: RestoreRequest,
+  request: RestoreRequest,
   folder: string,
   durable: boolean,
 ): Promise<VerifiedBackup> {
-  const manifest = await unpackBackup(order, folder, durable);
+  const manifest = await unpackBackup(request, folder, durable);
   const signer = signerFingerprint(Buffer.from(manifest.publicKey, 'base64url'));
-  if (order.signer !== null && order.signer !== signer) {
+  if (request.signer !== null && request.signer !== signer) {
     throw new BackupError(
-      `This backup is signed by ${signer}, not by ${order.signer}. It belongs to another gateway, or someone else created it.`,
+      `This backup is signed by ${signer}, not by ${request.signer}. It belongs to another gateway, or someone else created it.`,
     );
   }
   const layout = unpackedLayout(folder);
@@ -59,32 +59,32 @@ export async function verifiedBackup(
 }
 
 export async function restoreBackup(
-  order: RestoreRequest,
+  request: RestoreRequest,
   { layout, settingsFile, withMail }: { layout: Layout; settingsFile: string; withMail: boolean },
 ): Promise<VerifiedBackup & { readonly settings: RestoredSettings | null }> {
   const { root, unpacked } = layout;
-  takeEmptyFolder(layout);
+  lockEmptyFolder(layout);
   rmSync(unpacked, { recursive: true, force: true });
   try {
-    const proved = await verifiedBackup(order, unpacked, true);
+    const verified = await verifiedBackup(request, unpacked, true);
     const staged = unpackedLayout(unpacked);
     if (!withMail) dropMail(staged);
-    if (proved.isMember) await markRestored(staged);
-    const note: RestoreNote = { name: proved.manifest.name, atMs: Date.now(), withMail };
+    if (verified.isMember) await markRestored(staged);
+    const note: RestoreNote = { name: verified.manifest.name, atMs: Date.now(), withMail };
     writeDurable(staged.restored, JSON.stringify(note));
     for (const entry of readdirSync(staged.root, { recursive: true, withFileTypes: true }))
       if (entry.isDirectory()) syncFolder(join(entry.parentPath, entry.name));
-    const settings = restoreSettings(unpacked, proved.manifest, { settingsFile, data: root });
+    const settings = restoreSettings(unpacked, verified.manifest, { settingsFile, data: root });
     for (const name of readdirSync(staged.root)) renameSync(join(staged.root, name), join(root, name));
     syncFolder(root);
-    return { ...proved, settings };
+    return { ...verified, settings };
   } finally {
     rmSync(unpacked, { recursive: true, force: true });
   }
 }
 
 /** Takes the lock of `sealgate start` and holds it until this process exits. */
-function takeEmptyFolder({ root, owners, unpacked }: Layout): void {
+function lockEmptyFolder({ root, owners, unpacked }: Layout): void {
   const inUse = new BackupError(
     `Sealgate is running on the data folder ${root}. Stop it, or specify an empty folder with --data.`,
   );

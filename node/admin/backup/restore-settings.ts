@@ -42,19 +42,19 @@ export function restoreSettings(
   };
   if (resolve(folder, String(document.get('data') ?? 'data')) !== data) change(['data'], data);
   let filesFolder: string | null = null;
-  for (const [at, { entry, path, inData }] of named.entries()) {
-    const now = resolve(folder, String(document.getIn(entry)));
+  for (const [index, { entry, path, inData }] of named.entries()) {
+    const currentPath = resolve(folder, String(document.getIn(entry)));
     // An uploaded or ACME certificate is restored with the data folder, and is renewed only there.
     if (inData !== undefined && existsSync(join(unpacked, ENTRY.data, inData))) {
-      if (now !== join(data, inData)) change(entry, join(data, inData));
+      if (currentPath !== join(data, inData)) change(entry, join(data, inData));
       continue;
     }
-    const bytes = readFileSync(join(unpacked, ENTRY.named + at));
-    if (holds(now, bytes)) continue;
+    const bytes = readFileSync(join(unpacked, ENTRY.named + index));
+    if (hasContent(currentPath, bytes)) continue;
     filesFolder ??= mkdtempSync(join(folder, 'restored-files-'));
-    const place = join(filesFolder, `${at + 1}-${basename(path)}`);
-    writeDurable(place, bytes);
-    change(entry, relative(folder, place));
+    const target = join(filesFolder, `${index + 1}-${basename(path)}`);
+    writeDurable(target, bytes);
+    change(entry, relative(folder, target));
   }
   const before = existsSync(settingsFile) ? `${settingsFile}.before-restore-${Date.now()}` : null;
   if (before) writeDurable(before, readFileSync(settingsFile));
@@ -62,7 +62,7 @@ export function restoreSettings(
   return { file: settingsFile, before, changed };
 }
 
-function holds(path: string, bytes: Buffer): boolean {
+function hasContent(path: string, bytes: Buffer): boolean {
   try {
     return readFileSync(path).equals(bytes);
   } catch {

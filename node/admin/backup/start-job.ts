@@ -14,10 +14,10 @@ export interface BackupJob {
   end(): Promise<void>;
 }
 
-export async function startJob(order: JobRequest, signal: AbortSignal): Promise<BackupJob> {
-  const { news: messages, output, input, end } = await jobProcess(order, signal);
+export async function startJob(request: JobRequest, signal: AbortSignal): Promise<BackupJob> {
+  const { notifications: messages, output, input, end } = await jobProcess(request, signal);
 
-  async function notification(): Promise<JobMessage> {
+  async function nextMessage(): Promise<JobMessage> {
     const [message] = ((await messages.next()).value ?? []) as [JobMessage?];
     if (!message) throw new BackupError('The backup process exited early. See the log of the web process.');
     if (message.kind === 'problem') throw new BackupError(message.problem);
@@ -27,7 +27,7 @@ export async function startJob(order: JobRequest, signal: AbortSignal): Promise<
   return {
     async *written() {
       yield* output;
-      await notification();
+      await nextMessage();
     },
     async test(stored) {
       let storeError: unknown = null;
@@ -42,7 +42,7 @@ export async function startJob(order: JobRequest, signal: AbortSignal): Promise<
       // The pipe breaks if the process finds a fault, which it then reports in a message.
       await pipeline(watched(), input).catch(() => {});
       if (storeError) throw storeError;
-      const message = await notification();
+      const message = await nextMessage();
       if (message.kind !== 'proved')
         throw new Error(`unexpected message from the backup process: ${message.kind}`);
       return message.proof;

@@ -10,30 +10,30 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { LogError } from '#consensus/event-log.ts';
 import { type LogFromCopy, logFromCopy } from '#consensus/log-copy.ts';
-import { opened } from '#node/admin/backup/format/age-file.ts';
+import { decryptBackup } from '#node/admin/backup/format/age-file.ts';
 import { damagedBackup } from '#node/admin/backup/format/backup-error.ts';
-import { checkedManifest, ENTRY, type Manifest } from '#node/admin/backup/format/manifest.ts';
+import { ENTRY, type Manifest, verifyManifest } from '#node/admin/backup/format/manifest.ts';
 import { type TarEntry, TarReader } from '#node/admin/backup/format/tar.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
-const WHOLE_BYTES_MAX = 64 * 1024 * 1024; // For entries read into memory. A log chunk is just over a megabyte.
+const BUFFERED_BYTES_MAX = 64 * 1024 * 1024; // For entries read into memory. A log chunk is just over a megabyte.
 const FILE_ENTRY = /^(data\/(?!ledger\/log\/)|settings\/)/;
 
 export const unpackedLayout = (folder: string): Layout => layoutOf(join(folder, ENTRY.data));
 
-export interface SealedBackup {
+export interface EncryptedBackup {
   readonly source: AsyncIterable<Uint8Array>;
   readonly privateKeys: readonly string[];
 }
 
 /** With `durable`, each file is synced. If this rejects, the caller removes the folder. */
 export async function unpackBackup(
-  backup: SealedBackup,
+  backup: EncryptedBackup,
   folder: string,
   durable: boolean,
 ): Promise<Manifest> {
-  const content = opened(backup.source, backup.privateKeys);
+  const content = decryptBackup(backup.source, backup.privateKeys);
   const log = await logFromCopy(unpackedLayout(folder).ledger);
   try {
     const manifest = await unpackEntries(new TarReader(content), log, { folder, durable });
@@ -53,20 +53,20 @@ async function unpackEntries(
   log: LogFromCopy,
   { folder, durable }: { folder: string; durable: boolean },
 ): Promise<Manifest> {
-  const whole = ({ sizeBytes }: TarEntry): Promise<Buffer> => {
-    if (sizeBytes > WHOLE_BYTES_MAX) throw damagedBackup('an entry is too large');
-    return tar.whole(sizeBytes);
+  const readEntry = ({ sizeBytes }: TarEntry): Promise<Buffer> => {
+    if (sizeBytes > BUFFERED_BYTES_MAX) throw damagedBackup('an entry is too large');
+    return tar.readAll(sizeBytes);
   };
   for (;;) {
     const digest = tar.digest();
     const entry = await tar.next();
     if (!entry) throw damagedBackup('it has no manifest');
     if (entry.name === ENTRY.manifest) {
-      const manifest = checkedManifest(await whole(entry), digest);
+      const manifest = verifyManifest(await readEntry(entry), digest);
       if (await tar.next()) throw damagedBackup('there is data after its manifest');
       return manifest;
     }
-    if (entry.name.startsWith(ENTRY.log)) await log.add(await whole(entry));
+    if (entry.name.startsWith(ENTRY.log)) await log.add(await readEntry(entry));
     else {
       const path = pathOf(folder, entry.name);
       mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
@@ -80,7 +80,9 @@ async function unpackEntries(
 }
 
 function pathOf(folder: string, name: string): string {
-  const isPlain = name.split('/').every((step) => !['', '.', '..'].includes(step) && !step.includes('\0'));
+  const isPlain = name
+    .split('/')
+    .every((segment) => !['', '.', '..'].includes(segment) && !segment.includes('\0'));
   if (!isPlain || !FILE_ENTRY.test(name)) throw damagedBackup('an entry has an invalid name');
   return join(folder, name);
 }

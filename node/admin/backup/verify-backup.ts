@@ -25,7 +25,7 @@ import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import { filesBelow, MAIL_FILE } from './data-files.ts';
 
 /** Only `keys` talks to the HSM. Here an HSM key is known by its id and never used. */
-const NO_MODULE = new TokenKeys({} as never);
+const NO_HSM = new TokenKeys({} as never);
 
 export async function verifyBackup(layout: Layout, manifest: Manifest): Promise<BackupProof> {
   try {
@@ -33,13 +33,13 @@ export async function verifyBackup(layout: Layout, manifest: Manifest): Promise<
     const folders = [layout.spoolHold, layout.spoolReady, layout.queueReports, layout.queueReady];
     const files = folders.flatMap((folder) => [...filesBelow(folder)]);
     const messages = files.filter((path) => path.endsWith(MAIL_FILE)).length;
-    return { position, mails: messages, key: await proveLog(layout, manifest) };
+    return { position, mails: messages, key: await verifyLog(layout, manifest) };
   } catch (error) {
     throw new BackupError(`No gateway could start from this backup: ${(error as Error).message}.`);
   }
 }
 
-async function proveLog(layout: Layout, manifest: Manifest): Promise<BackupProof['key']> {
+async function verifyLog(layout: Layout, manifest: Manifest): Promise<BackupProof['key']> {
   const { clusterId, node, signer, publicKey } = loadIdentity(layout.ledger, 'absent');
   if (publicKey.toString('base64url') !== manifest.publicKey) throw new Error('its signing key is missing');
   const ring = new ClusterKeyRing(
@@ -53,16 +53,16 @@ async function proveLog(layout: Layout, manifest: Manifest): Promise<BackupProof
     const fault = damage ?? log.files.damage;
     if (fault) throw new Error(fault.reason);
     if (String(checkedTo) !== manifest.position) throw new Error(`its log ends at ${checkedTo}`);
-    return await useKey(layout, log, node);
+    return await testKey(layout, log, node);
   } finally {
     await log.close();
   }
 }
 
 /** Exercises the same chain as `keys`: node key, cluster key, data key, private key. */
-async function useKey(layout: Layout, log: LevelEventLog, node: string): Promise<BackupProof['key']> {
+async function testKey(layout: Layout, log: LevelEventLog, node: string): Promise<BackupProof['key']> {
   if (!existsSync(nodeKeyFile(layout.keys))) throw new Error('its node key is missing');
-  const holder = { vault: log.vault, node, nodeKey: loadNodeKey(layout.keys), tokens: NO_MODULE };
+  const holder = { vault: log.vault, node, nodeKey: loadNodeKey(layout.keys), tokens: NO_HSM };
   const clusterKey = await ClusterKey.load(holder, false);
   if (clusterKey.home === 'token') return 'in-hsm';
   const keys = new KeyCache(logAsLedger(log), new VaultKeys(log.vault, clusterKey));

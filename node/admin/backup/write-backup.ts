@@ -10,7 +10,7 @@ import { relative } from 'node:path';
 import type { LogPiece } from '#consensus/log-copy.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { BACKUP_FORMAT, ENTRY, type Manifest, signedManifest } from '#node/admin/backup/format/manifest.ts';
-import { headOf, paddingOf, TAR_END } from '#node/admin/backup/format/tar.ts';
+import { paddingOf, TAR_END, tarHeader } from '#node/admin/backup/format/tar.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { pathsIn } from '#node/platform/config/settings-files.ts';
@@ -23,7 +23,7 @@ import { dataFiles, MAIL_FILE, mailFolders } from './data-files.ts';
 const READ_BYTES = 256 * 1024;
 
 /** The vendor's library; the PIN, which must not be stored with what it protects; and a folder that is filled externally. */
-const NOT_TAKEN = ['hsm.module', 'hsm.pin.file', 'validate.listsFolder'];
+const EXCLUDED_SETTINGS = ['hsm.module', 'hsm.pin.file', 'validate.listsFolder'];
 
 type Write = (bytes: Uint8Array) => Promise<void>;
 
@@ -44,7 +44,7 @@ export async function writeBackup({ settings, name, madeAtMs }: BackupRequest, o
     return out(bytes);
   };
   const add = (entry: string, bytes: Uint8Array): Promise<void> => {
-    const head = headOf({ name: entry, sizeBytes: bytes.length, changedAtMs: madeAtMs });
+    const head = tarHeader({ name: entry, sizeBytes: bytes.length, changedAtMs: madeAtMs });
     return write(Buffer.concat([head, bytes, paddingOf(bytes.length)]));
   };
   const withdrawn = await writeData(layout, write);
@@ -65,20 +65,22 @@ export async function writeBackup({ settings, name, madeAtMs }: BackupRequest, o
 /** Returns the paths whose entries must be ignored. */
 async function writeData(layout: Layout, write: Write): Promise<string[]> {
   const folders = mailFolders(layout);
-  const taken = new Set<string>();
+  const copied = new Set<string>();
   const withdrawn = new Set<string>();
   for (const path of dataFiles(layout)) {
-    if (taken.has(path)) continue;
+    if (copied.has(path)) continue;
     const file = await open(path).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });
     if (!file) continue;
-    const inside = relative(layout.root, path);
-    const isGood = await writeFile(file, path, ENTRY.data + inside, write).finally(() => file.close());
-    if (!isGood) withdrawn.add(inside);
+    const relativePath = relative(layout.root, path);
+    const isIntact = await writeFile(file, path, ENTRY.data + relativePath, write).finally(() =>
+      file.close(),
+    );
+    if (!isIntact) withdrawn.add(relativePath);
     else {
-      withdrawn.delete(inside);
-      if (folders.some((folder) => path.startsWith(`${folder}/`))) taken.add(path);
+      withdrawn.delete(relativePath);
+      if (folders.some((folder) => path.startsWith(`${folder}/`))) copied.add(path);
     }
   }
   return [...withdrawn];
@@ -87,21 +89,21 @@ async function writeData(layout: Layout, write: Write): Promise<string[]> {
 /** Writes the file at the size it had when opened. Returns false if what was written is not its true content. */
 async function writeFile(file: FileHandle, path: string, name: string, write: Write): Promise<boolean> {
   const before = await file.stat();
-  await write(headOf({ name, sizeBytes: before.size, changedAtMs: before.mtimeMs }));
-  let isWhole = true;
+  await write(tarHeader({ name, sizeBytes: before.size, changedAtMs: before.mtimeMs }));
+  let isComplete = true;
   for (let at = 0; at < before.size; at += READ_BYTES) {
     const chunk = Buffer.alloc(Math.min(READ_BYTES, before.size - at));
     const { bytesRead } = await file.read(chunk, 0, chunk.length, at);
-    isWhole &&= bytesRead === chunk.length;
+    isComplete &&= bytesRead === chunk.length;
     await write(chunk);
   }
   const padding = paddingOf(before.size);
   if (padding.length > 0) await write(padding);
   // Once a message has moved on, its file is reused for the next one (node/storage/spool/spare-files.ts).
-  return isWhole && (!path.endsWith(MAIL_FILE) || isStillThere(path, before));
+  return isComplete && (!path.endsWith(MAIL_FILE) || isUnchanged(path, before));
 }
 
-function isStillThere(path: string, before: Stats): boolean {
+function isUnchanged(path: string, before: Stats): boolean {
   const now = statSync(path, { throwIfNoEntry: false });
   return now?.ino === before.ino && now.mtimeMs === before.mtimeMs;
 }
@@ -116,7 +118,7 @@ async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifes
   for (const { entry, path } of pathsIn(settingsSchema, settings)) {
     if (entry.join('.') === 'data') continue;
     // Under systemd, a file may be readable only by one process's user.
-    const bytes = NOT_TAKEN.includes(entry.join('.')) ? null : await readFile(path).catch(() => null);
+    const bytes = EXCLUDED_SETTINGS.includes(entry.join('.')) ? null : await readFile(path).catch(() => null);
     if (!bytes) {
       leftOut.push({ entry: [...entry], path });
       continue;

@@ -28,14 +28,14 @@ export function ApprovalPolicyCard() {
 function Policy({ policy }: { policy: ApprovalPolicy }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [requested, setRequested] = useState<ApprovalPolicy['demandedFor'] | null>(null);
+  const [draft, setRequested] = useState<ApprovalPolicy['demandedFor'] | null>(null);
   const { demandedFor, acts, ownActs, persons } = policy;
-  const shown = requested ?? demandedFor;
-  const isChanged = acts.some((act) => shown.includes(act) !== demandedFor.includes(act));
+  const shown = draft ?? demandedFor;
+  const isChanged = acts.some((action) => shown.includes(action) !== demandedFor.includes(action));
   const [saving, setSaving] = useState(false);
-  const canDemand = (act: string): boolean => (persons[act] ?? 0) > 1;
+  const canRequire = (action: string): boolean => (persons[action] ?? 0) > 1;
 
-  const perform = async (reason: string): Promise<void> => {
+  const save = async (reason: string): Promise<void> => {
     try {
       await api.approvals.setPolicy.mutate({ acts: [...shown], reason });
       toast(t('consentPolicy.done'));
@@ -48,20 +48,20 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
   return (
     <Stack gap="sm">
       <BodyText>{t('consentPolicy.text')}</BodyText>
-      {!acts.some(canDemand) && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
-      {acts.map((act) => (
+      {!acts.some(canRequire) && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
+      {acts.map((action) => (
         <Checkbox
-          key={act}
-          label={t(`guardedAct.${act}`)}
-          checked={shown.includes(act)}
-          description={!canDemand(act) && acts.some(canDemand) && t('consentPolicy.noSecond')}
+          key={action}
+          label={t(`guardedAct.${action}`)}
+          checked={shown.includes(action)}
+          description={!canRequire(action) && acts.some(canRequire) && t('consentPolicy.noSecond')}
           disabled={
             !can('approvals.setPolicy') ||
-            !ownActs.includes(act) ||
-            (!canDemand(act) && !demandedFor.includes(act))
+            !ownActs.includes(action) ||
+            (!canRequire(action) && !demandedFor.includes(action))
           }
           onChange={({ currentTarget: { checked } }) =>
-            setRequested(checked ? [...shown, act] : shown.filter((one) => one !== act))
+            setRequested(checked ? [...shown, action] : shown.filter((one) => one !== action))
           }
         />
       ))}
@@ -76,11 +76,11 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
         opened={saving}
         title={t('consentPolicy.saveTitle')}
         explanation={t(
-          demandedFor.some((act) => !shown.includes(act)) ? 'consentPolicy.less' : 'consentPolicy.more',
+          demandedFor.some((action) => !shown.includes(action)) ? 'consentPolicy.less' : 'consentPolicy.more',
         )}
         action={t('consentPolicy.save')}
         onClose={() => setSaving(false)}
-        onConfirm={perform}
+        onConfirm={save}
         invalidates={[['approvals']]}
       />
     </Stack>

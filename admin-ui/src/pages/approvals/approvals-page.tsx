@@ -26,11 +26,11 @@ export function ApprovalsPage() {
   const [deciding, setDeciding] = useState<ApprovalDecision | null>(null);
   const query = useQuery({ ...approvalsQuery, refetchInterval: REFRESH_MS });
   const isOpen = ({ state }: ApprovalRow): boolean => state === 'waiting' || state === 'approved';
-  const list = (name: string, rows: readonly ApprovalRow[], isCut = false) => (
+  const list = (name: string, rows: readonly ApprovalRow[], isTruncated = false) => (
     <RowList
       name={name}
       rows={rows}
-      cut={isCut && t('list.onlyLast')}
+      cut={isTruncated && t('list.onlyLast')}
       columns={[
         { label: t('list.time'), value: (row) => row.askedAtMs, isTime: true },
         { label: t('list.what'), value: (row) => t(`guardedAct.${row.act}`, row.act), filter: true },

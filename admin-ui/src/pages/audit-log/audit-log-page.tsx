@@ -30,7 +30,7 @@ const KINDS_MAX = 60; // As many as fit in a request URL. Only a search for one 
 const route = getRouteApi('/log');
 
 type Filters = Record<'search' | 'actor' | 'kind' | 'from' | 'to', string>;
-type Names = readonly (readonly [kind: string, name: string])[];
+type EventNames = readonly (readonly [kind: string, name: string])[];
 
 function dayAsMs(day: string, time: string): number | null {
   const atMs = new Date(`${day}T${time}`).getTime();
@@ -38,10 +38,10 @@ function dayAsMs(day: string, time: string): number | null {
 }
 
 /** The server knows events only by kind, so the UI adds the kinds whose translated names match the search. */
-function buildQuery({ search, actor, kind, from, to }: Filters, names: Names) {
-  const words = search.trim().toLowerCase();
-  const named = words === '' ? [] : names.filter(([, name]) => name.toLowerCase().includes(words));
-  const orKinds = named.slice(0, KINDS_MAX).map(([one]) => one);
+function buildQuery({ search, actor, kind, from, to }: Filters, names: EventNames) {
+  const needle = search.trim().toLowerCase();
+  const matches = needle === '' ? [] : names.filter(([, name]) => name.toLowerCase().includes(needle));
+  const orKinds = matches.slice(0, KINDS_MAX).map(([one]) => one);
   return { search, orKinds, actor, kind, fromMs: dayAsMs(from, '00:00'), toMs: dayAsMs(to, '23:59:59.999') };
 }
 
@@ -53,9 +53,9 @@ const allRows = (criteria: ReturnType<typeof buildQuery>) =>
 
 export function AuditLogPage() {
   const { t, i18n } = useTranslation();
-  const given = route.useSearch();
+  const urlFilters = route.useSearch();
   const navigate = route.useNavigate();
-  const form = useForm<Filters>({ search: '', actor: '', kind: '', from: '', to: '', ...given });
+  const form = useForm<Filters>({ search: '', actor: '', kind: '', from: '', to: '', ...urlFilters });
   const [filters] = useDebouncedValue(form.values, DEBOUNCE_MS);
   useEffect(() => {
     const search = Object.fromEntries(Object.entries(filters).filter(([, value]) => value !== ''));
@@ -103,7 +103,7 @@ export function AuditLogPage() {
   );
 }
 
-function FilterFields({ form, names }: { form: Form<Filters>; names: Names }) {
+function FilterFields({ form, names }: { form: Form<Filters>; names: EventNames }) {
   const { t } = useTranslation();
   const kinds = names
     .map(([value, label]) => ({ value, label }))

@@ -42,7 +42,7 @@ export function ChangesPage() {
           {t('past.difference.choose.text')}
         </EmptyState>
       ) : (
-        <Compared key={`${from} ${to} ${run}`} from={from} to={to || 'now'} />
+        <Comparison key={`${from} ${to} ${run}`} from={from} to={to || 'now'} />
       )}
     </>
   );
@@ -79,14 +79,14 @@ function RangeForm({ onRefresh, ...given }: { from: string; to: string; onRefres
   );
 }
 
-function Compared({ from, to }: { from: string; to: string }) {
+function Comparison({ from, to }: { from: string; to: string }) {
   const until = useRef(to);
   const query = useQuery({
     queryKey: ['difference', from, to],
     async queryFn() {
-      const found = await api.audit.difference.query({ from, to: until.current });
-      until.current = found.until;
-      return found;
+      const result = await api.audit.difference.query({ from, to: until.current });
+      until.current = result.until;
+      return result;
     },
     staleTime: Infinity,
     refetchOnMount: 'always',
@@ -94,18 +94,18 @@ function Compared({ from, to }: { from: string; to: string }) {
   });
   return (
     <QueryResult query={query}>
-      {(found) =>
-        found.state === 'ready' ? (
-          <Differences found={found} />
+      {(result) =>
+        result.state === 'ready' ? (
+          <Differences result={result} />
         ) : (
-          !query.error && <ReplayProgress {...found} />
+          !query.error && <ReplayProgress {...result} />
         )
       }
     </QueryResult>
   );
 }
 
-function Differences({ found: { from, to, events, total, rows } }: { found: Difference }) {
+function Differences({ result: { from, to, events, total, rows } }: { result: Difference }) {
   const { t } = useTranslation();
   const columns: Column<Row>[] = [
     { label: t('past.difference.section'), value: (row) => t(`past.section.${row.section}`), filter: true },

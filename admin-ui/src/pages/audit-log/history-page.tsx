@@ -26,7 +26,7 @@ const route = getRouteApi('/log/history');
 export function HistoryPage() {
   const { t } = useTranslation();
   const search = route.useSearch();
-  const thing = {
+  const subject = {
     of: SUBJECT_KINDS.find((one) => one === search.of) ?? 'rule',
     id: search.id ?? '',
     organisation: search.organisation,
@@ -35,22 +35,22 @@ export function HistoryPage() {
     <>
       <PageHeader title={t('past.history.title')} lead={t('past.history.lead')} />
       <AuditLogTabs />
-      <SubjectForm key={JSON.stringify(thing)} thing={thing} />
-      {thing.id === '' ? (
+      <SubjectForm key={JSON.stringify(subject)} subject={subject} />
+      {subject.id === '' ? (
         <EmptyState icon={<IconHistory />} title={t('past.history.choose.title')}>
           {t('past.history.choose.text')}
         </EmptyState>
       ) : (
-        <History thing={thing} />
+        <History subject={subject} />
       )}
     </>
   );
 }
 
-function SubjectForm({ thing }: { thing: HistorySubject }) {
+function SubjectForm({ subject }: { subject: HistorySubject }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
-  const form = useForm(thing);
+  const form = useForm(subject);
   const { of, id, organisation } = form.values;
   const show = form.onSubmit(() => {
     void navigate({ search: { of, id: id.trim(), organisation: of === 'rule' ? organisation : undefined } });
@@ -79,12 +79,12 @@ function SubjectForm({ thing }: { thing: HistorySubject }) {
   );
 }
 
-function History({ thing }: { thing: HistorySubject }) {
+function History({ subject }: { subject: HistorySubject }) {
   const { t } = useTranslation();
-  const organisation = useSession().organisation ?? thing.organisation;
+  const organisation = useSession().organisation ?? subject.organisation;
   const query = useQuery({
-    queryKey: ['events', 'history', thing],
-    queryFn: () => api.audit.history.query({ ...thing, organisation }),
+    queryKey: ['events', 'history', subject],
+    queryFn: () => api.audit.history.query({ ...subject, organisation }),
   });
   return (
     <QueryResult query={query}>
@@ -111,10 +111,10 @@ function History({ thing }: { thing: HistorySubject }) {
               }
             />
           </Surface>
-          {thing.of === 'operator' && (
+          {subject.of === 'operator' && (
             <BodyText>
-              <TextLink to="/log" search={{ actor: `operator/${thing.id}` }}>
-                {t('past.history.doneBy', { name: thing.id })}
+              <TextLink to="/log" search={{ actor: `operator/${subject.id}` }}>
+                {t('past.history.doneBy', { name: subject.id })}
               </TextLink>
             </BodyText>
           )}

@@ -34,13 +34,13 @@ export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): 
         <TextLink size="sm" onClick={close} to="/certificates/import">
           {t('importMany.open')}
         </TextLink>
-        {files.map((one) => (
+        {files.map((entry) => (
           <FileResult
-            key={one.file.name}
-            one={one}
+            key={entry.file.name}
+            entry={entry}
             busy={isPending}
             onLeave={close}
-            onPassword={(password) => importing.unlock(one, password)}
+            onPassword={(password) => importing.unlock(entry, password)}
           />
         ))}
         {files.some(({ state }) => state === 'previewed') && (
@@ -55,17 +55,17 @@ export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): 
 }
 
 interface FileResultProps {
-  readonly one: ImportedFile;
+  readonly entry: ImportedFile;
   readonly busy: boolean;
   onLeave(): void;
   onPassword(password: string): void;
 }
 
-function FileResult({ one, busy, onLeave, onPassword }: FileResultProps) {
+function FileResult({ entry, busy, onLeave, onPassword }: FileResultProps) {
   const { t } = useTranslation();
-  const { file, state, report, error } = one;
+  const { file, state, report, error } = entry;
   if (state === 'locked') {
-    return <PasswordPrompt name={file.name} tried={one.password} busy={busy} onPassword={onPassword} />;
+    return <PasswordPrompt name={file.name} tried={entry.password} busy={busy} onPassword={onPassword} />;
   }
   if (state === 'failed') {
     return (
@@ -178,29 +178,33 @@ type Step = (content: { fileName: string; base64: string; password: string }) =>
  */
 function useImport() {
   const [files, setFiles] = useState<readonly ImportedFile[]>([]);
-  const put = (changed: ImportedFile): void =>
-    setFiles((all) => all.map((one) => (one.file === changed.file ? changed : one)));
+  const updateFile = (changed: ImportedFile): void =>
+    setFiles((all) => all.map((entry) => (entry.file === changed.file ? changed : entry)));
 
-  async function runStep(one: ImportedFile, step: Step, then: 'previewed' | 'imported'): Promise<void> {
-    const { file, password } = one;
+  async function runStep(
+    entry: ImportedFile,
+    step: Step,
+    nextState: 'previewed' | 'imported',
+  ): Promise<void> {
+    const { file, password } = entry;
     try {
       if (file.size > FILE_BYTES_MAX) throw new TextError('import.tooBig');
       const report = await step({ fileName: file.name, base64: await fileAsBase64(file), password });
-      put({ ...one, state: then, report, error: null });
+      updateFile({ ...entry, state: nextState, report, error: null });
     } catch (error) {
       const isLocked = isApiError(error) && error.data?.refusal === 'wrong-password';
-      put({ ...one, state: isLocked ? 'locked' : 'failed', error });
+      updateFile({ ...entry, state: isLocked ? 'locked' : 'failed', error });
     }
   }
 
-  const preview = useAction(async (requested: readonly ImportedFile[]) => {
-    for (const one of requested)
-      await runStep(one, (content) => api.certificates.look.mutate(content), 'previewed');
+  const preview = useAction(async (entries: readonly ImportedFile[]) => {
+    for (const entry of entries)
+      await runStep(entry, (content) => api.certificates.look.mutate(content), 'previewed');
   });
   const record = useMutation({
     mutationFn: async (reason: string) => {
-      for (const one of files.filter(({ state }) => state === 'previewed')) {
-        await runStep(one, (content) => api.certificates.import.mutate({ ...content, reason }), 'imported');
+      for (const entry of files.filter(({ state }) => state === 'previewed')) {
+        await runStep(entry, (content) => api.certificates.import.mutate({ ...content, reason }), 'imported');
       }
     },
     onSettled: () => invalidate(['certificates']),
@@ -216,7 +220,7 @@ function useImport() {
       setFiles(fresh);
       preview.mutate(fresh);
     },
-    unlock: (one: ImportedFile, password: string): void => preview.mutate([{ ...one, password }]),
+    unlock: (entry: ImportedFile, password: string): void => preview.mutate([{ ...entry, password }]),
     record: (reason: string): void => record.mutate(reason),
   };
 }

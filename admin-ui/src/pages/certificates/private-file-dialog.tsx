@@ -28,9 +28,9 @@ interface PrivateFileDialogProps {
 /** The state of the approval that this export may need. */
 function useApproval(about: string, opened: boolean): 'not-needed' | 'to-ask' | 'waiting' | 'approved' {
   const policy = useQuery({ ...approvalPolicyQuery, enabled: opened });
-  const isDemanded = policy.data?.demandedFor.includes('export-private-key') ?? false;
-  const requests = useQuery({ ...approvalsQuery, enabled: opened && isDemanded });
-  if (!isDemanded) return 'not-needed';
+  const isRequired = policy.data?.demandedFor.includes('export-private-key') ?? false;
+  const requests = useQuery({ ...approvalsQuery, enabled: opened && isRequired });
+  if (!isRequired) return 'not-needed';
   const own = requests.data?.filter((row) => row.isOwn && row.about.key === about) ?? [];
   if (own.some(({ state }) => state === 'approved')) return 'approved';
   return own.some(({ state }) => state === 'waiting') ? 'waiting' : 'to-ask';
@@ -41,8 +41,8 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
   const redirectForApproval = useApprovalRedirect();
   const form = useForm({ password: '' });
   const { password } = form.values;
-  const consent = useApproval(props.about, props.opened);
-  const canExport = consent === 'not-needed' || consent === 'approved';
+  const approval = useApproval(props.about, props.opened);
+  const canExport = approval === 'not-needed' || approval === 'approved';
 
   const perform = async (reason: string): Promise<void> => {
     try {
@@ -62,12 +62,12 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
       explanation={props.explanation}
       action={t(canExport ? 'export.save' : 'approvals.ask')}
       dangerous={canExport}
-      blocked={consent === 'waiting' || (canExport && password.length < PASSWORD_CHARS_MIN)}
+      blocked={approval === 'waiting' || (canExport && password.length < PASSWORD_CHARS_MIN)}
       onClose={props.onClose}
       onConfirm={perform}
     >
-      {consent === 'to-ask' && <Notice tone="calm">{t('approvals.needed')}</Notice>}
-      {consent === 'waiting' && (
+      {approval === 'to-ask' && <Notice tone="calm">{t('approvals.needed')}</Notice>}
+      {approval === 'waiting' && (
         <Notice tone="warn" title={t('approvals.stillWaiting')}>
           <TextLink to="/approvals">{t('approvals.toRequests')}</TextLink>
         </Notice>

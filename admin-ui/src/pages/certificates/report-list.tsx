@@ -40,7 +40,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
                     </TextLink>
                   )}
                 </LongText>
-                {entry.about && <About about={entry.about} />}
+                {entry.about && <EntryDetails about={entry.about} />}
                 {entry.note !== '' && <Caption long>{entry.note}</Caption>}
               </div>
               <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>
@@ -54,9 +54,9 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
   );
 }
 
-type AboutEntry = NonNullable<ImportReport['entries'][number]['about']>;
+type Details = NonNullable<ImportReport['entries'][number]['about']>;
 
-export function About({ about }: { about: AboutEntry }) {
+export function EntryDetails({ about }: { about: Details }) {
   const { t } = useTranslation();
   const { fingerprint, addresses, issuer, notBeforeMs, notAfterMs } = about;
   return (

@@ -47,9 +47,11 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
       return selected && <RemoveDialog key={selected.node} member={selected} {...shared} />;
     }
     case 'replace': {
-      const onBegun = (): void => onOpen({ kind: 'follow' });
+      const onStarted = (): void => onOpen({ kind: 'follow' });
       return (
-        selected && <ReplaceDialog key={selected.node} member={selected} onClose={close} onBegun={onBegun} />
+        selected && (
+          <ReplaceDialog key={selected.node} member={selected} onClose={close} onStarted={onStarted} />
+        )
       );
     }
     case undefined:
@@ -100,11 +102,11 @@ interface ReplaceDialogProps {
   readonly member: ClusterMember;
   onClose(): void;
   /** Called once the replacement has started. */
-  onBegun(): void;
+  onStarted(): void;
 }
 
 /** Shows the steps for replacing a member and asks for confirmation. */
-function ReplaceDialog({ member: { node, name }, onClose, onBegun }: ReplaceDialogProps) {
+function ReplaceDialog({ member: { node, name }, onClose, onStarted }: ReplaceDialogProps) {
   const { t } = useTranslation();
   const plan = useQuery({
     queryKey: ['cluster', 'replacePlan', node],
@@ -121,7 +123,7 @@ function ReplaceDialog({ member: { node, name }, onClose, onBegun }: ReplaceDial
       onClose={onClose}
       onConfirm={(reason) => api.cluster.replace.mutate({ member: node, reason })}
       invalidates={[['cluster']]}
-      onDone={onBegun}
+      onDone={onStarted}
     >
       <QueryResult query={plan}>
         {({ steps, spare }) => (

@@ -18,6 +18,6 @@ export function DrainProgress({ node }: { node: string }) {
   });
   if (!data) return null;
   const { left, handedOver, waitsFor } = data;
-  const far = t('cluster.drain.left', { count: left, handedOver });
-  return <BodyText aria-live="polite">{waitsFor === '' ? far : `${far} (${waitsFor})`}</BodyText>;
+  const progress = t('cluster.drain.left', { count: left, handedOver });
+  return <BodyText aria-live="polite">{waitsFor === '' ? progress : `${progress} (${waitsFor})`}</BodyText>;
 }

@@ -38,15 +38,15 @@ export function MemberItem({ member, members, onDrain, onRemove, onReplace }: Me
         <PresenceBadge member={member} />
         <Flex direction={{ base: 'column', sm: 'row' }} align="flex-end" gap={4}>
           {Object.entries({ replace: onReplace, drain: onDrain, remove: onRemove }).map(
-            ([act, onClick]) =>
+            ([action, onClick]) =>
               onClick && (
                 <SecondaryButton
-                  key={act}
+                  key={action}
                   size="compact-xs"
-                  aria-label={t(`cluster.${act}.named`, { name: member.name })}
+                  aria-label={t(`cluster.${action}.named`, { name: member.name })}
                   onClick={onClick}
                 >
-                  {t(`cluster.${act}.action`)}
+                  {t(`cluster.${action}.action`)}
                 </SecondaryButton>
               ),
           )}
@@ -58,9 +58,9 @@ export function MemberItem({ member, members, onDrain, onRemove, onReplace }: Me
 
 export function PresenceBadge({ member: { alive } }: { member: MemberSummary }) {
   const { t } = useTranslation();
-  const [tone, word]: [Tone, string] =
+  const [tone, presence]: [Tone, string] =
     alive === null ? ['none', 'unknown'] : alive ? ['good', 'there'] : ['bad', 'away'];
-  return <StatusBadge tone={tone}>{t(`presence.${word}`)}</StatusBadge>;
+  return <StatusBadge tone={tone}>{t(`presence.${presence}`)}</StatusBadge>;
 }
 
 function describeLog({ role, position, behind }: ClusterMember, t: TFunction): string[] {
@@ -78,10 +78,10 @@ function describeEtcd({ engine }: ClusterMember, t: TFunction): string[] {
   if (engine === null) return [];
   const { state, version, leader, answers } = engine;
   if (!answers) return [t('cluster.engine.silent')];
-  const words = version === '' ? [] : [`etcd ${version}`];
-  if (state !== 'voter') words.push(t(`cluster.engine.${state}`));
-  if (leader) words.push(t('cluster.engine.leads'));
-  return words;
+  const facts = version === '' ? [] : [`etcd ${version}`];
+  if (state !== 'voter') facts.push(t(`cluster.engine.${state}`));
+  if (leader) facts.push(t('cluster.engine.leads'));
+  return facts;
 }
 
 function describeSpool(

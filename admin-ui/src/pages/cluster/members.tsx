@@ -7,7 +7,7 @@ import { api } from '../../api/client.ts';
 import { overviewQuery } from '../../api/queries.ts';
 import type { ClusterDeparture, ClusterStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { runs, SecondaryButton } from '../../components/buttons.tsx';
+import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
 import { formatNumber } from '../../components/format.tsx';
 import { Surface } from '../../components/layout.tsx';
 import { RowList } from '../../components/lists.tsx';
@@ -42,7 +42,7 @@ export function Members({ status, onOpen }: MembersProps) {
       {departure !== null && (
         <DepartureNotice
           departure={departure}
-          canStay={can('cluster.drain') && replacement?.node !== departure.node}
+          canCancel={can('cluster.drain') && replacement?.node !== departure.node}
         />
       )}
       {replacement !== null && (
@@ -177,28 +177,28 @@ function CopiesCard() {
 interface DepartureNoticeProps {
   readonly departure: ClusterDeparture;
   /** False if the operator lacks permission, or if the drain is part of a replacement, which must be cancelled instead. */
-  readonly canStay: boolean;
+  readonly canCancel: boolean;
 }
 
 /** A gateway is being drained: the progress or the reason for failure, and a button to cancel. */
-function DepartureNotice({ departure, canStay }: DepartureNoticeProps) {
+function DepartureNotice({ departure, canCancel }: DepartureNoticeProps) {
   const { t } = useTranslation();
   const { node, name, aim: purpose, reason, givenUp } = departure;
-  const stay = useAction(
+  const cancel = useAction(
     () => api.cluster.drain.mutate({ member: node, on: false, reason: t('cluster.drain.stay') }),
     { invalidates: [['cluster']] },
   );
   const isInProgress = givenUp === '';
-  const again = purpose === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';
+  const retryHint = purpose === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';
   return (
     <Notice tone="warn" title={t(isInProgress ? 'cluster.drain.title' : 'cluster.drain.stays', { name })}>
       {isInProgress ? <DrainProgress node={node} /> : <BodyText>{givenUp}</BodyText>}
-      <BodyText>{t(isInProgress ? `cluster.drain.${purpose}` : again)}</BodyText>
+      <BodyText>{t(isInProgress ? `cluster.drain.${purpose}` : retryHint)}</BodyText>
       <BodyText>{t('cluster.replace.why', { reason })}</BodyText>
-      <ErrorNotice error={stay.error} />
-      {canStay && (
+      <ErrorNotice error={cancel.error} />
+      {canCancel && (
         <Group mt="xs">
-          <SecondaryButton size="xs" {...runs(stay)}>
+          <SecondaryButton size="xs" {...actionProps(cancel)}>
             {t(isInProgress ? 'cluster.drain.stay' : 'close')}
           </SecondaryButton>
         </Group>

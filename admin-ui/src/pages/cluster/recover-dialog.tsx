@@ -20,7 +20,7 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
   const self = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
   const form = useForm({ name: '', password: '', code: '' });
   const policy = useQuery(approvalPolicyQuery);
-  const needsTwo = policy.data?.demandedFor.includes('recover-cluster') ?? false;
+  const needsApproval = policy.data?.demandedFor.includes('recover-cluster') ?? false;
   return (
     <ReasonDialog
       title={t('cluster.recover.title')}
@@ -33,7 +33,7 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
       onConfirm={(reason) =>
         api.cluster.recover.mutate({
           confirmDead: dead,
-          ...(needsTwo && { second: form.values }),
+          ...(needsApproval && { second: form.values }),
           reason,
         })
       }
@@ -52,7 +52,7 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
           </Stack>
         </Checkbox.Group>
         <BodyText>{t(isExternal ? 'cluster.recover.external' : 'cluster.recover.follow')}</BodyText>
-        {needsTwo && (
+        {needsApproval && (
           <>
             <TextInput
               label={t('cluster.recover.second')}

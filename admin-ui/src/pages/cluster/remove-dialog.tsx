@@ -27,7 +27,7 @@ export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDia
   const drains = isOnline && !withoutDrain;
   const voters = members.filter(({ role }) => role === 'voter').length;
   const mayBePair = role === 'voter' && voters === VOTERS_OF_PAIR;
-  const steps = stepsOf(member, { isThere: isOnline, drains, isExternal });
+  const steps = stepsOf(member, { isOnline, drains, isExternal });
   const remove = async (reason: string): Promise<void> => {
     const { leaves } = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });
     toast(t(leaves ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
@@ -55,12 +55,12 @@ export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDia
 /** The translation keys of the removal's steps, in order. */
 function stepsOf(
   { role, isSelf }: ClusterMember,
-  { isThere: isOnline, drains, isExternal }: { isThere: boolean; drains: boolean; isExternal: boolean },
+  { isOnline, drains, isExternal }: { isOnline: boolean; drains: boolean; isExternal: boolean },
 ): string[] {
   const isGateway = role !== 'witness';
-  const mails = drains ? 'drain' : isOnline ? 'later' : 'adopted';
+  const messagesStep = drains ? 'drain' : isOnline ? 'later' : 'adopted';
   return [
-    ...(isGateway ? [mails] : []),
+    ...(isGateway ? [messagesStep] : []),
     isExternal ? 'external' : 'out',
     ...(isGateway ? ['key'] : []),
     ...(isSelf ? ['self'] : []),

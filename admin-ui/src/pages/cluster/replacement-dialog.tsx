@@ -7,7 +7,7 @@ import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterReplacement, ClusterStatus, ReplacementStage } from '../../api/types.ts';
-import { runs, SecondaryButton } from '../../components/buttons.tsx';
+import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { BodyText, Hint } from '../../components/text.tsx';
@@ -54,13 +54,13 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
 /** Creates a join token for the new machine on request. A token is shown only once, so another can be created. */
 function JoinStep({ joins, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
   const { t } = useTranslation();
-  const make = useAction(() => api.cluster.token.mutate({ role: joins, reason }));
-  if (make.data) return <JoinToken token={make.data} isWitness={joins === 'witness'} />;
+  const createToken = useAction(() => api.cluster.token.mutate({ role: joins, reason }));
+  if (createToken.data) return <JoinToken token={createToken.data} isWitness={joins === 'witness'} />;
   return (
     <Stack gap="xs" align="flex-start">
       <BodyText>{t('cluster.token.text')}</BodyText>
-      <ErrorNotice error={make.error} />
-      <Button {...runs(make)}>{t('cluster.token.make')}</Button>
+      <ErrorNotice error={createToken.error} />
+      <Button {...actionProps(createToken)}>{t('cluster.token.make')}</Button>
     </Stack>
   );
 }
@@ -75,7 +75,7 @@ function ResumeReplacement({
 }) {
   const { t } = useTranslation();
   const form = useForm({ withoutDrain: false });
-  const go = useAction(() => api.cluster.replace.mutate({ member: node, ...form.values, reason }), {
+  const resume = useAction(() => api.cluster.replace.mutate({ member: node, ...form.values, reason }), {
     invalidates: [['cluster']],
   });
   return (
@@ -83,9 +83,9 @@ function ResumeReplacement({
       <Notice tone="warn" title={t('cluster.drain.stays', { name })}>
         {why}
       </Notice>
-      <ErrorNotice error={go.error} />
+      <ErrorNotice error={resume.error} />
       <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />
-      <Button {...runs(go)}>{t('cluster.replace.again')}</Button>
+      <Button {...actionProps(resume)}>{t('cluster.replace.again')}</Button>
     </Stack>
   );
 }

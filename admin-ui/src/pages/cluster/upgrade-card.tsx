@@ -31,24 +31,24 @@ export function UpgradeCard() {
   });
   if (!data) return null;
   const { upgrade } = data;
-  const open = upgrade?.state === 'running' || upgrade?.state === 'stopped' ? upgrade : null;
+  const activeUpgrade = upgrade?.state === 'running' || upgrade?.state === 'stopped' ? upgrade : null;
   const close = (): void => setDialog(null);
   return (
     <Card title={t('upgrade.title')} gap="md">
-      {open ? <Progress upgrade={open} /> : <Versions status={data} />}
-      {open && isError && <Notice tone="calm">{t('upgrade.restarts')}</Notice>}
+      {activeUpgrade ? <Progress upgrade={activeUpgrade} /> : <Versions status={data} />}
+      {activeUpgrade && isError && <Notice tone="calm">{t('upgrade.restarts')}</Notice>}
       {can('upgrade.begin') && (
         <Group gap="xs">
-          {open?.state === 'stopped' && (
+          {activeUpgrade?.state === 'stopped' && (
             <Button onClick={() => setDialog('goOn')}>{t('upgrade.goOn.action')}</Button>
           )}
-          <SecondaryButton onClick={() => setDialog(open ? 'cancel' : 'begin')}>
-            {t(open ? 'upgrade.cancel.action' : 'upgrade.open')}
+          <SecondaryButton onClick={() => setDialog(activeUpgrade ? 'cancel' : 'begin')}>
+            {t(activeUpgrade ? 'upgrade.cancel.action' : 'upgrade.open')}
           </SecondaryButton>
         </Group>
       )}
       {dialog === 'begin' && <UpgradeDialog onClose={close} />}
-      {dialog === 'goOn' && open && <ResumeUpgradeDialog upgrade={open} onClose={close} />}
+      {dialog === 'goOn' && activeUpgrade && <ResumeUpgradeDialog upgrade={activeUpgrade} onClose={close} />}
       {dialog === 'cancel' && <CancelUpgradeDialog onClose={close} />}
     </Card>
   );
@@ -149,7 +149,7 @@ function UpgradeDialog({ onClose }: { onClose(): void }) {
         autoComplete="off"
         required
       />
-      <QueryResult query={plan}>{(found) => <Plan plan={found} />}</QueryResult>
+      <QueryResult query={plan}>{(data) => <Plan plan={data} />}</QueryResult>
     </ReasonDialog>
   );
 }

@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailboxRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { RowButton, runs } from '../../components/buttons.tsx';
+import { actionProps, RowButton } from '../../components/buttons.tsx';
 import { RowTime } from '../../components/format.tsx';
 import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
 import { RowList } from '../../components/lists.tsx';
@@ -33,7 +33,9 @@ export function MailboxPage() {
   const clear = useAction(() => api.mailbox.clear.mutate(), { onSuccess: () => query.refetch() });
   const shown = query.data ?? [];
   const id = shown.find((row) => row.id === chosen)?.id ?? shown[0]?.id ?? null;
-  const clearButton = can('mailbox.clear') && <RowButton {...runs(clear)}>{t('mailbox.clear')}</RowButton>;
+  const clearButton = can('mailbox.clear') && (
+    <RowButton {...actionProps(clear)}>{t('mailbox.clear')}</RowButton>
+  );
   return (
     <>
       <PageHeader title={t('mailbox.title')} lead={t('mailbox.lead')} />

@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailboxMail, MailboxRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { runs } from '../../components/buttons.tsx';
+import { actionProps } from '../../components/buttons.tsx';
 import { formatBytes } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
@@ -19,7 +19,7 @@ export function MessageView({ id }: { id: string }) {
   const { t } = useTranslation();
   const can = useCan();
   const query = useQuery({ queryKey: ['mailbox', id], queryFn: () => api.mailbox.get.query({ id }) });
-  const answer = useAction(() => api.mailbox.answerEncrypted.mutate({ id }), {
+  const reply = useAction(() => api.mailbox.answerEncrypted.mutate({ id }), {
     success: t('mailbox.answered'),
     invalidates: [['mailbox']],
   });
@@ -44,12 +44,12 @@ export function MessageView({ id }: { id: string }) {
           <ReadingView reading={mail.reading} byPartner={mail.answerable} />
           {mail.answerable && can('mailbox.answerEncrypted') && (
             <Group>
-              <Button leftSection={<IconLockCheck size={18} aria-hidden />} {...runs(answer)}>
+              <Button leftSection={<IconLockCheck size={18} aria-hidden />} {...actionProps(reply)}>
                 {t('mailbox.answer')}
               </Button>
             </Group>
           )}
-          <ErrorNotice error={answer.error} />
+          <ErrorNotice error={reply.error} />
           <RowTitle>{t('mailbox.source')}</RowTitle>
           {/* biome-ignore lint/a11y/noNoninteractiveTabindex: an area that scrolls must be reachable with the keyboard. */}
           <section className="sg-mail-source" aria-label={t('mailbox.source')} tabIndex={0}>

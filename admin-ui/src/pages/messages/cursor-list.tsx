@@ -26,9 +26,9 @@ interface List<Row> extends Gaps {
 }
 
 /** `key` is the query key, including all filters. When it changes, the list returns to the first page. */
-export function useCursorPages<Found extends List<unknown>>(
+export function useCursorPages<Page extends List<unknown>>(
   key: readonly unknown[],
-  fetchPage: (page: { after: string | null; limit: number }) => Promise<Found>,
+  fetchPage: (page: { after: string | null; limit: number }) => Promise<Page>,
 ) {
   const filterKey = JSON.stringify(key);
   const [paging, setPaging] = useState({ filterKey, cursors: [] as readonly string[] });
@@ -85,8 +85,8 @@ export function CursorList<Row>({ name, list, pages, columns, renderRow }: Curso
   const { rows, next, total } = list;
   if (rows.length === 0) return null;
   const batch = async (after: string | null) => {
-    const found = await fetchPage({ after, limit: BATCH_ROWS });
-    return { ...found, gaps: gapsOf(found, t).map((words) => words.join('. ')) };
+    const page = await fetchPage({ after, limit: BATCH_ROWS });
+    return { ...page, gaps: gapsOf(page, t).map((sentences) => sentences.join('. ')) };
   };
   const button = (direction: 'previous' | 'next', to: readonly string[] | null) => (
     <RowButton

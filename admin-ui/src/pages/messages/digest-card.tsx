@@ -22,17 +22,17 @@ export function DigestCard() {
   if (query.data === undefined) return null;
   return (
     <Surface title={t('digest.title')}>
-      <DigestForm key={JSON.stringify(query.data)} set={query.data} />
+      <DigestForm key={JSON.stringify(query.data)} digest={query.data} />
     </Surface>
   );
 }
 
-function DigestForm({ set }: { set: Digest }) {
+function DigestForm({ digest }: { digest: Digest }) {
   const { t } = useTranslation();
   const can = useCan();
-  const form = useForm({ time: set?.time ?? '08:00', to: set?.to.join(', ') ?? '' });
+  const form = useForm({ time: digest?.time ?? '08:00', to: digest?.to.join(', ') ?? '' });
   const { time, to } = form.values;
-  const zone = set?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const zone = digest?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
   const save = useMutation({
     mutationFn: (settings: Digest) =>
       api.queue.setDigest.mutate({ settings: settings && { ...settings, to: [...settings.to] } }),
@@ -42,16 +42,16 @@ function DigestForm({ set }: { set: Digest }) {
     },
   });
   const addresses = splitList(to);
-  const isFixed = !can('queue.setDigest');
+  const isReadOnly = !can('queue.setDigest');
   return (
     <StackForm onSubmit={form.onSubmit(() => save.mutate({ time, zone, to: addresses }))} gap="sm">
-      <BodyText>{t(set === null ? 'digest.off' : 'digest.lead')}</BodyText>
+      <BodyText>{t(digest === null ? 'digest.off' : 'digest.lead')}</BodyText>
       <Group gap="md" align="flex-end">
         <TextInput
           type="time"
           label={t('digest.time', { zone })}
           {...form.field('time')}
-          readOnly={isFixed}
+          readOnly={isReadOnly}
           required
         />
         <TextInput
@@ -59,16 +59,16 @@ function DigestForm({ set }: { set: Digest }) {
           label={t('digest.to')}
           placeholder="postmaster@example.org"
           {...form.field('to')}
-          readOnly={isFixed}
+          readOnly={isReadOnly}
         />
       </Group>
       <ErrorNotice error={save.error} />
-      {!isFixed && (
+      {!isReadOnly && (
         <Group gap="sm">
           <Button type="submit" size="xs" disabled={addresses.length === 0} loading={save.isPending}>
             {t('digest.save')}
           </Button>
-          {set !== null && (
+          {digest !== null && (
             <SecondaryButton size="xs" disabled={save.isPending} onClick={() => save.mutate(null)}>
               {t('digest.end')}
             </SecondaryButton>

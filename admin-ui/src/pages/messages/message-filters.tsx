@@ -32,7 +32,7 @@ export function toQueryFilters({ left, since, until, ...texts }: MessageFilters)
   };
   return {
     ...texts,
-    left: LEFT_AS.find((word) => word === left),
+    left: LEFT_AS.find((value) => value === left),
     sinceMs: moment(since),
     untilMs: moment(until),
   };
@@ -40,7 +40,7 @@ export function toQueryFilters({ left, since, until, ...texts }: MessageFilters)
 
 interface MessageFilterFieldsProps {
   readonly filters: MessageFilters;
-  change(what: MessageFilters): void;
+  change(changes: MessageFilters): void;
 }
 
 export function MessageFilterFields({ filters, change }: MessageFilterFieldsProps) {
@@ -76,7 +76,7 @@ export function MessageFilterFields({ filters, change }: MessageFilterFieldsProp
         onChange={(left) => change({ left: left ?? '' })}
         data={[
           { value: '', label: t('mails.every') },
-          ...LEFT_AS.map((word) => ({ value: word, label: t(`mailFilter.leftAs.${word}`) })),
+          ...LEFT_AS.map((value) => ({ value: value, label: t(`mailFilter.leftAs.${value}`) })),
         ]}
       />
       {time('since')}

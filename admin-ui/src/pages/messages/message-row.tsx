@@ -22,7 +22,7 @@ export const STATE_TONES: Readonly<Record<MessageRow['state'], Tone>> = {
 export function MessageItem({ row }: { row: MessageRow }) {
   const { t } = useTranslation();
   const [first = '', ...others] = row.recipients;
-  const words = [...describeProtection(row, t), ...describeGateway(row, t)];
+  const details = [...describeProtection(row, t), ...describeGateway(row, t)];
   return (
     <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className="sg-row-link">
       <Group justify="space-between" wrap="nowrap" gap="sm">
@@ -36,7 +36,7 @@ export function MessageItem({ row }: { row: MessageRow }) {
         </BodyText>
         <StatusBadge tone={STATE_TONES[row.state]}>{t(`mailState.${row.state}`)}</StatusBadge>
       </Group>
-      {words.length > 0 && <Caption truncate>{words.join(' · ')}</Caption>}
+      {details.length > 0 && <Caption truncate>{details.join(' · ')}</Caption>}
     </Link>
   );
 }
@@ -56,7 +56,9 @@ export function describeProtection({ verdict, protections }: MessageRow, t: TFun
       ? []
       : [t(verdict?.signedAround ? 'verdict.signedAround' : `verdict.signature.${signature}`)]),
   ];
-  return arrived.length > 0 ? arrived : protections.map((word) => t(`protection.${word}`, word));
+  return arrived.length > 0
+    ? arrived
+    : protections.map((protection) => t(`protection.${protection}`, protection));
 }
 
 interface SilentNoticeProps {

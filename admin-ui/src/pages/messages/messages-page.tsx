@@ -45,24 +45,24 @@ export function MessagesPage() {
   const can = useCan();
   const search = route.useSearch();
   const navigate = route.useNavigate();
-  const { search: words = '', state: _, order: requested, ...given } = search;
-  const [typed, setTyped] = useState({ words, filters: given as MessageFilters });
-  const [isOpen, setOpen] = useState(Object.keys(given).length > 0);
+  const { search: words = '', state: _, order: urlOrder, ...urlFilters } = search;
+  const [typed, setTyped] = useState({ words, filters: urlFilters as MessageFilters });
+  const [isOpen, setOpen] = useState(Object.keys(urlFilters).length > 0);
   const [debounced] = useDebouncedValue(typed, DEBOUNCE_MS);
   useEffect(() => {
     const filters = Object.entries(debounced.filters).filter(([, text]) => text !== '');
     void navigate({
-      search: (kept) => ({
+      search: (previous) => ({
         search: debounced.words || undefined,
-        state: kept.state,
-        order: kept.order,
+        state: previous.state,
+        order: previous.order,
         ...Object.fromEntries(filters),
       }),
       replace: true,
     });
   }, [debounced, navigate]);
   const state = STATES.find((s) => s !== '' && s === search.state) as MessageRow['state'] | undefined;
-  const order = ORDERS.find((one) => one === requested);
+  const order = ORDERS.find((one) => one === urlOrder);
   // The server sorts only within one response, so a large one is fetched and paginated here.
   const isSorted = order !== undefined && !order.endsWith('atMs');
   const fetchPage = (before: string | null, limit: number) =>
@@ -75,7 +75,7 @@ export function MessagesPage() {
       limit,
     });
   const searchKey = JSON.stringify([debounced, state, order]);
-  const [paging, setPaging] = useState({ question: searchKey, page: 0 });
+  const [paging, setPaging] = useState({ searchKey, page: 0 });
   const query = useInfiniteQuery({
     queryKey: ['mails', 'search', searchKey],
     queryFn: ({ pageParam }) => fetchPage(pageParam, isSorted ? RESPONSE_ROWS_MAX : PAGE_ROWS),
@@ -84,7 +84,7 @@ export function MessagesPage() {
     refetchInterval: !isSorted && REFRESH_MS,
   });
   const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
-  const page = paging.question === searchKey && paging.page * PAGE_ROWS < rows.length ? paging.page : 0;
+  const page = paging.searchKey === searchKey && paging.page * PAGE_ROWS < rows.length ? paging.page : 0;
   const columns: Column<MessageRow>[] = [
     ...messageColumns(t, 'atMs'),
     { label: t('list.state'), value: (row) => t(`mailState.${row.state}`), order: 'state' },
@@ -127,7 +127,7 @@ export function MessagesPage() {
         {isOpen && (
           <MessageFilterFields
             filters={typed.filters}
-            change={(what) => setTyped({ ...typed, filters: { ...typed.filters, ...what } })}
+            change={(changes) => setTyped({ ...typed, filters: { ...typed.filters, ...changes } })}
           />
         )}
         <div className="sg-scroll-x">
@@ -176,7 +176,7 @@ export function MessagesPage() {
                   page={page}
                   total={rows.length}
                   pageRows={PAGE_ROWS}
-                  onPage={(to) => setPaging({ question: searchKey, page: to })}
+                  onPage={(to) => setPaging({ searchKey, page: to })}
                 />
               </Box>
             )}
@@ -206,17 +206,19 @@ interface ExportMessagesProps {
 function ExportMessages({ fetchPage, columns, order }: ExportMessagesProps) {
   const { t } = useTranslation();
   const batch = async (before: string | null) => {
-    const found = await fetchPage(before, RESPONSE_ROWS_MAX);
-    const missing = found.silent.filter(({ hasCopy }) => !hasCopy);
+    const page = await fetchPage(before, RESPONSE_ROWS_MAX);
+    const missing = page.silent.filter(({ hasCopy }) => !hasCopy);
     return {
-      ...found,
+      ...page,
       gaps: missing.map(({ name }) => `${t('mails.silent.title', { name })}. ${t('mails.silent.missing')}`),
     };
   };
-  const by = order.replace(/\w+/, (field) => String(columns.findIndex((column) => column.order === field)));
+  const columnOrder = order.replace(/\w+/, (field) =>
+    String(columns.findIndex((column) => column.order === field)),
+  );
   const sorted = ({ rows, rest, ...some }: PartialRows<MessageRow>): PartialRows<MessageRow> => ({
     ...some,
-    rows: applyView(rows, columns, { search: '', filters: {}, order: by }),
+    rows: applyView(rows, columns, { search: '', filters: {}, order: columnOrder }),
     ...(rest && { rest: () => rest().then(sorted) }),
   });
   return (

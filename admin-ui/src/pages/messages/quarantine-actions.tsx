@@ -35,22 +35,22 @@ export function QuarantineActions({ mails, onDone }: QuarantineActionsProps) {
   ];
   const perform = async (reason: string): Promise<void> => {
     if (action === null) return;
-    const send = async (act: ActionName, some: readonly QuarantineRow[]) =>
-      some.length === 0
+    const send = async (act: ActionName, messages: readonly QuarantineRow[]) =>
+      messages.length === 0
         ? []
         : api.queue.actOnHeld.mutate({
             act,
-            holdIds: some.map(({ holdId }) => holdId),
+            holdIds: messages.map(({ holdId }) => holdId),
             reason,
             text: form.values.text.trim(),
           });
     const others = mails.filter(({ rule }) => rule === null);
-    const ends =
+    const results =
       action === 'pastRule'
         ? [...(await send(action, byRule)), ...(await send('release', others))]
         : await send(action, mails);
     const intended = action === 'sendBack' ? 'bounced' : 'queued';
-    const problems = ends.flatMap(({ problem, outcome }) => {
+    const problems = results.flatMap(({ problem, outcome }) => {
       if (problem !== null || !outcome || outcome.end === intended) return problem ?? [];
       const { end, rule, why } = outcome;
       const cause =
@@ -59,7 +59,7 @@ export function QuarantineActions({ mails, onDone }: QuarantineActionsProps) {
           : t(`failure.${why}`, why);
       return t(`held.outcome.${end}`, { cause });
     });
-    const done = ends.length - problems.length;
+    const done = results.length - problems.length;
     if (done > 0) toast(t(`held.${action}.done`, { count: done }));
     for (const [problem, { length }] of Map.groupBy(problems, (one) => one))
       toast(length > 1 ? `${t('queue.count', { count: length })}: ${problem}` : problem, 'warn');

@@ -39,24 +39,24 @@ const INDENT_REM = 1;
 /** Shows a quarantined message's routing fields and MIME structure on request, but never its content. */
 function QuarantineOutline({ holdId }: { holdId: string }) {
   const { t } = useTranslation();
-  const [requested, setRequested] = useState(false);
+  const [isExpanded, setExpanded] = useState(false);
   const query = useQuery({
     queryKey: ['mail', 'outline', holdId],
     queryFn: () => api.queue.outline.query({ holdId }),
-    enabled: requested,
+    enabled: isExpanded,
     retry: false,
     staleTime: Number.POSITIVE_INFINITY,
   });
   return (
     <>
       <SubtleButton
-        aria-expanded={requested}
+        aria-expanded={isExpanded}
         style={{ alignSelf: 'flex-start' }}
-        onClick={() => setRequested(!requested)}
+        onClick={() => setExpanded(!isExpanded)}
       >
-        {t(requested ? 'outline.hide' : 'outline.show')}
+        {t(isExpanded ? 'outline.hide' : 'outline.show')}
       </SubtleButton>
-      {requested && <QueryResult query={query}>{(outline) => <Outline outline={outline} />}</QueryResult>}
+      {isExpanded && <QueryResult query={query}>{(outline) => <Outline outline={outline} />}</QueryResult>}
     </>
   );
 }

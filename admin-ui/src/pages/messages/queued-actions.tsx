@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { RowButton, runs } from '../../components/buttons.tsx';
+import { actionProps, RowButton } from '../../components/buttons.tsx';
 import { BounceTextField } from '../../components/fields.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
@@ -70,7 +70,7 @@ function RetryButton({ queueId, label }: { queueId: string; label: string }) {
   });
   return (
     <>
-      <RowButton {...runs(retry)}>{label}</RowButton>
+      <RowButton {...actionProps(retry)}>{label}</RowButton>
       <ErrorNotice error={retry.error} />
     </>
   );

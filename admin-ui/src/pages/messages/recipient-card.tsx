@@ -79,7 +79,7 @@ export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
       <ManualActions
         key={attempt.atMs}
         atMs={attempt.atMs}
-        words={t(`attempt.${attempt.outcome}`)}
+        action={t(`attempt.${attempt.outcome}`)}
         by={attempt.by}
         reason={attempt.reason}
       />
@@ -101,18 +101,18 @@ export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
 interface ManualActionsProps {
   readonly atMs: number;
   /** The translated name of the action. */
-  readonly words: string;
+  readonly action: string;
   readonly by: string;
   readonly reason: string;
 }
 
 /** For example, “deleted by olga: sent by accident”. */
-function ManualActions({ atMs, words, by, reason }: ManualActionsProps) {
+function ManualActions({ atMs, action, by, reason }: ManualActionsProps) {
   const { t } = useTranslation();
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
   return (
     <LongText>
-      {t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: words, name, reason })}{' '}
+      {t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: action, name, reason })}{' '}
       <Text span size="xs" c="dimmed">
         {formatDateTime(atMs)}
       </Text>

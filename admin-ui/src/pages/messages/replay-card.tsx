@@ -55,7 +55,9 @@ function Replayed({ replay: { recipients, missing, silent } }: { replay: Replay 
               <BodyText>{t('replay.now', { value: now })}</BodyText>
             </Notice>
           ))}
-          <EvaluatedRules rules={one.asked.map((asked) => ({ ...asked, matched: asked.holds, why: '' }))} />
+          <EvaluatedRules
+            rules={one.asked.map((evaluated) => ({ ...evaluated, matched: evaluated.holds, why: '' }))}
+          />
         </Stack>
       ))}
       {missing.length > 0 && (

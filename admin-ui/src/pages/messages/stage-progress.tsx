@@ -10,22 +10,22 @@ type StepState = 'done' | 'now' | 'stopped' | 'open';
 interface Step {
   readonly name: string;
   readonly state: StepState;
-  readonly took: string;
+  readonly duration: string;
 }
 
 function stepsOf(mail: MessageTrace): Step[] {
-  const steps: Step[] = [{ name: 'receive', state: 'done', took: '' }];
-  if (mail.decision === null) return [...steps, { name: 'line', state: 'now', took: '' }];
+  const steps: Step[] = [{ name: 'receive', state: 'done', duration: '' }];
+  if (mail.decision === null) return [...steps, { name: 'line', state: 'now', duration: '' }];
   for (const { stage, us } of mail.decision.stages) {
-    steps.push({ name: stage, state: 'done', took: formatDuration(us) });
+    steps.push({ name: stage, state: 'done', duration: formatDuration(us) });
   }
   const copies = mail.decision.recipients.flatMap((recipient) => recipient.copies);
-  if (mail.state === 'held') steps.push({ name: 'hold', state: 'stopped', took: '' });
+  if (mail.state === 'held') steps.push({ name: 'hold', state: 'stopped', duration: '' });
   else if (mail.state === 'returned' && copies.length === 0)
-    steps.push({ name: 'back', state: 'stopped', took: '' });
+    steps.push({ name: 'back', state: 'stopped', duration: '' });
   else if (copies.length > 0) {
     const state = mail.state === 'sent' ? 'done' : mail.state === 'returned' ? 'stopped' : 'now';
-    steps.push({ name: 'deliver', state, took: '' });
+    steps.push({ name: 'deliver', state, duration: '' });
   }
   return steps;
 }
@@ -40,7 +40,7 @@ export function StageProgress({ mail }: { mail: MessageTrace }) {
             <RowTitle>{t(`stage.${step.name}.name`, step.name)}</RowTitle>
             <Caption>{t(`stage.${step.name}.does`, '')}</Caption>
             <Caption style={{ fontVariantNumeric: 'tabular-nums' }}>
-              {step.took === '' ? t(`stepState.${step.state}`) : step.took}
+              {step.duration === '' ? t(`stepState.${step.state}`) : step.duration}
             </Caption>
           </li>
         ))}

@@ -17,7 +17,7 @@ export function Summary({ answer, recipient }: { answer: Answer; recipient: stri
     defaultValue: t(`answer.${answer.kind}`),
     rule: answer.rule,
     recipient,
-    methods: methods.map((word) => t(`technology.${word}`, word)).join(', '),
+    methods: methods.map((method) => t(`technology.${method}`, method)).join(', '),
     why: 'why' in answer ? t(`failure.${answer.why}`, answer.why) : '',
   });
   const isAboutKeys =

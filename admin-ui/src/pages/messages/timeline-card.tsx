@@ -34,13 +34,13 @@ function TimelineItem({ moment }: { moment: Moment }) {
   const { t } = useTranslation();
   const { what, atMs, afterMs, recipients, host, answer, by, reason } = moment;
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
-  const words = t(`moment.${what}`);
-  const done =
-    by === '' ? words : t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: words, name, reason });
+  const label = t(`moment.${what}`);
+  const title =
+    by === '' ? label : t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: label, name, reason });
   const detail = [host, t(`failure.${answer}`, answer)].filter((text) => text !== '').join(' · ');
   return (
     <li>
-      <StatusBadge tone={TONES[what] ?? 'calm'}>{done}</StatusBadge>
+      <StatusBadge tone={TONES[what] ?? 'calm'}>{title}</StatusBadge>
       <Caption>
         {formatDateTime(atMs)}
         {afterMs > 0 && ` · ${t('timeline.after', { time: formatDuration(afterMs * 1000) })}`}

@@ -45,7 +45,7 @@ export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
       setShown({ id, password });
     }
   };
-  const word =
+  const textKey =
     change === null
       ? 'roles'
       : change.kind === 'enabled'
@@ -57,9 +57,9 @@ export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
     <>
       <ReasonDialog
         opened={change !== null}
-        title={t(`operators.${word}`)}
-        explanation={t(`operators.${word}Text`, { id })}
-        dangerous={word === 'disable'}
+        title={t(`operators.${textKey}`)}
+        explanation={t(`operators.${textKey}Text`, { id })}
+        dangerous={textKey === 'disable'}
         blocked={change?.kind === 'roles' && roles.length === 0}
         onClose={onClose}
         onConfirm={perform}

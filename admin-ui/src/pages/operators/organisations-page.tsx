@@ -20,7 +20,7 @@ import { OperatorTabs } from './operator-tabs.tsx';
 type Organisation = Awaited<ReturnType<typeof api.organisations.list.query>>[number];
 
 interface Step {
-  readonly does: 'add' | 'giveDomain' | 'remove';
+  readonly action: 'add' | 'giveDomain' | 'remove';
   readonly name: string;
 }
 
@@ -29,12 +29,12 @@ export function OrganisationsPage() {
   const can = useCan();
   const query = useQuery(organisationsQuery);
   const [step, setStep] = useState<Step | null>(null);
-  const domainsBeside = (name: string): string[] =>
+  const domainsOfOthers = (name: string): string[] =>
     query.data?.flatMap((one) => (one.name === name ? [] : one.domains)) ?? [];
   const rulesText = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
-  const button = (does: Step['does'], name: string) =>
-    can(`organisations.${does}`) && (
-      <RowButton onClick={() => setStep({ does, name })}>{t(`organisations.${does}.action`)}</RowButton>
+  const button = (action: Step['action'], name: string) =>
+    can(`organisations.${action}`) && (
+      <RowButton onClick={() => setStep({ action, name })}>{t(`organisations.${action}.action`)}</RowButton>
     );
   const renderRow = (row: Organisation) => (
     <Stack
@@ -54,7 +54,7 @@ export function OrganisationsPage() {
           </Caption>
         </Stack>
         <Group gap="xs">
-          {domainsBeside(row.name).length > 0 && button('giveDomain', row.name)}
+          {domainsOfOthers(row.name).length > 0 && button('giveDomain', row.name)}
           {row.name !== 'first' && button('remove', row.name)}
         </Group>
       </Group>
@@ -66,7 +66,9 @@ export function OrganisationsPage() {
     </Stack>
   );
   const add = (
-    <AddButton onClick={() => setStep({ does: 'add', name: '' })}>{t('organisations.add.action')}</AddButton>
+    <AddButton onClick={() => setStep({ action: 'add', name: '' })}>
+      {t('organisations.add.action')}
+    </AddButton>
   );
   const title = t('operators.tab.organisations');
   return (
@@ -90,13 +92,13 @@ export function OrganisationsPage() {
           </Surface>
         )}
       </QueryResult>
-      {step && <StepDialog step={step} domains={domainsBeside(step.name)} onClose={() => setStep(null)} />}
+      {step && <StepDialog step={step} domains={domainsOfOthers(step.name)} onClose={() => setStep(null)} />}
     </>
   );
 }
 
 function StepDialog({
-  step: { does, name },
+  step: { action, name },
   domains,
   onClose,
 }: {
@@ -109,22 +111,22 @@ function StepDialog({
   const form = useForm({ value: '' });
   const { value } = form.values;
   const confirm = async (reason: string): Promise<void> => {
-    if (does === 'add') await api.organisations.add.mutate({ name: value, reason });
-    else if (does === 'remove') await api.organisations.remove.mutate({ name, reason });
+    if (action === 'add') await api.organisations.add.mutate({ name: value, reason });
+    else if (action === 'remove') await api.organisations.remove.mutate({ name, reason });
     else await api.organisations.giveDomain.mutate({ domain: value, organisation: name, reason });
   };
   return (
     <ReasonDialog
-      title={t(`organisations.${does}.action`)}
-      explanation={t(`organisations.${does}.text`, { name: organisationName(name, t) })}
-      needed={does !== 'add'}
-      dangerous={does === 'remove'}
-      blocked={does !== 'remove' && value === ''}
+      title={t(`organisations.${action}.action`)}
+      explanation={t(`organisations.${action}.text`, { name: organisationName(name, t) })}
+      needed={action !== 'add'}
+      dangerous={action === 'remove'}
+      blocked={action !== 'remove' && value === ''}
       onClose={onClose}
       onConfirm={confirm}
       invalidates={[organisationsQuery.queryKey]}
     >
-      {does === 'add' && (
+      {action === 'add' && (
         <TextInput
           label={t('list.name')}
           description={t('organisations.nameHelp')}
@@ -134,7 +136,7 @@ function StepDialog({
           data-autofocus
         />
       )}
-      {does === 'giveDomain' && (
+      {action === 'giveDomain' && (
         <NativeSelect
           label={t('list.domain')}
           data={['', ...domains]}

@@ -60,20 +60,20 @@ function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
     fromMs,
     label: format.format(stepMs < DAY_MS ? fromMs : fromMs + stepMs / 2),
   }));
-  const of = (name: string, colour: Series['colour'], value: (row: Row) => number | null): Series => ({
+  const toSeries = (name: string, colour: Series['colour'], value: (row: Row) => number | null): Series => ({
     name: t(`flowPlots.series.${name}`),
     colour,
     values: rows.map(value),
   });
   const counted = (colours: Partial<Record<keyof Row, Series['colour']>>): Series[] =>
     Object.entries(colours).map(([name, colour]) =>
-      of(name, colour, (row) => Number(row[name as keyof Row])),
+      toSeries(name, colour, (row) => Number(row[name as keyof Row])),
     );
   const protections = (direction: 'outgoing' | 'incoming'): Series[] =>
     Object.entries(PROTECTIONS)
       .filter(([protection]) => direction === 'outgoing' || protection !== 'untouched')
       .map(([protection, colour]) =>
-        of(protection, colour, (row) => row[direction][protection as keyof typeof PROTECTIONS]),
+        toSeries(protection, colour, (row) => row[direction][protection as keyof typeof PROTECTIONS]),
       );
   const minutes = ({ queueAgeMs }: Row): number | null =>
     queueAgeMs === null ? null : Math.ceil(queueAgeMs / 60_000);
@@ -82,7 +82,7 @@ function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
     sent: counted({ delivered: 'good', deferred: 'warn', bounced: 'bad' }),
     outgoing: protections('outgoing'),
     incoming: protections('incoming'),
-    queue: [of('minutes', 'warn', minutes)],
+    queue: [toSeries('minutes', 'warn', minutes)],
     door: counted({ refused: 'grey' }), // legacy name
   };
   return (
@@ -95,7 +95,7 @@ function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
           <Plot
             key={name}
             title={t(`flowPlots.plot.${name}`)}
-            whole={name === 'queue' ? 'most' : 'sum'}
+            aggregation={name === 'queue' ? 'most' : 'sum'}
             text={formatNumber}
             {...{ steps, series }}
           />

@@ -14,7 +14,7 @@ import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { useInsidePort } from '../../components/use-inside-port.ts';
-import { AlarmLink } from '../system/alerts/alert-words.tsx';
+import { AlertLink } from '../system/alerts/alert-words.tsx';
 import { BackupCard } from '../system/backup/backup-status.tsx';
 import { SetupOffer } from '../system/setup/setup-offer.tsx';
 import { AlertList } from './alert-list.tsx';
@@ -64,7 +64,7 @@ export function OverviewPage() {
 function Health({ overview }: { overview: Overview }) {
   const { t } = useTranslation();
   const { status, alarms } = overview;
-  const worst = alarms.some((alarm) => alarm.severity === 'red')
+  const worst = alarms.some((alert) => alert.severity === 'red')
     ? 'bad'
     : alarms.length > 0
       ? 'warn'
@@ -74,7 +74,7 @@ function Health({ overview }: { overview: Overview }) {
     <Notice tone={isReady ? worst : 'warn'} title={t(`overview.health.${isReady ? worst : 'notReady'}`)}>
       {!status.hasMailDomain && (
         <BodyText>
-          {t('overview.noDomain')} <AlarmLink page="/people" />
+          {t('overview.noDomain')} <AlertLink page="/people" />
         </BodyText>
       )}
       <Group gap="xs">
@@ -112,12 +112,12 @@ function Figures({ status }: { status: GatewayStatus }) {
   const { t } = useTranslation();
   const { log, spool, queue } = status;
   const logTone: Tone = log === null || log.damagedAt !== null ? 'bad' : log.writable ? 'good' : 'warn';
-  const logWord =
+  const logState =
     log === null ? 'away' : log.damagedAt !== null ? 'damaged' : log.writable ? 'writable' : 'readOnly';
   return (
     <SimpleGrid cols={{ base: 2, lg: 4 }} spacing={{ base: 'sm', sm: 'lg' }}>
       <Figure name={t('figure.log')} value={log === null ? '–' : Number(log.head)}>
-        <StatusBadge tone={logTone}>{t(`figure.logState.${logWord}`)}</StatusBadge>
+        <StatusBadge tone={logTone}>{t(`figure.logState.${logState}`)}</StatusBadge>
       </Figure>
       <Figure name={t('figure.spool')} value={spool.waiting}>
         <StatusBadge tone={spool.held > 0 ? 'warn' : 'none'}>

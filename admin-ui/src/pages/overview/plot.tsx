@@ -27,7 +27,7 @@ interface PlotProps {
   readonly steps: readonly { readonly fromMs: number; readonly label: string }[];
   readonly series: readonly Series[];
   /** The aggregate that the legend shows while no column is selected. */
-  readonly whole: 'sum' | 'most';
+  readonly aggregation: 'sum' | 'most';
   text(value: number): string;
 }
 
@@ -59,16 +59,16 @@ function Drawing({
   title,
   steps,
   series,
-  whole,
+  aggregation: whole,
   text,
 }: PlotProps & Pick<ColumnsProps, 'id' | 'most'>) {
   const { t } = useTranslation();
-  const [requested, setChosen] = useState<number | null>(null);
+  const [selected, setSelected] = useState<number | null>(null);
   const last = steps.length - 1;
-  const chosen = requested === null ? null : Math.min(requested, last);
+  const chosen = selected === null ? null : Math.min(selected, last);
   const shown = ({ values }: Series): string => {
-    const ofAll = whole === 'sum' ? sum(values) : Math.max(...values.map((value) => value ?? 0));
-    const value = chosen === null ? ofAll : (values[chosen] ?? null);
+    const aggregate = whole === 'sum' ? sum(values) : Math.max(...values.map((value) => value ?? 0));
+    const value = chosen === null ? aggregate : (values[chosen] ?? null);
     return value === null ? '–' : text(value);
   };
   const when = chosen === null ? t(`plot.${whole}`) : t('plot.from', { time: steps[chosen]?.label });
@@ -84,7 +84,7 @@ function Drawing({
     }[event.key];
     if (to === undefined) return;
     event.preventDefault();
-    setChosen(Math.max(0, Math.min(last, to)));
+    setSelected(Math.max(0, Math.min(last, to)));
   };
   return (
     <>
@@ -97,11 +97,11 @@ function Drawing({
         aria-valuenow={chosen ?? last}
         aria-valuetext={`${when}: ${series.map((one) => `${one.name} ${shown(one)}`).join(', ')}`}
         onKeyDown={onKeyDown}
-        onFocus={() => setChosen(chosen ?? last)}
-        onBlur={() => setChosen(null)}
-        onPointerLeave={(event) => event.pointerType === 'mouse' && setChosen(null)}
+        onFocus={() => setSelected(chosen ?? last)}
+        onBlur={() => setSelected(null)}
+        onPointerLeave={(event) => event.pointerType === 'mouse' && setSelected(null)}
       >
-        <Columns {...{ id, steps, series, most, chosen }} onPoint={setChosen} />
+        <Columns {...{ id, steps, series, most, chosen }} onPoint={setSelected} />
       </div>
       <Group justify="space-between" aria-hidden>
         <Caption>{steps[0]?.label}</Caption>
@@ -133,8 +133,8 @@ interface ColumnsProps extends Pick<PlotProps, 'steps' | 'series'> {
 
 /** Uses percentage widths instead of a `viewBox`, so that the patterns keep their size. */
 function Columns({ id, steps, series, most, chosen, onPoint }: ColumnsProps) {
-  const across = (columns: number): string => `${(100 * columns) / steps.length}%`;
-  const up = (value: number): number => (HEIGHT * value) / most;
+  const toPercent = (columns: number): string => `${(100 * columns) / steps.length}%`;
+  const toHeight = (value: number): number => (HEIGHT * value) / most;
   return (
     <svg width="100%" height={HEIGHT} aria-hidden="true">
       <defs>
@@ -156,8 +156,8 @@ function Columns({ id, steps, series, most, chosen, onPoint }: ColumnsProps) {
         return (
           <g key={fromMs} onPointerEnter={() => onPoint(step)}>
             <rect
-              x={across(step)}
-              width={across(1)}
+              x={toPercent(step)}
+              width={toPercent(1)}
               height={HEIGHT}
               fill={step === chosen ? 'var(--sg-line)' : 'transparent'}
             />
@@ -165,10 +165,10 @@ function Columns({ id, steps, series, most, chosen, onPoint }: ColumnsProps) {
               values[index] ? (
                 <rect
                   key={name}
-                  x={across(step + 0.12)}
-                  width={across(0.76)}
-                  y={HEIGHT - up(sum(values.slice(0, index + 1)))}
-                  height={up(values[index])}
+                  x={toPercent(step + 0.12)}
+                  width={toPercent(0.76)}
+                  y={HEIGHT - toHeight(sum(values.slice(0, index + 1)))}
+                  height={toHeight(values[index])}
                   fill={`url(#${id}-${index})`}
                 />
               ) : null,

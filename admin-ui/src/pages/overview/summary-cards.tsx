@@ -48,14 +48,14 @@ export function ClusterCard({ cluster: { condition, members } }: { cluster: Clus
 }
 
 const DAYS = 30;
-const SHOWN = 4;
+const EXPIRING_ROWS = 4;
 
 /** Items that expire within a month and that the gateway does not renew itself. */
 export function ExpiringCard() {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['certificates', 'endings', 'first'],
-    queryFn: () => api.certificates.endings.query({ days: DAYS, pageRows: SHOWN, routine: false }),
+    queryFn: () => api.certificates.endings.query({ days: DAYS, pageRows: EXPIRING_ROWS, routine: false }),
   });
   const all = (
     <TextLink size="sm" to="/certificates/ending">
@@ -78,13 +78,13 @@ export function ExpiringCard() {
 }
 
 const REFRESH_MS = 5_000;
-const LAST = 6; // Matches the height of the process list next to it.
+const RECENT_ROWS = 6; // Matches the height of the process list next to it.
 
 export function RecentMessages() {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['mails', 'last'],
-    queryFn: () => api.mails.list.query({ limit: LAST }),
+    queryFn: () => api.mails.list.query({ limit: RECENT_ROWS }),
     refetchInterval: REFRESH_MS,
   });
   const all = (

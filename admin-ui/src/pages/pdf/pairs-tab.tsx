@@ -161,9 +161,9 @@ function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void 
     enabled: row !== null,
   });
   const history = query.data?.history ?? [];
-  const requested = number === '' ? String(history[0]?.number ?? '') : number;
+  const selectedNumber = number === '' ? String(history[0]?.number ?? '') : number;
   const show = async (reason: string): Promise<void> => {
-    const shown = await api.pdf.show.mutate({ sender, recipient, number: Number(requested), reason });
+    const shown = await api.pdf.show.mutate({ sender, recipient, number: Number(selectedNumber), reason });
     setPassword(shown.password);
   };
   const close = (): void => {
@@ -177,7 +177,7 @@ function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void 
         opened={row !== null && password === null}
         title={t('pdf.action.show')}
         explanation={t('pdf.explain.show', { recipient })}
-        blocked={requested === ''}
+        blocked={selectedNumber === ''}
         onClose={() => {
           // The dialog also closes after a successful confirmation, in which case the password must stay visible.
           setPassword((shown) => {
@@ -189,7 +189,7 @@ function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void 
       >
         <NativeSelect
           label={t('pdf.which')}
-          value={requested}
+          value={selectedNumber}
           onChange={(event) => setNumber(event.currentTarget.value)}
           data={history.map((p, i) => ({
             value: String(p.number),

@@ -18,7 +18,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { runs, SecondaryButton } from '../../components/buttons.tsx';
+import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
 import { fileAsBase64 } from '../../components/files.ts';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
@@ -60,7 +60,7 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
   const effects = { success: t('pdf.template.saved'), invalidates: [['pdf', 'templates']] };
   const save = useAction(() => api.pdf.setTemplate.mutate({ domain, template: draft }), effects);
   const remove = useAction(() => api.pdf.removeTemplate.mutate({ domain }), effects);
-  const putText = (name: TextName, text: string): void =>
+  const setText = (name: TextName, text: string): void =>
     form.setValues({ texts: { ...draft.texts, [language]: { ...draft.texts[language], [name]: text } } });
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="xl">
@@ -100,15 +100,15 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
               autosize
               maxLength={2000}
               value={draft.texts[language][name]}
-              onChange={(event) => putText(name, event.currentTarget.value)}
+              onChange={(event) => setText(name, event.currentTarget.value)}
             />
           ))}
           <ErrorNotice error={save.error ?? remove.error} />
           {can('pdf.setTemplate') && (
             <Group>
-              <Button {...runs(save)}>{t('pdf.template.save')}</Button>
+              <Button {...actionProps(save)}>{t('pdf.template.save')}</Button>
               {own !== null && (
-                <SecondaryButton {...runs(remove)}>{t('pdf.template.remove')}</SecondaryButton>
+                <SecondaryButton {...actionProps(remove)}>{t('pdf.template.remove')}</SecondaryButton>
               )}
             </Group>
           )}
@@ -126,7 +126,7 @@ interface LogoFieldProps {
 
 function LogoField({ logo, onChange }: LogoFieldProps) {
   const { t } = useTranslation();
-  const take = async (file: File | null): Promise<void> => {
+  const loadLogo = async (file: File | null): Promise<void> => {
     if (!file) return;
     const type = file.type === 'image/png' ? 'image/png' : 'image/jpeg';
     onChange({ type, base64: await fileAsBase64(file) });
@@ -136,7 +136,7 @@ function LogoField({ logo, onChange }: LogoFieldProps) {
       {logo && (
         <img src={`data:${logo.type};base64,${logo.base64}`} alt={t('pdf.template.logo')} height={48} />
       )}
-      <FileButton accept="image/png,image/jpeg" onChange={(file) => void take(file)}>
+      <FileButton accept="image/png,image/jpeg" onChange={(file) => void loadLogo(file)}>
         {(props) => (
           <Button variant="default" {...props}>
             {t('pdf.template.chooseLogo')}

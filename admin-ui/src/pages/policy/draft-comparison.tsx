@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DraftComparison as Comparison } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { runs } from '../../components/buttons.tsx';
+import { actionProps } from '../../components/buttons.tsx';
 import { formatDateTime } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
@@ -40,11 +40,11 @@ export function DraftComparison() {
       <Group gap="sm" align="flex-end">
         <Select label={t('compare.mails')} data={[...COUNTS]} {...form.field('count')} />
         <Select label={t('compare.days')} data={[...DAYS]} {...form.field('days')} />
-        <Button {...runs(compare)}>{t('compare.action')}</Button>
+        <Button {...actionProps(compare)}>{t('compare.action')}</Button>
       </Group>
       <ErrorNotice error={compare.error} />
       <Stack gap="md" aria-live="polite">
-        {compare.data && <Compared compared={compare.data} />}
+        {compare.data && <ComparisonResult comparison={compare.data} />}
       </Stack>
     </Card>
   );
@@ -55,9 +55,9 @@ const WHY_UNKNOWN: Readonly<Record<string, string>> = {
   '*people': 'compare.notAsked',
 };
 
-function Compared({ compared }: { compared: Comparison }) {
+function ComparisonResult({ comparison }: { comparison: Comparison }) {
   const { t } = useTranslation();
-  const { mails, recipients, sinceMs, changed, groups, unknown, silent, keptDays } = compared;
+  const { mails, recipients, sinceMs, changed, groups, unknown, silent, keptDays } = comparison;
   const unlisted = groups.reduce((rest, group) => rest - group.recipients, changed);
   return (
     <>

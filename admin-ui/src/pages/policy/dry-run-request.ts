@@ -50,7 +50,7 @@ export const EMPTY_MESSAGE: TestMessage = {
 export async function explain(
   message: TestMessage,
   /** The rule set to evaluate. */
-  chosen: { readonly book: 'published' | 'draft'; readonly organisation?: string },
+  target: { readonly book: 'published' | 'draft'; readonly organisation?: string },
 ): Promise<readonly DryRunDecision[]> {
   const { file, zone, tls, receivedAt, subject, encrypted, signed, calendar } = message;
   const at = receivedAt === '' ? {} : { receivedAtMs: new Date(receivedAt).getTime() };
@@ -63,7 +63,7 @@ export async function explain(
     if (file.size > FILE_BYTES_MAX) throw new TextError('dryRun.tooBig');
     if (!(await beginsWithField(file))) throw new TextError('dryRun.noMail');
     const base64 = await fileAsBase64(file);
-    return api.policy.explainFile.mutate({ ...chosen, file: { ...connection, ...envelope, base64 } });
+    return api.policy.explainFile.mutate({ ...target, file: { ...connection, ...envelope, base64 } });
   }
   const attachment = message.attachment.trim();
   const headers = [
@@ -71,7 +71,7 @@ export async function explain(
     { name: 'Sensitivity', value: message.sensitivity },
   ];
   return api.policy.explain.mutate({
-    ...chosen,
+    ...target,
     mail: {
       ...connection,
       ...envelope,

@@ -35,11 +35,11 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   const [book, setBook] = useState<(typeof RULE_SETS)[number]>(hasDraft ? 'draft' : 'published');
   const scope = usePolicyScope();
   const form = useForm(EMPTY_MESSAGE);
-  const answer = useAction(() => explain(form.values, { ...scope, book }));
+  const dryRun = useAction(() => explain(form.values, { ...scope, book }));
   return (
     <Stack gap="md">
       <Surface title={t('dryRun.title')}>
-        <StackForm onSubmit={form.onSubmit(() => answer.mutate())} gap="sm">
+        <StackForm onSubmit={form.onSubmit(() => dryRun.mutate())} gap="sm">
           <Group gap="sm">
             <SegmentedControl
               aria-label={t('dryRun.zone')}
@@ -56,16 +56,16 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
             )}
           </Group>
           <DryRunFields form={form} />
-          <ErrorNotice error={answer.error} />
+          <ErrorNotice error={dryRun.error} />
           <Group>
-            <Button type="submit" loading={answer.isPending}>
+            <Button type="submit" loading={dryRun.isPending}>
               {t('dryRun.action')}
             </Button>
           </Group>
         </StackForm>
       </Surface>
       <Stack gap="md" aria-live="polite">
-        {answer.data?.map((decision) => (
+        {dryRun.data?.map((decision) => (
           <DryRunResult key={decision.recipient} decision={decision} />
         ))}
       </Stack>
@@ -80,21 +80,21 @@ interface DryRunFieldsProps {
 /** Describes the test message, either with a file or with the properties that conditions test. */
 function DryRunFields({ form }: DryRunFieldsProps) {
   const { t } = useTranslation();
-  const isStated = form.values.file === null;
+  const hasNoFile = form.values.file === null;
   return (
     <>
       <MessageFile {...form.field('file')} />
       <Textarea
         label={t('dryRun.recipients')}
-        description={t(isStated ? 'dryRun.recipientsHelp' : 'dryRun.envelopeHelp')}
+        description={t(hasNoFile ? 'dryRun.recipientsHelp' : 'dryRun.envelopeHelp')}
         {...form.field('recipients')}
         autosize
         minRows={1}
-        required={isStated}
+        required={hasNoFile}
       />
       <SimpleGrid cols={{ base: 1, sm: 2 }}>
         <TextInput label={t('dryRun.sender')} {...form.field('sender')} />
-        {isStated && <StatedFields form={form} />}
+        {hasNoFile && <ContentFields form={form} />}
         <TextInput
           type="datetime-local"
           label={conditionText(t, 'time.name')}
@@ -131,7 +131,7 @@ function MessageFile({ value: file, onChange }: { value: File | null; onChange(f
 }
 
 /** The properties that a message file would otherwise supply. */
-function StatedFields({ form }: DryRunFieldsProps) {
+function ContentFields({ form }: DryRunFieldsProps) {
   const { t } = useTranslation();
   const kinds = useConditionKinds();
   const line = (name: 'subject' | 'attachment') => (

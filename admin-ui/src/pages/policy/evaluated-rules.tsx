@@ -22,7 +22,7 @@ export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
           </summary>
           {kinds && (
             <List size="sm" spacing={2} listStyleType="none" withPadding>
-              <ConditionLine asked={when} kinds={kinds} />
+              <ConditionLine evaluated={when} kinds={kinds} />
             </List>
           )}
         </details>
@@ -31,16 +31,16 @@ export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
   );
 }
 
-function ConditionLine({ asked: evaluated, kinds }: { asked: EvaluatedCondition; kinds: ConditionKinds }) {
+function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; kinds: ConditionKinds }) {
   const { t } = useTranslation();
   const tone = evaluated.holds ? 'good' : 'none';
-  const answer = t(evaluated.holds ? 'dryRun.holds' : 'dryRun.holdsNot');
+  const result = t(evaluated.holds ? 'dryRun.holds' : 'dryRun.holdsNot');
   if ('condition' in evaluated) {
     const { condition, saw } = evaluated;
     return (
       <List.Item>
         <StatusBadge tone={tone}>
-          {describeCondition(condition, kinds, t)}: {answer}
+          {describeCondition(condition, kinds, t)}: {result}
         </StatusBadge>
         {!('always' in condition) && (
           <Hint className="sg-saw">
@@ -53,20 +53,20 @@ function ConditionLine({ asked: evaluated, kinds }: { asked: EvaluatedCondition;
   return (
     <List.Item>
       <StatusBadge tone={tone}>
-        {t(`dryRun.group.${evaluated.group}`)}: {answer}
+        {t(`dryRun.group.${evaluated.group}`)}: {result}
       </StatusBadge>
       <List size="sm" spacing={2} listStyleType="none" withPadding>
         {evaluated.members.map((member, i) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: the members of a group never change order.
-          <ConditionLine key={i} asked={member} kinds={kinds} />
+          <ConditionLine key={i} evaluated={member} kinds={kinds} />
         ))}
       </List>
     </List.Item>
   );
 }
 
-const WORDS = ['yes', 'no', 'outgoing', 'incoming', 'internal', 'none'];
+const KEYWORDS = ['yes', 'no', 'outgoing', 'incoming', 'internal', 'none'];
 
 /** Translates known keywords. Any other value comes from the message and is shown unchanged. */
 const describeValue = (saw: string, t: TFunction): string =>
-  WORDS.includes(saw) ? t(`dryRun.seen.${saw}`) : saw;
+  KEYWORDS.includes(saw) ? t(`dryRun.seen.${saw}`) : saw;

@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailLanguage, NoticeKind, NoticeTemplate, NoticeWords } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { runs, SecondaryButton } from '../../components/buttons.tsx';
+import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { TemplateEditor } from '../../components/template-editor.tsx';
@@ -38,7 +38,7 @@ function NoticeForm(props: NoticeFormProps) {
   const save = useAction(() => api.notices.setTemplate.mutate({ domain, template: draft }), effects);
   const remove = useAction(() => api.notices.removeTemplate.mutate({ domain }), effects);
   const { subject, text } = draft[language][kind];
-  const put = (change: Partial<{ subject: string; text: string }>): void =>
+  const update = (change: Partial<{ subject: string; text: string }>): void =>
     setDraft({
       ...draft,
       [language]: { ...draft[language], [kind]: { ...draft[language][kind], ...change } },
@@ -67,7 +67,7 @@ function NoticeForm(props: NoticeFormProps) {
               placeholder={t('pdf.template.builtIn')}
               maxLength={200}
               value={subject}
-              onChange={(event) => put({ subject: event.currentTarget.value })}
+              onChange={(event) => update({ subject: event.currentTarget.value })}
             />
           )}
           <Textarea
@@ -77,7 +77,7 @@ function NoticeForm(props: NoticeFormProps) {
             minRows={6}
             maxLength={2000}
             value={text}
-            onChange={(event) => put({ text: event.currentTarget.value })}
+            onChange={(event) => update({ text: event.currentTarget.value })}
           />
           <Hint>{t('notices.words')}</Hint>
           <ul className="sg-words">
@@ -91,8 +91,10 @@ function NoticeForm(props: NoticeFormProps) {
           <ErrorNotice error={save.error ?? remove.error} />
           {can('notices.setTemplate') && (
             <Group>
-              <Button {...runs(save)}>{t('notices.save')}</Button>
-              {own !== null && <SecondaryButton {...runs(remove)}>{t('notices.remove')}</SecondaryButton>}
+              <Button {...actionProps(save)}>{t('notices.save')}</Button>
+              {own !== null && (
+                <SecondaryButton {...actionProps(remove)}>{t('notices.remove')}</SecondaryButton>
+              )}
             </Group>
           )}
         </Stack>
@@ -180,10 +182,12 @@ export function NoticesTab() {
           title={t('notices.title')}
           queryKey={['notices', 'templates']}
           load={async () => (await api.notices.templates.query()).templates}
-          form={(domain, own, read) => (
+          form={(domain, own, domainLanguage) => (
             <NoticeForm
               {...{ domain, own, words: known, kind, setKind }}
-              language={chosen?.domain === domain ? chosen.language : (read ?? languageOf(i18n.language))}
+              language={
+                chosen?.domain === domain ? chosen.language : (domainLanguage ?? languageOf(i18n.language))
+              }
               setLanguage={(language) => setChosen({ domain, language })}
             />
           )}

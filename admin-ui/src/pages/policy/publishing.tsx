@@ -39,7 +39,7 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
   };
   const actions: readonly ActionName[] = ['publish', schedule ? 'unschedule' : 'schedule', 'discard'];
   const shown = action ?? 'publish';
-  const comesIntoForce = shown === 'publish' || shown === 'schedule';
+  const publishes = shown === 'publish' || shown === 'schedule';
   const title = schedule
     ? t('rules.scheduled', { time: formatDateTime(schedule.fromMs), by: schedule.by })
     : t('rules.draftTitle');
@@ -83,7 +83,7 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
             required
           />
         )}
-        {comesIntoForce && <RuleSetNotes ruleSet={draft} />}
+        {publishes && <RuleSetNotes ruleSet={draft} />}
       </ReasonDialog>
     </Notice>
   );

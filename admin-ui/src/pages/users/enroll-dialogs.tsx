@@ -60,8 +60,8 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
     if (file) enroll.mutate(file);
   });
   const refused = enroll.data?.filter(({ outcome }) => outcome === 'refused') ?? [];
-  const count = (requested: string): number =>
-    enroll.data?.filter(({ outcome }) => outcome === requested).length ?? 0;
+  const count = (wanted: string): number =>
+    enroll.data?.filter(({ outcome }) => outcome === wanted).length ?? 0;
   return (
     <Dialog opened={opened} onClose={close} title={t('people.fromList')}>
       <StackForm onSubmit={submit}>

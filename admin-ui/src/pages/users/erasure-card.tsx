@@ -134,18 +134,21 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
   return (
     <Stack gap="sm">
       {!isPossible && <Notice tone="calm">{t('erasure.nothing', { address })}</Notice>}
-      <Points
+      <BulletList
         title={t('erasure.goesTitle')}
         lines={goes.map(({ kind, count }) => `${t(`erasure.goes.${kind}`)}: ${count}`)}
       />
-      <Points title={t('erasure.followsTitle')} lines={follows.map((one) => t(`erasure.follows.${one}`))} />
-      <Points
+      <BulletList
+        title={t('erasure.followsTitle')}
+        lines={follows.map((one) => t(`erasure.follows.${one}`))}
+      />
+      <BulletList
         title={t('erasure.remainsTitle')}
         lines={remains.map(({ kind, count, names }) =>
           t(`erasure.remains.${kind}`, { number: count, names: names.join(', ') }),
         )}
       />
-      <Points title={t('erasure.othersTitle')} lines={otherAddresses} />
+      <BulletList title={t('erasure.othersTitle')} lines={otherAddresses} />
       {isPossible && can('erasure.erase') && (
         <Group>
           <Button color="red.9" onClick={() => setConfirming(true)}>
@@ -171,7 +174,7 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
   );
 }
 
-function Points({ title, lines }: { title: string; lines: readonly string[] }) {
+function BulletList({ title, lines }: { title: string; lines: readonly string[] }) {
   if (lines.length === 0) return null;
   return (
     <div>

@@ -24,7 +24,7 @@ interface PasswordDialogProps {
 export function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
   const { t } = useTranslation();
   const [shown, setShown] = useState<{ address: string; password: string } | null>(null);
-  const make = async (reason: string): Promise<void> => {
+  const createPassword = async (reason: string): Promise<void> => {
     if (address === null) return;
     const call = action === 'reset' ? api.webmail.resetPassword : api.webmail.reopen;
     const { password } = await call.mutate({ address, reason });
@@ -37,7 +37,7 @@ export function PasswordDialog({ action, address, onClose }: PasswordDialogProps
         title={t(`webmail.action.${action}`)}
         explanation={t(`webmail.explain.${action}`, { address })}
         onClose={onClose}
-        onConfirm={make}
+        onConfirm={createPassword}
         invalidates={[WEBMAIL_KEY]}
       />
       <Dialog

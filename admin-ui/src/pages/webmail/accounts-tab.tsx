@@ -34,7 +34,7 @@ export function AccountsTab() {
   const addressFor = (action: AccountAction): string | null =>
     chosen?.action === action ? chosen.row.address : null;
   const close = (): void => setChosen(null);
-  const requested = STATES.find((one) => one === state) ?? null;
+  const stateFilter = STATES.find((one) => one === state) ?? null;
   return (
     <>
       <WebmailFigures />
@@ -52,7 +52,7 @@ export function AccountsTab() {
         title={t('webmail.accounts')}
         placeholder={t('webmail.placeholder')}
         queryKey={[...WEBMAIL_KEY, 'accounts', state]}
-        fetchPage={(request) => api.webmail.accounts.query({ ...request, state: requested })}
+        fetchPage={(request) => api.webmail.accounts.query({ ...request, state: stateFilter })}
         columns={[
           { label: t('list.address'), value: (row) => row.address, order: 'address' },
           { label: t('list.state'), value: (row) => t(`webmail.state.${row.state}`), order: 'state' },

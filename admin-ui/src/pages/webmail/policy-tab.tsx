@@ -32,7 +32,7 @@ export function PolicyTab() {
           {(form) => (
             <>
               <Surface title={t('webmail.policy.place')}>
-                <PlaceFields form={form} />
+                <LocationFields form={form} />
               </Surface>
               <Surface title={t('webmail.policy.mailbox')}>
                 <MailboxFields form={form} />
@@ -52,7 +52,7 @@ interface FieldsProps {
   readonly form: Form<WebmailPolicy>;
 }
 
-function PlaceFields({ form }: FieldsProps) {
+function LocationFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
     <SimpleGrid cols={{ base: 1, sm: 2 }}>

@@ -46,7 +46,7 @@ function SetupNotice({ tab, onTab }: SetupNoticeProps) {
   const { t } = useTranslation();
   const missing = useMissing();
   if (missing === null) return null;
-  const words = {
+  const buttonProps = {
     mt: 'xs',
     variant: 'default',
     size: 'xs',
@@ -58,9 +58,9 @@ function SetupNotice({ tab, onTab }: SetupNoticeProps) {
       {tab !== missing && (
         <div>
           {missing === 'rule' ? (
-            <ButtonLink {...words} to="/rules" />
+            <ButtonLink {...buttonProps} to="/rules" />
           ) : (
-            <Button {...words} onClick={() => onTab(missing)} />
+            <Button {...buttonProps} onClick={() => onTab(missing)} />
           )}
         </div>
       )}

@@ -9,7 +9,7 @@ import { constants, createGunzip, createGzip } from 'node:zlib';
 import { BackupError, damagedBackup } from './backup-error.ts';
 
 const MAGIC = Buffer.from('age-encryption.org/v1\n');
-const PIECE_BYTES = 64 * 1024; // The chunk size of age.
+const CHUNK_BYTES = 64 * 1024; // The chunk size of age.
 
 const age = () => import('age-encryption');
 
@@ -41,14 +41,14 @@ export const agePrivateKeysIn = (text: string): string[] =>
   text.match(/^AGE-SECRET-KEY-1[0-9A-Z]{58}\b/gm) ?? [];
 
 /** `fill` writes the content, and `write` applies backpressure. An error thrown by `fill` is rethrown to the reader. */
-export async function* sealed(
+export async function* encryptBackup(
   publicKeys: readonly string[],
   fill: (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
 ): AsyncGenerator<Uint8Array> {
   const encrypter = new (await age()).Encrypter();
   for (const key of publicKeys) encrypter.addRecipient(key);
   // Encrypted messages do not compress at all, and traces compress well even at the lowest level.
-  const gzip = createGzip({ level: constants.Z_BEST_SPEED, chunkSize: PIECE_BYTES });
+  const gzip = createGzip({ level: constants.Z_BEST_SPEED, chunkSize: CHUNK_BYTES });
   const encrypted = await encrypter.encrypt(toWebStream(gzip));
   const write = (bytes: Uint8Array): Promise<void> =>
     new Promise((resolve, reject) => gzip.write(bytes, (error) => (error ? reject(error) : resolve())));
@@ -60,7 +60,7 @@ export async function* sealed(
 }
 
 /** Yields only authenticated data. Truncation is ruled out only once the last chunk has been read. */
-export async function* opened(
+export async function* decryptBackup(
   source: AsyncIterable<Uint8Array>,
   privateKeys: readonly string[],
 ): AsyncGenerator<Buffer> {
@@ -87,9 +87,9 @@ export async function* opened(
     }
   }
   try {
-    const packed = await decrypter.decrypt(toWebStream(watched()));
-    const gunzip = createGunzip({ chunkSize: PIECE_BYTES });
-    pipeline(Readable.from(packed, { objectMode: false }), gunzip).catch(() => {}); // `gunzip` throws the error below.
+    const compressed = await decrypter.decrypt(toWebStream(watched()));
+    const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
+    pipeline(Readable.from(compressed, { objectMode: false }), gunzip).catch(() => {}); // `gunzip` throws the error below.
     yield* gunzip;
   } catch (error) {
     if (sourceError) throw sourceError;

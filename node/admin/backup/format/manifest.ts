@@ -23,7 +23,7 @@ export const ENTRY = {
 export const BACKUP_FORMAT = 1;
 const FINGERPRINT_CHARS = 32; // 128 bits, enough to rule out a second preimage.
 /** Domain separation: no event or checkpoint starts with this prefix, so the signature is valid for nothing else. */
-const SIGNED_AS = 'sealgate backup manifest\n';
+const SIGNATURE_PREFIX = 'sealgate backup manifest\n';
 
 const namedFile = z.object({ entry: z.array(z.union([z.string(), z.number()])).min(1), path: z.string() });
 
@@ -53,12 +53,12 @@ const signedSchema = z.object({ manifest: z.string(), signature: z.base64url() }
 
 export function signedManifest(manifest: Manifest, signer: Signer): Buffer {
   const text = JSON.stringify(manifest);
-  const signature = Buffer.from(signer.sign(Buffer.from(SIGNED_AS + text))).toString('base64url');
+  const signature = Buffer.from(signer.sign(Buffer.from(SIGNATURE_PREFIX + text))).toString('base64url');
   return Buffer.from(JSON.stringify({ manifest: text, signature }));
 }
 
 /** Parses and verifies the manifest. `digest` is the hash of everything read before it. */
-export function checkedManifest(bytes: Buffer, digest: string): Manifest {
+export function verifyManifest(bytes: Buffer, digest: string): Manifest {
   const signed = signedSchema.safeParse(jsonOf(bytes.toString('utf8')));
   if (!signed.success) throw damagedBackup('its manifest cannot be read');
   const json = jsonOf(signed.data.manifest) as { format?: number } | null;
@@ -70,7 +70,7 @@ export function checkedManifest(bytes: Buffer, digest: string): Manifest {
   const signature = Buffer.from(signed.data.signature, 'base64url');
   if (
     manifest.digest !== digest ||
-    !verify(null, Buffer.from(SIGNED_AS + signed.data.manifest), key, signature)
+    !verify(null, Buffer.from(SIGNATURE_PREFIX + signed.data.manifest), key, signature)
   )
     throw new BackupError('This backup was changed after the gateway signed it. Do not use it.');
   return manifest;

@@ -27,7 +27,7 @@ export const paddingOf = (sizeBytes: number): Buffer =>
 export const TAR_END = Buffer.alloc(2 * BLOCK_BYTES);
 
 /** The header that precedes an entry's content. `paddingOf` follows the content. */
-export function headOf(entry: TarEntry): Buffer {
+export function tarHeader(entry: TarEntry): Buffer {
   if (entry.sizeBytes > SIZE_BYTES_MAX) throw new BackupError(`${entry.name} is larger than 8 GB.`);
   if (Buffer.byteLength(entry.name) <= NAME_BYTES_MAX) return blockOf(entry, FILE);
   const rest = Buffer.byteLength(` path=${entry.name}\n`);
@@ -74,7 +74,7 @@ export class TarReader {
 
   /** Returns null at the end of the archive, after draining the source. The previous entry's content must have been read. */
   async next(): Promise<TarEntry | null> {
-    const block = await this.whole(BLOCK_BYTES);
+    const block = await this.readAll(BLOCK_BYTES);
     if (block.every((byte) => byte === 0)) {
       while (!(await this.#source.next()).done);
       return null;
@@ -86,7 +86,7 @@ export class TarReader {
     if (!(sizeBytes >= 0 && changedAtMs >= 0)) throw damagedBackup('an entry cannot be read');
     if (text(156, 1) === FILE) return { name: text(0, NAME_BYTES_MAX), sizeBytes, changedAtMs };
     if (text(156, 1) !== PAX || sizeBytes > RECORD_BYTES_MAX) throw damagedBackup('an entry is not a file');
-    const [, name] = /^\d+ path=(.*)\n$/s.exec((await this.whole(sizeBytes)).toString('utf8')) ?? [];
+    const [, name] = /^\d+ path=(.*)\n$/s.exec((await this.readAll(sizeBytes)).toString('utf8')) ?? [];
     const entry = name === undefined ? null : await this.next();
     if (name === undefined || !entry) throw damagedBackup('a long name cannot be read');
     return { ...entry, name };
@@ -97,7 +97,7 @@ export class TarReader {
     await buffer(this.#take(paddingOf(sizeBytes).length));
   }
 
-  async whole(sizeBytes: number): Promise<Buffer> {
+  async readAll(sizeBytes: number): Promise<Buffer> {
     return buffer(this.content(sizeBytes));
   }
 

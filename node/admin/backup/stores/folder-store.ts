@@ -21,7 +21,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 };
 
 export function folderStore(folder: string): BackupStore {
-  const refuse = (error: NodeJS.ErrnoException): never => {
+  const fail = (error: NodeJS.ErrnoException): never => {
     if (error.syscall === undefined) throw error;
     const remedy = REMEDIES[error.code ?? ''] ?? 'Check its disk.';
     throw new BackupError(`The folder ${folder} cannot be used (${error.code}). ${remedy}`);
@@ -37,24 +37,24 @@ export function folderStore(folder: string): BackupStore {
         syncFolder(folder);
       } catch (error) {
         await rm(draft, { force: true }).catch(() => {});
-        refuse(error as Error);
+        fail(error as Error);
       }
     },
     async *get(name) {
       try {
         yield* createReadStream(join(folder, name));
       } catch (error) {
-        refuse(error as Error);
+        fail(error as Error);
       }
     },
     async list() {
-      const names = (await readdir(folder).catch(refuse)).filter(readBackupName);
+      const names = (await readdir(folder).catch(fail)).filter(readBackupName);
       const sized = names.map(async (name) => {
         const found = await stat(join(folder, name)).catch(() => null); // Another gateway may have removed it.
         return found ? [{ name, sizeBytes: found.size }] : [];
       });
       return backupsAmong((await Promise.all(sized)).flat());
     },
-    remove: (name) => rm(join(folder, name), { force: true }).catch(refuse),
+    remove: (name) => rm(join(folder, name), { force: true }).catch(fail),
   };
 }

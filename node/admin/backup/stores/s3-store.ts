@@ -16,13 +16,13 @@ import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import { type BackupStore, backupsAmong } from './backup-store.ts';
 
-const SILENCE_MS = 5 * 60_000; // A store can take minutes to assemble the parts of an upload.
+const IDLE_TIMEOUT_MS = 5 * 60_000; // A store can take minutes to assemble the parts of an upload.
 
 /**
  * Link-local ranges, and the instance metadata endpoints of Amazon, Google, Alibaba, Oracle and Microsoft, which serve
  * credentials.
  */
-const NEVER = allowedRanges([
+const FORBIDDEN_RANGES = allowedRanges([
   ...['169.254.0.0/16', 'fe80::/10'],
   ...['fd00:ec2::254', 'fd20:ce::254', '100.100.100.200', '192.0.0.192', '168.63.129.16'],
 ]);
@@ -42,10 +42,11 @@ export interface SignedRequest {
   readonly signal: AbortSignal;
 }
 
-export function mayBeStore(address: string, allowPrivate: readonly string[]): boolean {
+export function isAllowedStoreAddress(address: string, allowPrivate: readonly string[]): boolean {
   const [bare = ''] = address.split('%'); // Strip the zone identifier.
   return (
-    mayConnect(bare, allowedRanges(allowPrivate)) && !NEVER?.check(bare, bare.includes(':') ? 'ipv6' : 'ipv4')
+    mayConnect(bare, allowedRanges(allowPrivate)) &&
+    !FORBIDDEN_RANGES?.check(bare, bare.includes(':') ? 'ipv6' : 'ipv4')
   );
 }
 
@@ -55,15 +56,15 @@ function sendToStore(
   request: SignedRequest,
 ): Promise<IncomingMessage> {
   return sendHttp(
-    { ...request, trust, redirects: 'none', silenceMs: SILENCE_MS },
-    { proxy, tlsCaFile, may: (address) => mayBeStore(address, allowPrivate) },
+    { ...request, trust, redirects: 'none', silenceMs: IDLE_TIMEOUT_MS },
+    { proxy, tlsCaFile, may: (address) => isAllowedStoreAddress(address, allowPrivate) },
   );
 }
 
 const PART_BYTES = 16 * 1024 * 1024; // S3 allows 10,000 parts: 160 GB.
 const REQUEST_MS = 10 * 60_000; // Enough for one part at 30 kB/s.
 const ABORT_MS = 10_000; // Short, because it can delay process exit.
-const ANSWER_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects is a tenth of this.
+const RESPONSE_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects is a tenth of this.
 const PAGES_MAX = 1000;
 const RETRIES = 3; // For 5xx and 429 responses.
 const RETRY_MS = 100; // The first delay, which doubles on each retry.
@@ -106,20 +107,20 @@ interface S3Request {
   readonly signal?: AbortSignal;
 }
 
-type Ask = (request: S3Request) => Promise<IncomingMessage>;
+type S3Client = (request: S3Request) => Promise<IncomingMessage>;
 
 export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
   const { prefix } = s3Address(access.url);
-  const ask = asking(access, stop);
+  const send = s3Client(access, stop);
   return {
-    put: (name, content) => upload(ask, name, partsOf(content)),
+    put: (name, content) => upload(send, name, partsOf(content)),
     async *get(name) {
       // There is no overall timeout; the connection is closed after five idle minutes.
-      const response = await ask({ method: 'GET', name, signal: stop });
+      const response = await send({ method: 'GET', name, signal: stop });
       try {
         yield* response;
       } catch (error) {
-        throw unreachable(error);
+        throw unreachableError(error);
       }
     },
     async list() {
@@ -127,23 +128,26 @@ export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
       let next = {};
       for (let page = 0; page < PAGES_MAX; page++) {
         const query = { 'list-type': '2', prefix: `${prefix}sealgate-`, ...next };
-        const xml = await textOf(await ask({ method: 'GET', query }));
+        const xml = await textOf(await send({ method: 'GET', query }));
         if (!xml.includes('<ListBucketResult')) throw notS3();
-        for (const one of xml.split('<Contents>').slice(1))
-          files.push({ name: tagIn(one, 'Key').slice(prefix.length), sizeBytes: Number(tagIn(one, 'Size')) });
+        for (const entry of xml.split('<Contents>').slice(1))
+          files.push({
+            name: tagIn(entry, 'Key').slice(prefix.length),
+            sizeBytes: Number(tagIn(entry, 'Size')),
+          });
         if (tagIn(xml, 'IsTruncated') !== 'true') return backupsAmong(files);
         next = { 'continuation-token': tagIn(xml, 'NextContinuationToken') };
       }
       throw notS3();
     },
-    remove: async (name) => void (await textOf(await ask({ method: 'DELETE', name }))),
+    remove: async (name) => void (await textOf(await send({ method: 'DELETE', name }))),
   };
 }
 
-function asking(access: S3Access, stop: AbortSignal): Ask {
+function s3Client(access: S3Access, stop: AbortSignal): S3Client {
   const { region, accessKeyId, secretKey: secretAccessKey } = access;
   const { bucketUrl, prefix } = s3Address(access.url);
-  return async ({ method, name, query = {}, body, signal: given }) => {
+  return async ({ method, name, query = {}, body, signal: requestSignal }) => {
     const { AwsV4Signer } = await import('aws4fetch');
     const search = Object.entries(query).map(([key, value]) => `${key}=${encodeURIComponent(value)}`);
     const address = new URL(name === undefined ? bucketUrl : `${bucketUrl}/${prefix}${name}`);
@@ -151,7 +155,7 @@ function asking(access: S3Access, stop: AbortSignal): Ask {
     const digest = createHash('sha256')
       .update(body ?? '')
       .digest('hex');
-    const signal = given ?? AbortSignal.any([stop, AbortSignal.timeout(REQUEST_MS)]);
+    const signal = requestSignal ?? AbortSignal.any([stop, AbortSignal.timeout(REQUEST_MS)]);
     for (let retry = 0; ; retry++) {
       const { url, headers } = await new AwsV4Signer({
         ...{ accessKeyId, secretAccessKey, region, service: 's3' },
@@ -159,30 +163,30 @@ function asking(access: S3Access, stop: AbortSignal): Ask {
       }).sign();
       const request = { url, method, headers: Object.fromEntries(headers), body, signal };
       const response = await sendToStore(access, request).catch((error) =>
-        Promise.reject(unreachable(error)),
+        Promise.reject(unreachableError(error)),
       );
       const { statusCode: status = 0 } = response;
       if (status >= 200 && status < 300) return response;
       const xml = await textOf(response);
-      const askedMs = (parseRetryAfter(response.headers['retry-after'], Date.now()) ?? 0) - Date.now();
-      if (retry === RETRIES || (status < 500 && status !== 429) || askedMs > RETRY_AFTER_MS_MAX)
-        throw refusal(status, xml);
-      await wait(Math.max(askedMs, RETRY_MS * 2 ** retry), null, { signal }).catch(() =>
-        Promise.reject(refusal(status, xml)),
+      const retryAfterMs = (parseRetryAfter(response.headers['retry-after'], Date.now()) ?? 0) - Date.now();
+      if (retry === RETRIES || (status < 500 && status !== 429) || retryAfterMs > RETRY_AFTER_MS_MAX)
+        throw rejectionError(status, xml);
+      await wait(Math.max(retryAfterMs, RETRY_MS * 2 ** retry), null, { signal }).catch(() =>
+        Promise.reject(rejectionError(status, xml)),
       );
     }
   };
 }
 
 async function upload(
-  ask: Ask,
+  send: S3Client,
   name: string,
   parts: AsyncGenerator<Buffer<ArrayBuffer>, undefined>,
 ): Promise<void> {
   let { value: body = Buffer.alloc(0) } = await parts.next();
-  if (body.length < PART_BYTES) return void (await textOf(await ask({ method: 'PUT', name, body })));
+  if (body.length < PART_BYTES) return void (await textOf(await send({ method: 'PUT', name, body })));
   const uploadId = tagIn(
-    await textOf(await ask({ method: 'POST', name, query: { uploads: '' } })),
+    await textOf(await send({ method: 'POST', name, query: { uploads: '' } })),
     'UploadId',
   );
   if (uploadId === '') throw notS3();
@@ -190,18 +194,18 @@ async function upload(
     const listed: string[] = [];
     while (body.length > 0) {
       const partNumber = String(listed.length + 1);
-      const response = await ask({ method: 'PUT', name, query: { partNumber, uploadId }, body });
+      const response = await send({ method: 'PUT', name, query: { partNumber, uploadId }, body });
       await textOf(response);
       listed.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${response.headers.etag}</ETag></Part>`);
       body = (await parts.next()).value ?? Buffer.alloc(0);
     }
     const all = Buffer.from(`<CompleteMultipartUpload>${listed.join('')}</CompleteMultipartUpload>`);
     // The store sends status 200 before it knows whether this request will succeed.
-    const xml = await textOf(await ask({ method: 'POST', name, query: { uploadId }, body: all }));
-    if (!xml.includes('<CompleteMultipartUploadResult')) throw refusal(200, xml);
+    const xml = await textOf(await send({ method: 'POST', name, query: { uploadId }, body: all }));
+    if (!xml.includes('<CompleteMultipartUploadResult')) throw rejectionError(200, xml);
   } catch (error) {
     const signal = AbortSignal.timeout(ABORT_MS);
-    await ask({ method: 'DELETE', name, query: { uploadId }, signal }).catch(() => {}); // Report the original error.
+    await send({ method: 'DELETE', name, query: { uploadId }, signal }).catch(() => {}); // Report the original error.
     throw error;
   }
 }
@@ -230,13 +234,13 @@ async function textOf(response: IncomingMessage): Promise<string> {
   try {
     for await (const chunk of response as AsyncIterable<Buffer>) {
       bytes += chunk.length;
-      if (bytes > ANSWER_BYTES_MAX) break;
+      if (bytes > RESPONSE_BYTES_MAX) break;
       chunks.push(chunk);
     }
   } catch (error) {
-    throw unreachable(error);
+    throw unreachableError(error);
   }
-  if (bytes > ANSWER_BYTES_MAX) throw notS3();
+  if (bytes > RESPONSE_BYTES_MAX) throw notS3();
   return Buffer.concat(chunks).toString('utf8');
 }
 
@@ -245,7 +249,7 @@ const tagIn = (xml: string, tag: string): string =>
 
 const notS3 = (): BackupError => new BackupError('The response is not from an S3 store. Check the address.');
 
-function refusal(status: number, xml: string): BackupError {
+function rejectionError(status: number, xml: string): BackupError {
   const code = /^\w{1,60}$/.exec(tagIn(xml, 'Code'))?.[0] ?? '';
   const remedy = Object.hasOwn(REMEDIES, code)
     ? REMEDIES[code]
@@ -253,7 +257,7 @@ function refusal(status: number, xml: string): BackupError {
   return new BackupError(`The S3 store refused (${`${status} ${code}`.trim()}). ${remedy}`);
 }
 
-function unreachable(error: unknown): BackupError {
+function unreachableError(error: unknown): BackupError {
   if (error instanceof Refused) {
     return new BackupError(
       `The S3 store was not contacted (${error.message}). A store in your own network must be listed in fetch.allowPrivate. Link-local and metadata addresses are never allowed.`,

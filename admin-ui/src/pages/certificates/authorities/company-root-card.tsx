@@ -21,18 +21,20 @@ export function CompanyRootCard() {
     queryKey: ['authorities', 'requests'],
     queryFn: () => api.authorities.requests.query(),
   });
-  const waiting = requests.data?.[0];
+  const pendingRequest = requests.data?.[0];
   const close = (): void => setStep(null);
   const download = (pem: string): void =>
     saveFile({ fileName: 'issuing-ca.csr', mediaType: 'application/pkcs10', base64: btoa(pem) });
   return (
     <Surface title={t('authorities.company.title')}>
-      <BodyText mb="md">{t(waiting ? 'authorities.company.waiting' : 'authorities.company.text')}</BodyText>
+      <BodyText mb="md">
+        {t(pendingRequest ? 'authorities.company.waiting' : 'authorities.company.text')}
+      </BodyText>
       <Group>
-        {waiting ? (
+        {pendingRequest ? (
           <>
             <Button onClick={() => setStep('install')}>{t('authorities.company.install.action')}</Button>
-            <SecondaryButton onClick={() => download(waiting.pem)}>
+            <SecondaryButton onClick={() => download(pendingRequest.pem)}>
               {t('authorities.company.download')}
             </SecondaryButton>
             <Button variant="subtle" onClick={() => setStep('drop')}>
@@ -84,7 +86,7 @@ export function CompanyRootCard() {
         dangerous
         onClose={close}
         onConfirm={(reason) =>
-          api.authorities.dropRequest.mutate({ authorityId: waiting?.authorityId ?? '', reason })
+          api.authorities.dropRequest.mutate({ authorityId: pendingRequest?.authorityId ?? '', reason })
         }
         invalidates={[['authorities']]}
       />

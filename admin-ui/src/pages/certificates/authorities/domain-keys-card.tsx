@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { SharedKeys } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton, runs, SubtleButton } from '../../../components/buttons.tsx';
+import { actionProps, RowButton, SubtleButton } from '../../../components/buttons.tsx';
 import { saveFile } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate } from '../../../components/format.tsx';
@@ -18,7 +18,7 @@ import { useAction } from '../../../components/use-action.ts';
 
 const TECHNOLOGIES = ['smime', 'openpgp'] as const;
 type Technology = (typeof TECHNOLOGIES)[number];
-type Step = { readonly domain: string; readonly does: Technology | 'retire' };
+type Step = { readonly domain: string; readonly action: Technology | 'retire' };
 
 export function DomainKeysCard() {
   const { t } = useTranslation();
@@ -26,12 +26,12 @@ export function DomainKeysCard() {
   const [step, setStep] = useState<Step | null>(null);
   const query = useQuery({ queryKey: ['domain-keys'], queryFn: () => api.domainKeys.list.query() });
   const confirm = async (reason: string): Promise<void> => {
-    const { domain = '', does = 'retire' } = step ?? {};
-    if (does === 'retire') await api.domainKeys.retire.mutate({ domain, reason });
-    else await api.domainKeys.renew.mutate({ domain, technology: does, reason });
+    const { domain = '', action = 'retire' } = step ?? {};
+    if (action === 'retire') await api.domainKeys.retire.mutate({ domain, reason });
+    else await api.domainKeys.renew.mutate({ domain, technology: action, reason });
   };
   const { company = null, domains = [] } = query.data ?? {};
-  const text = step?.does === 'retire' ? 'retire' : 'renew';
+  const text = step?.action === 'retire' ? 'retire' : 'renew';
   return (
     <Surface title={t('domainKeys.title')}>
       <BodyText mb="md">{t('domainKeys.text')}</BodyText>
@@ -45,20 +45,20 @@ export function DomainKeysCard() {
             ))}
             {canEdit && (
               <Group gap="xs" mt="xs">
-                {TECHNOLOGIES.map((does) => (
-                  <RowButton key={does} onClick={() => setStep({ domain, does })}>
+                {TECHNOLOGIES.map((action) => (
+                  <RowButton key={action} onClick={() => setStep({ domain, action })}>
                     {t(
-                      keys.some(({ technology }) => technology === does)
+                      keys.some(({ technology }) => technology === action)
                         ? 'domainKeys.anew'
                         : 'domainKeys.make',
                       {
-                        technology: t(`technology.${does}`),
+                        technology: t(`technology.${action}`),
                       },
                     )}
                   </RowButton>
                 ))}
                 {keys.length > 0 && (
-                  <SubtleButton onClick={() => setStep({ domain, does: 'retire' })}>
+                  <SubtleButton onClick={() => setStep({ domain, action: 'retire' })}>
                     {t('domainKeys.retire.action')}
                   </SubtleButton>
                 )}
@@ -104,7 +104,7 @@ function KeyItem({ shared, owner }: { shared: SharedKey; owner: string }) {
       <SubtleButton
         leftSection={<IconDownload size={16} aria-hidden />}
         aria-label={t('domainKeys.downloadOf', { technology: name, owner })}
-        {...runs(saving)}
+        {...actionProps(saving)}
       >
         {t('domainKeys.download')}
       </SubtleButton>

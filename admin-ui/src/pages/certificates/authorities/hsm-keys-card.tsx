@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { HsmKeys } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { runs, SecondaryButton } from '../../../components/buttons.tsx';
+import { actionProps, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
@@ -20,25 +20,25 @@ const KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;
 export function HsmKeysCard() {
   const { t } = useTranslation();
   const query = useQuery({ queryKey: ['resident-keys'], queryFn: () => api.residentKeys.read.query() });
-  const found = query.data;
-  if (!found || (!found.hasHsm && found.keys.length === 0)) return null;
+  const hsm = query.data;
+  if (!hsm || (!hsm.hasHsm && hsm.keys.length === 0)) return null;
   return (
     <Surface title={t('residentKeys.title')}>
-      <Choice found={found} />
-      {found.hasHsm && <Find />}
+      <KeyKindsForm hsm={hsm} />
+      {hsm.hasHsm && <RescanButton />}
     </Surface>
   );
 }
 
-function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
+function KeyKindsForm({ hsm: { residence, keys } }: { hsm: HsmKeys }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [requested, setRequested] = useState<HsmKeys['residence'] | null>(null);
+  const [draft, setRequested] = useState<HsmKeys['residence'] | null>(null);
   const [saving, setSaving] = useState(false);
-  const shown = requested ?? residence;
+  const shown = draft ?? residence;
   const isChanged = KINDS.some((kind) => shown[kind] !== residence[kind]);
-  const alone = keys.filter(({ tokens, usage }) => tokens === 1 && /encrypt|both/.test(usage));
-  const unreached = keys.filter(
+  const singleCopyKeys = keys.filter(({ tokens, usage }) => tokens === 1 && /encrypt|both/.test(usage));
+  const unreachableKeys = keys.filter(
     ({ tokens, status, usage }) => tokens === 0 && (status === 'active' || /encrypt|both/.test(usage)),
   );
 
@@ -61,9 +61,11 @@ function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
         />
       ))}
       <Hint>{t('residentKeys.there', { count: keys.length })}</Hint>
-      {alone.length > 0 && <Notice tone="calm">{t('residentKeys.alone', { count: alone.length })}</Notice>}
-      {unreached.length > 0 && (
-        <Notice tone="calm">{t('residentKeys.unreached', { count: unreached.length })}</Notice>
+      {singleCopyKeys.length > 0 && (
+        <Notice tone="calm">{t('residentKeys.alone', { count: singleCopyKeys.length })}</Notice>
+      )}
+      {unreachableKeys.length > 0 && (
+        <Notice tone="calm">{t('residentKeys.unreached', { count: unreachableKeys.length })}</Notice>
       )}
       {isChanged && (
         <Group>
@@ -85,7 +87,7 @@ function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
 }
 
 /** Rescans the HSM for keys, after a token has been copied or restored. */
-function Find() {
+function RescanButton() {
   const { t } = useTranslation();
   const can = useCan();
   const find = useAction(() => api.residentKeys.find.mutate(), { invalidates: [['resident-keys']] });
@@ -94,7 +96,7 @@ function Find() {
   return (
     <Stack gap="sm" mt="sm">
       <Group>
-        <SecondaryButton {...runs(find)}>{t('residentKeys.find')}</SecondaryButton>
+        <SecondaryButton {...actionProps(find)}>{t('residentKeys.find')}</SecondaryButton>
       </Group>
       {data && (
         <Notice tone={data.withdrawn > 0 ? 'warn' : 'calm'}>{t('residentKeys.found', { ...data })}</Notice>

@@ -93,8 +93,14 @@ function Report({ progress }: { progress: ReissueProgress }) {
 }
 
 type Plan = Parameters<typeof api.issuance.beginReissue.mutate>[0];
-const REVOKE = ['at-end', 'at-once', 'never'] as const;
-const WHY = ['superseded', 'cACompromise', 'keyCompromise', 'affiliationChanged', 'unspecified'] as const;
+const REVOKE_WHEN = ['at-end', 'at-once', 'never'] as const;
+const REVOCATION_REASONS = [
+  'superseded',
+  'cACompromise',
+  'keyCompromise',
+  'affiliationChanged',
+  'unspecified',
+] as const;
 
 interface ReissueDialogProps {
   readonly authorities: readonly AuthorityRow[];
@@ -114,8 +120,8 @@ function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
   const form = useForm({
     whom: 'all',
     keepKeys: false,
-    revoke: 'at-end' as (typeof REVOKE)[number],
-    why: 'superseded' as (typeof WHY)[number],
+    revoke: 'at-end' as (typeof REVOKE_WHEN)[number],
+    why: 'superseded' as (typeof REVOCATION_REASONS)[number],
     first: '' as number | string,
     perMinute: '' as number | string,
   });
@@ -137,7 +143,7 @@ function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
     };
     await api.issuance.beginReissue.mutate(plan).catch(redirectForApproval);
   };
-  const old = authorities.filter(
+  const formerIssuers = authorities.filter(
     ({ purpose, issues }) => purpose !== 'servers' && !issues.includes('people'),
   );
   return (
@@ -155,7 +161,7 @@ function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
         data={[
           { value: 'all', label: t('reissue.everybody') },
           ...(domains.data ?? []).map(({ domain }) => ({ value: `domain/${domain}`, label: domain })),
-          ...old.map(({ authorityId, name }) => ({
+          ...formerIssuers.map(({ authorityId, name }) => ({
             value: `authority/${authorityId}`,
             label: t('reissue.byAuthority', { name }),
           })),
@@ -170,13 +176,13 @@ function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
       <Select
         label={t('reissue.revoke')}
         {...form.field('revoke')}
-        data={REVOKE.map((value) => ({ value, label: t(`reissue.revokeWhen.${value}`) }))}
+        data={REVOKE_WHEN.map((value) => ({ value, label: t(`reissue.revokeWhen.${value}`) }))}
       />
       {revoke !== 'never' && (
         <Select
           label={t('revocation.label')}
           {...form.field('why')}
-          data={WHY.map((value) => ({ value, label: t(`revocation.${value}`) }))}
+          data={REVOCATION_REASONS.map((value) => ({ value, label: t(`revocation.${value}`) }))}
         />
       )}
       <NumberInput

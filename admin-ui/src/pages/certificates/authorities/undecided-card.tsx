@@ -46,7 +46,7 @@ export function UndecidedCard() {
           { label: t('list.name'), value: (row) => row.name },
           { label: t('list.id'), value: (row) => row.id },
         ]}
-        renderRow={(row) => <Line key={row.id} row={row} onDecide={setDeciding} />}
+        renderRow={(row) => <UndecidedItem key={row.id} row={row} onDecide={setDeciding} />}
       />
       <ReasonDialog
         opened={deciding !== null}
@@ -64,7 +64,7 @@ export function UndecidedCard() {
   );
 }
 
-function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: PendingDecision): void }) {
+function UndecidedItem({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: PendingDecision): void }) {
   const { t } = useTranslation();
   const can = useCan();
   return (

@@ -14,7 +14,7 @@ import { TextLink } from '../../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { About, OUTCOME_TONES } from '../report-list.tsx';
+import { EntryDetails, OUTCOME_TONES } from '../report-list.tsx';
 import { useImportJob } from './use-import-job.ts';
 
 export function BulkImportPage() {
@@ -41,7 +41,7 @@ export function BulkImportPage() {
         title={t('importMany.title')}
         lead={<TextLink to="/certificates">← {t('certificate.back')}</TextLink>}
       />
-      <Unfinished />
+      <UnfinishedImports />
       <Surface>
         <StackForm onSubmit={submit} maw={560}>
           <BodyText>{t('importMany.lead')}</BodyText>
@@ -67,7 +67,7 @@ export function BulkImportPage() {
         </StackForm>
       </Surface>
       <ErrorNotice error={job.error} />
-      {job.sent !== null && <Sending part={job.sent} />}
+      {job.sent !== null && <UploadProgress part={job.sent} />}
       {job.state && (
         <Report job={job.state} fileName={isPreview ? job.request?.file.name : undefined} onSave={job.save}>
           {isPreview &&
@@ -88,7 +88,7 @@ export function BulkImportPage() {
 }
 
 /** Lists interrupted imports. Their files contain private keys and are not kept, so they must be uploaded again. */
-function Unfinished() {
+function UnfinishedImports() {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['imports', 'unfinished'],
@@ -106,7 +106,7 @@ function Unfinished() {
   );
 }
 
-function Sending({ part }: { part: number }) {
+function UploadProgress({ part }: { part: number }) {
   const { t } = useTranslation();
   return (
     <Stack gap={4}>
@@ -127,7 +127,7 @@ interface ReportProps {
 function Report({ job, fileName, children, onSave }: ReportProps) {
   const { t } = useTranslation();
   const isDone = job.state === 'done';
-  const unshown = Object.values(job.counts).reduce((sum, count) => sum + count) - SHOWN;
+  const hiddenCount = Object.values(job.counts).reduce((sum, count) => sum + count) - ENTRIES_SHOWN;
   return (
     <Surface
       title={
@@ -154,9 +154,9 @@ function Report({ job, fileName, children, onSave }: ReportProps) {
         {job.filesBefore > 0 && ` ${t('importMany.before', { count: job.filesBefore })}`}
       </BodyText>
       <ImportReportRows entries={job.entries} />
-      {unshown > 0 && (
+      {hiddenCount > 0 && (
         <BodyText px="md" py="sm">
-          {t('importMany.more', { number: unshown })}
+          {t('importMany.more', { number: hiddenCount })}
         </BodyText>
       )}
       {children}
@@ -167,14 +167,14 @@ function Report({ job, fileName, children, onSave }: ReportProps) {
 type Entry = ImportJob['entries'][number];
 
 /** The number of entries displayed, rejected ones first. The downloadable report has them all. */
-const SHOWN = 100;
+const ENTRIES_SHOWN = 100;
 
 function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
   const { t } = useTranslation();
   const isRefused = (entry: Entry): boolean => entry.outcome === 'refused';
   const shown = [...entries.filter(isRefused), ...entries.filter((entry) => !isRefused(entry))].slice(
     0,
-    SHOWN,
+    ENTRIES_SHOWN,
   );
   return shown.map((entry, index) => (
     // biome-ignore lint/suspicious/noArrayIndexKey: the entries of a file are identified only by position.
@@ -184,7 +184,7 @@ function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
         <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</StatusBadge>
       </Group>
       <Caption long>{entry.file}</Caption>
-      {entry.about && <About about={entry.about} />}
+      {entry.about && <EntryDetails about={entry.about} />}
       {entry.note !== '' && <LongText>{entry.note}</LongText>}
     </div>
   ));

@@ -83,7 +83,7 @@ function OwnerNotices() {
   const can = useCan();
   const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
   const choose = useAction(
-    (requested: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted: requested }),
+    (isWanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted: isWanted }),
     {
       invalidates: [KEY],
     },

@@ -17,7 +17,7 @@ import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { CertificateTabs } from '../certificate-tabs.tsx';
-import { About } from '../report-list.tsx';
+import { EntryDetails } from '../report-list.tsx';
 import { KEY_SEARCH, SourcesForm } from './sources-form.tsx';
 
 export function KeyServersPage() {
@@ -50,7 +50,7 @@ function FindCard() {
   const submit = form.onSubmit(() => {
     if (address.trim() !== '') find.mutate();
   });
-  const take = async (reason: string): Promise<void> => {
+  const importKey = async (reason: string): Promise<void> => {
     if (!importTarget) return;
     const { source, key } = importTarget;
     const why = t('keyServers.foundAt', { source, reason });
@@ -94,9 +94,9 @@ function FindCard() {
         title={t('keyServers.import')}
         explanation={t('keyServers.importText')}
         onClose={() => setImportTarget(null)}
-        onConfirm={take}
+        onConfirm={importKey}
       >
-        {importTarget?.key.entry.about && <About about={importTarget.key.entry.about} />}
+        {importTarget?.key.entry.about && <EntryDetails about={importTarget.key.entry.about} />}
       </ReasonDialog>
     </Card>
   );
@@ -118,7 +118,7 @@ function Findings({ findings, onImport }: { findings: SourceFindings; onImport(k
               <LongText>
                 {t(`imported.${key.entry.what}`)}: {key.entry.name}
               </LongText>
-              {key.entry.about && <About about={key.entry.about} />}
+              {key.entry.about && <EntryDetails about={key.entry.about} />}
               {key.entry.note !== '' && <Caption>{key.entry.note}</Caption>}
             </div>
             {key.entry.outcome === 'new' && can('certificates.import') ? (

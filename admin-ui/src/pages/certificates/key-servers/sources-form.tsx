@@ -30,14 +30,14 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   const [editing, setEditing] = useState<{ at: number; source: KeySource } | null>(null);
   const [saving, setSaving] = useState(false);
   const canEdit = can('keySearch.set');
-  const requested = { ...draft, never: splitList(draft.never) };
-  const isChanged = JSON.stringify(requested) !== JSON.stringify(state.search);
+  const edited = { ...draft, never: splitList(draft.never) };
+  const isChanged = JSON.stringify(edited) !== JSON.stringify(state.search);
   const { sources } = draft;
-  const put = (changed: readonly KeySource[]): void => form.setValues({ sources: [...changed] });
+  const setSources = (changed: readonly KeySource[]): void => form.setValues({ sources: [...changed] });
   const move = (from: number, to: number): void => {
     const moved = sources.filter((_, i) => i !== from);
     moved.splice(to, 0, sources[from] as KeySource);
-    put(moved);
+    setSources(moved);
   };
   const add = (
     <Menu position="bottom-end">
@@ -83,7 +83,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
               source={source}
               onEdit={canEdit ? () => setEditing({ at, source }) : null}
               onUp={canEdit && at > 0 ? () => move(at, at - 1) : null}
-              onRemove={canEdit ? () => put(sources.filter((_, i) => i !== at)) : null}
+              onRemove={canEdit ? () => setSources(sources.filter((_, i) => i !== at)) : null}
             />
           )}
         />
@@ -132,7 +132,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
           taken={sources.filter((_, i) => i !== editing.at).map(({ name }) => name)}
           onClose={() => setEditing(null)}
           onDone={(source) => {
-            put([...sources.slice(0, editing.at), source, ...sources.slice(editing.at + 1)]);
+            setSources([...sources.slice(0, editing.at), source, ...sources.slice(editing.at + 1)]);
             setEditing(null);
           }}
         />
@@ -142,7 +142,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
         title={t('keyServers.save')}
         explanation={t('keyServers.saveText')}
         onClose={() => setSaving(false)}
-        onConfirm={(reason) => api.keySearch.set.mutate({ search: requested, reason })}
+        onConfirm={(reason) => api.keySearch.set.mutate({ search: edited, reason })}
         success={t('keyServers.saved')}
         invalidates={[KEY_SEARCH]}
       />

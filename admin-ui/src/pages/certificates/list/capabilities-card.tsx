@@ -28,30 +28,30 @@ const BY_RULES = 'rules';
 const SIGN_FORMS = [BY_RULES, 'clear', 'opaque'] as const;
 const HEADERS = [BY_RULES, 'hidden'] as const;
 
-export function CapabilitiesCard({ abilities: a }: { abilities: Capabilities }) {
+export function CapabilitiesCard({ abilities: capabilities }: { abilities: Capabilities }) {
   const { t } = useTranslation();
   const can = useCan();
   const [opened, setOpened] = useState(false);
   const item = (label: string, value: string) => <Fact label={t(`abilities.${label}`)}>{value}</Fact>;
   const announced =
-    a.announcedAtMs === null
+    capabilities.announcedAtMs === null
       ? t('abilities.nothing')
-      : `${a.announced.join(', ')} (${formatDateTime(a.announcedAtMs)})`;
+      : `${capabilities.announced.join(', ')} (${formatDateTime(capabilities.announcedAtMs)})`;
   return (
-    <Card title={t('abilities.title', { address: a.address })} align="flex-start">
+    <Card title={t('abilities.title', { address: capabilities.address })} align="flex-start">
       <DataList labelWidth={160}>
-        {item('content', a.content)}
-        {item('keyTransport', t(`keyTransport.${a.keyTransport}`, a.keyTransport))}
-        {item('signature', t(`rsaPadding.${a.signature}`))}
+        {item('content', capabilities.content)}
+        {item('keyTransport', t(`keyTransport.${capabilities.keyTransport}`, capabilities.keyTransport))}
+        {item('signature', t(`rsaPadding.${capabilities.signature}`))}
         {item('announced', announced)}
-        {item('profile', t(`profile.${a.profile}.name`, a.profile))}
-        {item('signForm', t(`mailForm.${a.form.signForm ?? BY_RULES}`))}
-        {item('headers', t(`mailForm.${a.form.headers ?? BY_RULES}`))}
+        {item('profile', t(`profile.${capabilities.profile}.name`, capabilities.profile))}
+        {item('signForm', t(`mailForm.${capabilities.form.signForm ?? BY_RULES}`))}
+        {item('headers', t(`mailForm.${capabilities.form.headers ?? BY_RULES}`))}
       </DataList>
       {can('certificates.chooseProfile') && (
         <SecondaryButton onClick={() => setOpened(true)}>{t('abilities.choose')}</SecondaryButton>
       )}
-      <ProfileDialog abilities={a} opened={opened} onClose={() => setOpened(false)} />
+      <ProfileDialog abilities={capabilities} opened={opened} onClose={() => setOpened(false)} />
     </Card>
   );
 }

@@ -43,7 +43,7 @@ export function CertificatePage() {
   );
 }
 
-const MESSAGES_SHOWN = 3; // An organisation's certificate may list hundreds of addresses.
+const ADDRESSES_SHOWN = 3; // An organisation's certificate may list hundreds of addresses.
 
 function Details({ certificate }: { certificate: CertificateDetail }) {
   const { t } = useTranslation();
@@ -75,7 +75,7 @@ function Details({ certificate }: { certificate: CertificateDetail }) {
       <History certificate={certificate} />
       {can('mails.list') &&
         certificate.addresses
-          .slice(0, MESSAGES_SHOWN)
+          .slice(0, ADDRESSES_SHOWN)
           .map((address) => <LastUse key={address} address={address} technology={certificate.technology} />)}
     </Stack>
   );

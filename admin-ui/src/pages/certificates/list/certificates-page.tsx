@@ -11,7 +11,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { runs, SecondaryButton } from '../../../components/buttons.tsx';
+import { actionProps, SecondaryButton } from '../../../components/buttons.tsx';
 import { ExportButton } from '../../../components/export-button.tsx';
 import { fetchAllPages } from '../../../components/fetch-pages.ts';
 import { SearchField, SortSelect } from '../../../components/fields.tsx';
@@ -188,7 +188,7 @@ function BulkExport({ kind, search }: { kind: 'own' | 'partner'; search: string 
     <>
       <ErrorNotice error={saving.error} />
       <Group>
-        <SecondaryButton leftSection={<IconDownload size={16} aria-hidden />} {...runs(saving)}>
+        <SecondaryButton leftSection={<IconDownload size={16} aria-hidden />} {...actionProps(saving)}>
           {t('export.many')}
         </SecondaryButton>
       </Group>

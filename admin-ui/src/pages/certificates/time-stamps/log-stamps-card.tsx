@@ -26,8 +26,8 @@ export function LogStampsCard() {
     queryFn: () => api.checkpointStamps.state.query(),
     refetchInterval: REFRESH_MS,
   });
-  const now = query.data?.everyMinutes ?? OFF;
-  const words = (minutes: number): string => {
+  const currentMinutes = query.data?.everyMinutes ?? OFF;
+  const formatInterval = (minutes: number): string => {
     if (minutes === OFF) return t('logStamps.off');
     return minutes % HOUR === 0
       ? t('logStamps.hours', { hours: minutes / HOUR })
@@ -43,7 +43,7 @@ export function LogStampsCard() {
         {({ last, failure }) => (
           <Stack gap="sm">
             <Hint>{t('logStamps.text')}</Hint>
-            <RowTitle>{words(now)}</RowTitle>
+            <RowTitle>{formatInterval(currentMinutes)}</RowTitle>
             {last && (
               <LongText>
                 {t('logStamps.last', { ...last, time: new Date(last.atMs).toLocaleString(i18n.language) })}
@@ -56,7 +56,7 @@ export function LogStampsCard() {
             )}
             {can('checkpointStamps.choose') && (
               <Group>
-                <SecondaryButton onClick={() => setChosen(now || HOUR)}>
+                <SecondaryButton onClick={() => setChosen(currentMinutes || HOUR)}>
                   {t('logStamps.change')}
                 </SecondaryButton>
               </Group>
@@ -75,9 +75,9 @@ export function LogStampsCard() {
         <NativeSelect
           label={t('logStamps.howOften')}
           value={String(chosen ?? OFF)}
-          data={[...new Set([...OFFERED_MINUTES, now])].map((one) => ({
+          data={[...new Set([...OFFERED_MINUTES, currentMinutes])].map((one) => ({
             value: String(one),
-            label: words(one),
+            label: formatInterval(one),
           }))}
           onChange={(event) => setChosen(Number(event.currentTarget.value))}
         />

@@ -8,7 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { AddButton, RowButton, runs } from '../../../components/buttons.tsx';
+import { AddButton, actionProps, RowButton } from '../../../components/buttons.tsx';
 import { fileAsBase64 } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
@@ -86,18 +86,18 @@ export function TimeStampsPage() {
   );
 }
 
-interface LineProps {
+interface ItemProps {
   readonly server: TimeStampServerRow;
   onEdit(): void;
   onRemove(): void;
 }
 
 /** One timestamp server: its settings, its trusted CAs and a test button. */
-function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
+function TimeStampServerItem({ server, onEdit, onRemove }: ItemProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { url, user, policy, trusted } = server;
-  const trial = useAction(() => api.timeStamps.try.mutate({ url }));
+  const test = useAction(() => api.timeStamps.try.mutate({ url }));
   const facts = [
     ...(user === null ? [] : [t('timeStamps.signsIn', { user })]),
     ...(policy === null ? [] : [t('timeStamps.byPolicy', { policy })]),
@@ -112,7 +112,7 @@ function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
         ))}
       </Stack>
       <Group gap="xs" mt="sm">
-        <RowButton {...runs(trial)}>{t('timeStamps.try')}</RowButton>
+        <RowButton {...actionProps(test)}>{t('timeStamps.try')}</RowButton>
         {can('timeStamps.set') && (
           <>
             <RowButton onClick={onEdit}>{t('timeStamps.edit')}</RowButton>
@@ -120,19 +120,19 @@ function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
           </>
         )}
       </Group>
-      {trial.data && (
+      {test.data && (
         <Stack mt="sm">
-          <Notice tone={trial.data.ok ? 'good' : 'bad'}>
-            {trial.data.ok
+          <Notice tone={test.data.ok ? 'good' : 'bad'}>
+            {test.data.ok
               ? t('timeStamps.works', {
-                  at: formatDateTime(trial.data.atMs),
-                  authority: trial.data.authority,
+                  at: formatDateTime(test.data.atMs),
+                  authority: test.data.authority,
                 })
-              : t('timeStamps.fails', { why: trial.data.why })}
+              : t('timeStamps.fails', { why: test.data.why })}
           </Notice>
         </Stack>
       )}
-      <ErrorNotice error={trial.error} />
+      <ErrorNotice error={test.error} />
     </div>
   );
 }

@@ -47,14 +47,14 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
   });
   const { name, reason, domains, ...draft } = form.values;
   const save = async (): Promise<void> => {
-    const requested = { ...draft, domains: splitList(domains.toLowerCase()) };
+    const edited = { ...draft, domains: splitList(domains.toLowerCase()) };
     const { kind } = draft;
     const isExchange = kind === 'exchange-online';
     const hosts =
       draft.host === '' || draft.relayHost === ''
-        ? await api.cloudGuide.usualHosts.query({ kind, domain: requested.domains[0] ?? '' })
+        ? await api.cloudGuide.usualHosts.query({ kind, domain: edited.domains[0] ?? '' })
         : {};
-    const settings = { ...requested, ...hosts, tenantId: isExchange ? draft.tenantId : null };
+    const settings = { ...edited, ...hosts, tenantId: isExchange ? draft.tenantId : null };
     if (server) await api.cloud.change.mutate({ name, settings, reason });
     else await api.cloud.add.mutate({ name, settings });
   };
@@ -136,7 +136,7 @@ function RoutingFields({ form }: { form: Form<CloudValues> }) {
   const { t } = useTranslation();
   const { setup, wayOut, user, kind } = form.values;
   const isExchange = kind === 'exchange-online';
-  const putUser = (change: Partial<NonNullable<CloudSettings['user']>>): void => {
+  const updateUser = (change: Partial<NonNullable<CloudSettings['user']>>): void => {
     const next = { name: '', password: '', ...user, ...change };
     form.setValues({ user: next.name === '' && next.password === '' ? null : next });
   };
@@ -159,13 +159,13 @@ function RoutingFields({ form }: { form: Form<CloudValues> }) {
             description={t('cloud.userHelp')}
             autoComplete="off"
             value={user?.name ?? ''}
-            onChange={(event) => putUser({ name: event.currentTarget.value })}
+            onChange={(event) => updateUser({ name: event.currentTarget.value })}
           />
           <PasswordInput
             label={t('cloud.password')}
             autoComplete="new-password"
             value={user?.password ?? ''}
-            onChange={(event) => putUser({ password: event.currentTarget.value })}
+            onChange={(event) => updateUser({ password: event.currentTarget.value })}
           />
         </>
       )}

@@ -61,7 +61,7 @@ function Steps({ server }: { server: CloudServerRow }) {
     <QueryResult query={query}>
       {(guide) => {
         const isExchange = guide.kind === 'exchange-online';
-        const about = { server, guide };
+        const stepProps = { server, guide };
         const steps = [
           ...(isExchange ? [CertificateStep, ExchangeStep] : [GoogleStep]),
           MailOutStep,
@@ -74,10 +74,10 @@ function Steps({ server }: { server: CloudServerRow }) {
           <Stack gap="md">
             {steps.map((Step, at) => (
               // biome-ignore lint/suspicious/noArrayIndexKey: the steps never change order.
-              <Step key={at} number={at + 1} {...about} />
+              <Step key={at} number={at + 1} {...stepProps} />
             ))}
             <SecretsCard server={server} />
-            <DisconnectCard {...about} />
+            <DisconnectCard {...stepProps} />
           </Stack>
         );
       }}

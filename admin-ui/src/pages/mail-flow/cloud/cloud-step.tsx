@@ -7,7 +7,7 @@ import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudGuide, CloudServerRow } from '../../../api/types.ts';
-import { runs } from '../../../components/buttons.tsx';
+import { actionProps } from '../../../components/buttons.tsx';
 import { saveFile } from '../../../components/files.ts';
 import { Card } from '../../../components/layout.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
@@ -67,7 +67,7 @@ export function ScriptButton({ name, what, disabled = false }: ScriptButtonProps
         variant={what === 'undo' ? 'default' : 'filled'}
         leftSection={<IconDownload size={16} aria-hidden />}
         disabled={disabled}
-        {...runs(download)}
+        {...actionProps(download)}
       >
         {t(`cloud.script.${what}`)}
       </Button>

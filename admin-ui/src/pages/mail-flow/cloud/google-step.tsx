@@ -3,7 +3,7 @@ import { Button, Code, CopyButton, DataList, Group, Stack, Text, Title, Unstyled
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { runs } from '../../../components/buttons.tsx';
+import { actionProps } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { BodyText, Fact, Hint } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -18,7 +18,7 @@ export function GoogleStep({ number, server: { name } }: StepProps) {
   return (
     <CloudStep number={number} title={t('cloud.google.title')} text={t('cloud.google.text')} done={null}>
       {can('cloudGuide.googleSteps') && !steps.data && (
-        <Button {...runs(steps)}>{t('cloud.google.show')}</Button>
+        <Button {...actionProps(steps)}>{t('cloud.google.show')}</Button>
       )}
       <ErrorNotice error={steps.error} />
       {steps.data?.map((step) => (
@@ -40,7 +40,7 @@ function Settings({ step: { id, place, fields } }: { step: GoogleSettings }) {
       <DataList labelWidth={230}>
         {fields.map(({ label, value, copies }) => (
           <Fact key={`${label} ${value}`} label={label}>
-            {copies ? <Copied value={value} /> : value}
+            {copies ? <CopyableValue value={value} /> : value}
           </Fact>
         ))}
       </DataList>
@@ -48,7 +48,7 @@ function Settings({ step: { id, place, fields } }: { step: GoogleSettings }) {
   );
 }
 
-function Copied({ value }: { value: string }) {
+function CopyableValue({ value }: { value: string }) {
   const { t } = useTranslation();
   return (
     <CopyButton value={value}>

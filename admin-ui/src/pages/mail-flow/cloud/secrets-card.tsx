@@ -25,14 +25,14 @@ export function SecretsCard({ server: { name, settings, oldWords } }: { server: 
   const { t } = useTranslation();
   const can = useCan();
   const [use, setUse] = useState<SecretUse | null>(null);
-  const words = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });
+  const secrets = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });
   if (!can('cloud.changeWord')) return null;
   const isOld = use !== null && oldWords.includes(use);
-  const act = t(isOld ? 'cloud.words.drop' : 'cloud.words.change');
+  const actionLabel = t(isOld ? 'cloud.words.drop' : 'cloud.words.change');
   const confirm = async (reason: string): Promise<void> => {
     if (use === null) return;
     await (isOld ? api.cloud.dropOldWord : api.cloud.changeWord).mutate({ name, use, reason });
-    words.reset();
+    secrets.reset();
   };
   return (
     <Card title={t('cloud.words.title')}>
@@ -41,7 +41,7 @@ export function SecretsCard({ server: { name, settings, oldWords } }: { server: 
         <Group key={one} justify="space-between" gap="xs">
           <Stack gap={4}>
             <BodyText>{t(`cloud.words.${one}`)}</BodyText>
-            {words.data && <RevealedSecret password={words.data[one]} />}
+            {secrets.data && <RevealedSecret password={secrets.data[one]} />}
           </Stack>
           <RowButton onClick={() => setUse(one)}>
             {t(oldWords.includes(one) ? 'cloud.words.drop' : 'cloud.words.change')}
@@ -51,17 +51,17 @@ export function SecretsCard({ server: { name, settings, oldWords } }: { server: 
       {can('cloud.words') && (
         <Group>
           <SecondaryButton
-            loading={words.isPending}
-            onClick={() => (words.data ? words.reset() : words.mutate())}
+            loading={secrets.isPending}
+            onClick={() => (secrets.data ? secrets.reset() : secrets.mutate())}
           >
-            {t(words.data ? 'cloud.words.hide' : 'cloud.words.show')}
+            {t(secrets.data ? 'cloud.words.hide' : 'cloud.words.show')}
           </SecondaryButton>
         </Group>
       )}
-      <ErrorNotice error={words.error} />
+      <ErrorNotice error={secrets.error} />
       <ReasonDialog
         opened={use !== null}
-        title={act}
+        title={actionLabel}
         explanation={t(isOld ? 'cloud.words.dropText' : `cloud.words.changeText.${settings.kind}`)}
         dangerous={isOld}
         onClose={() => setUse(null)}

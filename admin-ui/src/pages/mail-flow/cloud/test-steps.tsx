@@ -18,7 +18,7 @@ import { CLOUD_KEY, CloudStep, type StepProps } from './cloud-step.tsx';
 type TestMail = 'out' | 'in';
 
 const POLL_MS = 3_000;
-const SENT_BEFORE_MS = 10 * 60_000; // The operator may send the message before opening this step.
+const LOOKBACK_MS = 10 * 60_000; // The operator may send the message before opening this step.
 
 const TONES = {
   nothing: 'calm',
@@ -32,7 +32,7 @@ const TONES = {
   passed: 'good',
 } as const;
 
-const IS_OPEN: ReadonlySet<string> = new Set(['nothing', 'on-its-way', 'waits']);
+const PENDING_STATES: ReadonlySet<string> = new Set(['nothing', 'on-its-way', 'waits']);
 
 export const MailOutStep = (props: StepProps) => <MailTestStep {...props} test="out" />;
 export const MailInStep = (props: StepProps) => <MailTestStep {...props} test="in" />;
@@ -43,7 +43,7 @@ function MailTestStep({ number, server, guide, test }: StepProps & { test: TestM
   const form = useForm({ address: '' });
   const [search, setSearch] = useState<{ address: string; sinceMs: number } | null>(null);
   const submit = form.onSubmit(() => {
-    setSearch({ address: form.values.address.trim(), sinceMs: Date.now() - SENT_BEFORE_MS });
+    setSearch({ address: form.values.address.trim(), sinceMs: Date.now() - LOOKBACK_MS });
   });
   return (
     <CloudStep
@@ -66,12 +66,14 @@ function MailTestStep({ number, server, guide, test }: StepProps & { test: TestM
         />
         <SecondaryButton type="submit">{t('cloud.test.look')}</SecondaryButton>
       </InlineForm>
-      {search && <Found name={server.name} test={test} {...search} isRecorded={'arrival' in server.passed} />}
+      {search && (
+        <TestResult name={server.name} test={test} {...search} isRecorded={'arrival' in server.passed} />
+      )}
     </CloudStep>
   );
 }
 
-interface FoundProps {
+interface TestResultProps {
   readonly name: string;
   readonly test: TestMail;
   readonly address: string;
@@ -79,12 +81,12 @@ interface FoundProps {
   readonly isRecorded: boolean;
 }
 
-function Found({ name, test, address, sinceMs, isRecorded }: FoundProps) {
+function TestResult({ name, test, address, sinceMs, isRecorded }: TestResultProps) {
   const can = useCan();
   const query = useQuery({
     queryKey: ['test-mail', name, test, address, sinceMs],
     queryFn: () => api.cloudGuide.find.query({ name, test, address, sinceMs }),
-    refetchInterval: ({ state }) => (IS_OPEN.has(state.data?.state ?? 'nothing') ? POLL_MS : false),
+    refetchInterval: ({ state }) => (PENDING_STATES.has(state.data?.state ?? 'nothing') ? POLL_MS : false),
   });
   const { mutate: record, error } = useAction(() => api.cloud.checkArrival.mutate({ name }), {
     invalidates: [CLOUD_KEY],

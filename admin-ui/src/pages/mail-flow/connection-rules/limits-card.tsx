@@ -25,7 +25,7 @@ export function LimitsCard({ limits }: { limits: readonly Limit[] }) {
   const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState<Limit | null>(null);
-  const shown = ({ name, value }: Limit): string => {
+  const formatLimit = ({ name, value }: Limit): string => {
     if (typeof value === 'number') return formatNumber(value / (UNITS[name] ?? 1));
     if (typeof value === 'string')
       return t(`connectionRules.sessionLog.${value as (typeof SESSION_LOGS)[number]}`);
@@ -39,7 +39,7 @@ export function LimitsCard({ limits }: { limits: readonly Limit[] }) {
           <Group justify="space-between" gap="xs">
             <div>
               <RowTitle>
-                {t(`connectionRules.limit.${limit.name}`)}: {shown(limit)}
+                {t(`connectionRules.limit.${limit.name}`)}: {formatLimit(limit)}
               </RowTitle>
               <Hint>{t(`connectionRules.from.${limit.from}`)}</Hint>
             </div>
@@ -83,7 +83,7 @@ function LimitDialog({ limit: { name, value }, onClose }: DialogProps) {
           label={t('connectionRules.value')}
           description={t('connectionRules.empty')}
           value={typeof draft === 'number' ? draft / unit : ''}
-          onChange={(given) => setDraft(given === '' ? null : Math.round(Number(given) * unit))}
+          onChange={(input) => setDraft(input === '' ? null : Math.round(Number(input) * unit))}
           allowDecimal={unit === MB}
           min={1}
         />

@@ -33,15 +33,15 @@ export function RulesCard({ state }: CardProps) {
           {t('connectionRules.none.text')}
         </EmptyState>
       )}
-      {state.rules.map((rule, place) => (
+      {state.rules.map((rule, index) => (
         <div key={rule.name} className="sg-row">
           <Group gap="xs" wrap="nowrap" align="baseline">
-            <Hint>{place + 1}</Hint>
+            <Hint>{index + 1}</Hint>
             <RowTitle long>{rule.name}</RowTitle>
           </Group>
           <Hint long>{describeMatch(rule, t)}</Hint>
-          {describeEffects(rule, t).map((words) => (
-            <LongText key={words}>{words}</LongText>
+          {describeEffects(rule, t).map((effects) => (
+            <LongText key={effects}>{effects}</LongText>
           ))}
         </div>
       ))}
@@ -69,15 +69,17 @@ function RulesDialog({ state, onClose }: DialogProps) {
   const [source, setSource] = useState(state.source);
   const form = useForm({ anyway: false });
   const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' })); // legacy name
-  const found = check.data;
-  const isGood =
-    found !== undefined && found.problems.length === 0 && (found.missed.length === 0 || form.values.anyway);
+  const result = check.data;
+  const canSave =
+    result !== undefined &&
+    result.problems.length === 0 &&
+    (result.missed.length === 0 || form.values.anyway);
   return (
     <ReasonDialog
       title={t('connectionRules.editTitle')}
       explanation={t('connectionRules.editText')}
       action={t('connectionRules.save')}
-      blocked={!isGood}
+      blocked={!canSave}
       onClose={onClose}
       onConfirm={
         (reason) => api.door.setRules.mutate({ source, version: state.version, anyway: true, reason }) // legacy name
@@ -100,15 +102,15 @@ function RulesDialog({ state, onClose }: DialogProps) {
         styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
       />
       <ActionButton action={check}>{t('connectionRules.checkNow')}</ActionButton>
-      {found && <Found found={found} />}
-      {found && found.missed.length > 0 && (
+      {result && <CheckResult result={result} />}
+      {result && result.missed.length > 0 && (
         <Checkbox label={t('connectionRules.anyway')} {...form.checkbox('anyway')} />
       )}
     </ReasonDialog>
   );
 }
 
-function Found({ found: { problems, missed } }: { found: RulesCheck }) {
+function CheckResult({ result: { problems, missed } }: { result: RulesCheck }) {
   const { t } = useTranslation();
   if (problems.length > 0)
     return (
@@ -155,7 +157,7 @@ function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
     ['hopsForbidden', received.forbidden],
     ['without', rule.without],
   ] as const;
-  const words = [
+  const effects = [
     rule.connect && t(`connectionRules.says.${rule.connect}`),
     rule.tls && t('connectionRules.says.tls'),
     ...lists.map(([name, list]) => list && t(`connectionRules.says.${name}`, { list: listed(list) })),
@@ -169,5 +171,5 @@ function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
     ),
     rule.xclient && t(`connectionRules.xclient.${rule.xclient}`),
   ].filter((part) => typeof part === 'string');
-  return words.length === 0 ? [t('connectionRules.says.nothing')] : words;
+  return effects.length === 0 ? [t('connectionRules.says.nothing')] : effects;
 }

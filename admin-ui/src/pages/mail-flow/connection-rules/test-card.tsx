@@ -17,7 +17,7 @@ export function TestCard({ listeners }: { listeners: readonly string[] }) {
   const { t } = useTranslation();
   const form = useForm({ peer: '', listener: '', sender: '', recipient: '' });
   const { peer, listener, sender, recipient } = form.values;
-  const trial = useAction(() =>
+  const test = useAction(() =>
     testRules({
       peer: peer.trim(),
       ...(listener && { listener }),
@@ -27,7 +27,7 @@ export function TestCard({ listeners }: { listeners: readonly string[] }) {
   );
   return (
     <Surface title={t('connectionRules.try')}>
-      <StackForm onSubmit={form.onSubmit(() => trial.mutate())}>
+      <StackForm onSubmit={form.onSubmit(() => test.mutate())}>
         <SimpleGrid cols={{ base: 1, sm: 2 }}>
           <TextInput
             label={t('connectionRules.field.peer')}
@@ -44,13 +44,13 @@ export function TestCard({ listeners }: { listeners: readonly string[] }) {
           <TextInput label={t('connectionRules.field.recipient')} {...form.field('recipient')} />
         </SimpleGrid>
         <Group>
-          <SecondaryButton type="submit" loading={trial.isPending} disabled={peer.trim() === ''}>
+          <SecondaryButton type="submit" loading={test.isPending} disabled={peer.trim() === ''}>
             {t('connectionRules.tryNow')}
           </SecondaryButton>
         </Group>
-        <ErrorNotice error={trial.error} />
+        <ErrorNotice error={test.error} />
         <div role="status">
-          {trial.data?.map((answer) => (
+          {test.data?.map((answer) => (
             <TestResult key={answer.listener} answer={answer} />
           ))}
         </div>

@@ -21,17 +21,17 @@ export type DeviceAction =
   | 'enable'
   | 'remove';
 
-interface ActionNameProps {
-  readonly act: DeviceAction;
+interface DeviceActionDialogProps {
+  readonly action: DeviceAction;
   readonly device: DeviceRow;
   onClose(): void;
 }
 
-export function DeviceActionDialog({ act, device, onClose }: ActionNameProps) {
+export function DeviceActionDialog({ action, device, onClose }: DeviceActionDialogProps) {
   const { t } = useTranslation();
   const { name } = device;
   const [password, setPassword] = useState<string | null>(null);
-  const proofs = [
+  const credentials = [
     ...(device.passwords.length > 0 ? [{ value: 'password', label: t('devices.proof.password') }] : []),
     ...device.certificates.map((one, index) => ({
       value: String(index),
@@ -42,32 +42,32 @@ export function DeviceActionDialog({ act, device, onClose }: ActionNameProps) {
     oldForHours: 0 as number | string,
     certificate: '',
     host: '',
-    proof: proofs[0]?.value ?? '',
+    proof: credentials[0]?.value ?? '',
   });
   const { oldForHours, certificate, host, proof } = form.values;
   const run = async (reason: string): Promise<void> => {
-    if (act === 'password') {
+    if (action === 'password') {
       const created = await api.devices.newPassword.mutate({
         name,
         oldForHours: Number(oldForHours),
         reason,
       });
       setPassword(created.password);
-    } else if (act === 'certificate') {
+    } else if (action === 'certificate') {
       const created = await api.devices.issueCertificate.mutate({ name, reason });
       const base64 = await fileAsBase64(new Blob([created.key + created.certificate]));
       saveFile({ fileName: `${name}.pem`, mediaType: 'application/x-pem-file', base64 });
-    } else if (act === 'trust' && host.trim() !== '') {
+    } else if (action === 'trust' && host.trim() !== '') {
       const authority = certificate.trim() || null;
       await api.devices.trustName.mutate({ name, host: host.trim(), authority, reason });
-    } else if (act === 'trust') await api.devices.trustCertificate.mutate({ name, certificate, reason });
-    else if (act === 'distrust' && proof === 'password')
+    } else if (action === 'trust') await api.devices.trustCertificate.mutate({ name, certificate, reason });
+    else if (action === 'distrust' && proof === 'password')
       await api.devices.dropPasswords.mutate({ name, reason });
-    else if (act === 'distrust') {
+    else if (action === 'distrust') {
       const chosen = device.certificates[Number(proof)];
       if (chosen) await api.devices.distrust.mutate({ name, certificate: chosen, reason });
-    } else if (act === 'remove') await api.devices.remove.mutate({ name, reason });
-    else await api.devices.switch.mutate({ name, on: act === 'enable', reason });
+    } else if (action === 'remove') await api.devices.remove.mutate({ name, reason });
+    else await api.devices.switch.mutate({ name, on: action === 'enable', reason });
   };
   if (password !== null) {
     return (
@@ -84,18 +84,18 @@ export function DeviceActionDialog({ act, device, onClose }: ActionNameProps) {
   }
   return (
     <ReasonDialog
-      title={t(`devices.act.${act}.title`, { name })}
-      explanation={t(`devices.act.${act}.text`, { name })}
-      action={t(`devices.act.${act}.action`)}
-      dangerous={['distrust', 'disable', 'remove'].includes(act)}
-      needed={['distrust', 'disable', 'enable', 'remove'].includes(act)}
-      blocked={act === 'trust' && certificate.trim() === '' && host.trim() === ''}
-      staysOpen={act === 'password'}
+      title={t(`devices.act.${action}.title`, { name })}
+      explanation={t(`devices.act.${action}.text`, { name })}
+      action={t(`devices.act.${action}.action`)}
+      dangerous={['distrust', 'disable', 'remove'].includes(action)}
+      needed={['distrust', 'disable', 'enable', 'remove'].includes(action)}
+      blocked={action === 'trust' && certificate.trim() === '' && host.trim() === ''}
+      staysOpen={action === 'password'}
       onClose={onClose}
       onConfirm={run}
       invalidates={[['devices']]}
     >
-      {act === 'password' && device.passwords.length > 0 && (
+      {action === 'password' && device.passwords.length > 0 && (
         <NumberInput
           label={t('devices.field.oldFor')}
           description={t('devices.help.oldFor')}
@@ -104,10 +104,10 @@ export function DeviceActionDialog({ act, device, onClose }: ActionNameProps) {
           {...form.field('oldForHours')}
         />
       )}
-      {act === 'distrust' && (
-        <NativeSelect label={t('devices.field.proof')} data={proofs} {...form.field('proof')} />
+      {action === 'distrust' && (
+        <NativeSelect label={t('devices.field.proof')} data={credentials} {...form.field('proof')} />
       )}
-      {act === 'trust' && (
+      {action === 'trust' && (
         <>
           <Textarea
             label={t('devices.field.certificate')}

@@ -23,7 +23,7 @@ export function DevicesPage() {
   const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState<DeviceRow | 'new' | null>(null);
-  const [act, setAct] = useState<{ act: DeviceAction; device: DeviceRow } | null>(null);
+  const [pending, setPending] = useState<{ action: DeviceAction; device: DeviceRow } | null>(null);
   const query = useQuery({ queryKey: ['devices'], queryFn: () => api.devices.list.query() });
   const add = can('devices.add') ? (
     <AddButton onClick={() => setEditing('new')}>{t('devices.add')}</AddButton>
@@ -55,7 +55,7 @@ export function DevicesPage() {
                     key={device.name}
                     device={device}
                     onEdit={() => setEditing(device)}
-                    onAction={(chosen) => setAct({ act: chosen, device })}
+                    onAction={(chosen) => setPending({ action: chosen, device })}
                   />
                 )}
               />
@@ -66,14 +66,14 @@ export function DevicesPage() {
               )}
             </Surface>
             {listener && <Hint>{t('devices.door', { host: listener.host, ports: portsOf(listener) })}</Hint>}
-            {refused.length > 0 && <Refused refused={refused} />}
+            {refused.length > 0 && <RejectedAttempts refused={refused} />}
           </>
         )}
       </QueryResult>
       {editing !== null && (
         <DeviceDialog device={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />
       )}
-      {act !== null && <DeviceActionDialog {...act} onClose={() => setAct(null)} />}
+      {pending !== null && <DeviceActionDialog {...pending} onClose={() => setPending(null)} />}
     </>
   );
 }
@@ -83,7 +83,7 @@ const portsOf = ({ port, tlsPort }: NonNullable<DevicesState['door']>): string =
     ', ',
   );
 
-function Refused({ refused }: Pick<DevicesState, 'refused'>) {
+function RejectedAttempts({ refused }: Pick<DevicesState, 'refused'>) {
   const { t } = useTranslation();
   return (
     <Surface title={t('devices.refused')} flush>
@@ -114,18 +114,18 @@ function Refused({ refused }: Pick<DevicesState, 'refused'>) {
   );
 }
 
-interface LineProps {
+interface DeviceItemProps {
   readonly device: DeviceRow;
   onEdit(): void;
-  onAction(act: DeviceAction): void;
+  onAction(action: DeviceAction): void;
 }
 
 /** One device: its allowed senders, credentials and actions. */
-function DeviceItem({ device, onEdit, onAction }: LineProps) {
+function DeviceItem({ device, onEdit, onAction }: DeviceItemProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { name, settings, isOn, passwords, certificates, last } = device;
-  const proofs = [
+  const credentials = [
     ...passwords.map(({ untilMs }) =>
       untilMs === null
         ? t('devices.proof.password')
@@ -142,7 +142,7 @@ function DeviceItem({ device, onEdit, onAction }: LineProps) {
     ...(settings.endsAtMs === null ? [] : [t('devices.ends', { day: formatDate(settings.endsAtMs) })]),
     ...(settings.note === '' ? [] : [settings.note]),
   ];
-  const acts: DeviceAction[] = [
+  const actions: DeviceAction[] = [
     'password',
     'certificate',
     'trust',
@@ -154,8 +154,8 @@ function DeviceItem({ device, onEdit, onAction }: LineProps) {
     <div className="sg-row">
       <Group gap="sm">
         <RowTitle long>{name}</RowTitle>
-        <StatusBadge tone={!isOn ? 'calm' : proofs.length > 0 ? 'good' : 'warn'}>
-          {t(!isOn ? 'devices.off' : proofs.length > 0 ? 'devices.on' : 'devices.noProof')}
+        <StatusBadge tone={!isOn ? 'calm' : credentials.length > 0 ? 'good' : 'warn'}>
+          {t(!isOn ? 'devices.off' : credentials.length > 0 ? 'devices.on' : 'devices.noProof')}
         </StatusBadge>
       </Group>
       <LongText>
@@ -163,7 +163,9 @@ function DeviceItem({ device, onEdit, onAction }: LineProps) {
           senders: settings.senders.map((one) => (one === '*' ? t('devices.anybody') : one)).join(', '),
         })}
       </LongText>
-      {proofs.length > 0 && <LongText>{t('devices.provenBy', { proofs: proofs.join(', ') })}</LongText>}
+      {credentials.length > 0 && (
+        <LongText>{t('devices.provenBy', { proofs: credentials.join(', ') })}</LongText>
+      )}
       {limits.length > 0 && <Caption long>{limits.join(' · ')}</Caption>}
       {last && (
         <Caption>
@@ -173,9 +175,9 @@ function DeviceItem({ device, onEdit, onAction }: LineProps) {
       {can('devices.change') && (
         <Group gap="xs" mt="sm">
           <RowButton onClick={onEdit}>{t('devices.edit')}</RowButton>
-          {acts.map((act) => (
-            <RowButton key={act} onClick={() => onAction(act)}>
-              {t(`devices.act.${act}.action`)}
+          {actions.map((action) => (
+            <RowButton key={action} onClick={() => onAction(action)}>
+              {t(`devices.act.${action}.action`)}
             </RowButton>
           ))}
         </Group>

@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { CopyTextButton, RowButton, runs, SubtleButton } from '../../../components/buttons.tsx';
+import { actionProps, CopyTextButton, RowButton, SubtleButton } from '../../../components/buttons.tsx';
 import { formatDate } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
@@ -19,8 +19,8 @@ interface CardProps {
 export function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const signs = keys.some(({ status }) => status === 'signing');
-  const waits = keys.some(({ status }) => status === 'new');
+  const isSigning = keys.some(({ status }) => status === 'signing');
+  const hasNewKeys = keys.some(({ status }) => status === 'new');
   return (
     <Surface title={domain} flush>
       {keys.length === 0 && (
@@ -33,13 +33,13 @@ export function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
       ))}
       {can('dkim.make') && (
         <Group gap="xs" p="md">
-          {!waits && (
-            <RowButton onClick={() => onStep({ does: 'make', domain })}>
+          {!hasNewKeys && (
+            <RowButton onClick={() => onStep({ action: 'make', domain })}>
               {t(keys.length === 0 ? 'dkim.make.first' : 'dkim.make.next')}
             </RowButton>
           )}
-          {signs && (
-            <SubtleButton onClick={() => onStep({ does: 'stop', domain })}>
+          {isSigning && (
+            <SubtleButton onClick={() => onStep({ action: 'stop', domain })}>
               {t('dkim.stop.action')}
             </SubtleButton>
           )}
@@ -59,26 +59,26 @@ const TONES: Readonly<Record<Keys['status'], Tone>> = {
 };
 
 export interface DkimStep {
-  readonly does: 'make' | 'use' | 'useUnchecked' | 'stop' | 'revoke';
+  readonly action: 'make' | 'use' | 'useUnchecked' | 'stop' | 'revoke';
   readonly domain: string;
   readonly name?: string;
 }
 
-interface LineProps {
+interface DkimKeysItemProps {
   readonly keys: Keys;
   readonly domain: string;
   onStep(step: DkimStep): void;
 }
 
 /** A pair of DKIM keys: its status, its DNS records and whether they are published. */
-function DkimKeysItem({ keys, domain, onStep }: LineProps) {
+function DkimKeysItem({ keys, domain, onStep }: DkimKeysItemProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { name, status, records, recordsUntilMs } = keys;
   const dnsCheck = useAction(() => api.dkim.look.mutate({ domain, name }));
   const found = (record: string) => dnsCheck.data?.find((one) => one.name === record)?.found;
   const isMissing = dnsCheck.data?.some((one) => one.found !== 'ours') ?? false;
-  const step = (does: DkimStep['does']) => () => onStep({ does, domain, name });
+  const step = (action: DkimStep['action']) => () => onStep({ action, domain, name });
   return (
     <div className="sg-row">
       <Group gap="sm">
@@ -107,7 +107,7 @@ function DkimKeysItem({ keys, domain, onStep }: LineProps) {
         ))}
       </Stack>
       <Group gap="xs" mt="sm">
-        {status !== 'revoked' && <RowButton {...runs(dnsCheck)}>{t('dkim.look')}</RowButton>}
+        {status !== 'revoked' && <RowButton {...actionProps(dnsCheck)}>{t('dkim.look')}</RowButton>}
         {can('dkim.use') && (status === 'new' || status === 'former') && (
           <Button size="compact-sm" variant={status === 'new' ? 'filled' : 'default'} onClick={step('use')}>
             {t('dkim.use.action')}

@@ -17,14 +17,14 @@ export function DkimPage() {
   const [step, setStep] = useState<DkimStep | null>(null);
   const query = useQuery({ queryKey: ['dkim'], queryFn: () => api.dkim.state.query() });
   const confirm = async (reason: string): Promise<void> => {
-    const { does = 'stop', domain = '', name = '' } = step ?? {};
-    if (does === 'make') await api.dkim.make.mutate({ domain, reason });
-    if (does === 'use') await api.dkim.use.mutate({ domain, name, reason });
-    if (does === 'useUnchecked') await api.dkim.use.mutate({ domain, name, unchecked: true, reason });
-    if (does === 'stop') await api.dkim.stop.mutate({ domain, reason });
-    if (does === 'revoke') await api.dkim.revoke.mutate({ domain, name, reason });
+    const { action = 'stop', domain = '', name = '' } = step ?? {};
+    if (action === 'make') await api.dkim.make.mutate({ domain, reason });
+    if (action === 'use') await api.dkim.use.mutate({ domain, name, reason });
+    if (action === 'useUnchecked') await api.dkim.use.mutate({ domain, name, unchecked: true, reason });
+    if (action === 'stop') await api.dkim.stop.mutate({ domain, reason });
+    if (action === 'revoke') await api.dkim.revoke.mutate({ domain, name, reason });
   };
-  const does = step?.does ?? 'stop';
+  const action = step?.action ?? 'stop';
   return (
     <>
       <PageHeader title={t('dkim.title')} lead={t('dkim.lead')} />
@@ -60,10 +60,10 @@ export function DkimPage() {
       </QueryResult>
       <ReasonDialog
         opened={step !== null}
-        title={t(`dkim.${does}.title`, { domain: step?.domain ?? '' })}
-        explanation={t(`dkim.${does}.text`, { name: step?.name ?? '' })}
-        action={t(`dkim.${does}.action`)}
-        dangerous={does === 'revoke' || does === 'stop'}
+        title={t(`dkim.${action}.title`, { domain: step?.domain ?? '' })}
+        explanation={t(`dkim.${action}.text`, { name: step?.name ?? '' })}
+        action={t(`dkim.${action}.action`)}
+        dangerous={action === 'revoke' || action === 'stop'}
         onClose={() => setStep(null)}
         onConfirm={confirm}
         invalidates={[['dkim']]}

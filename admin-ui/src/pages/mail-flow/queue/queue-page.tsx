@@ -169,10 +169,10 @@ type ActionName = (typeof ACTIONS)[number];
 function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [act, setAct] = useState<ActionName | null>(null);
+  const [action, setAction] = useState<ActionName | null>(null);
   const form = useForm({ text: '' });
   if (!can('queue.applyToDomain')) return null;
-  const shown = act ?? 'retry';
+  const shown = action ?? 'retry';
   const perform = async (reason: string): Promise<void> => {
     const result = await api.queue.applyToDomain.mutate({
       act: shown,
@@ -181,30 +181,30 @@ function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boo
       text: form.values.text,
     });
     const { done = 0, ...others } = result.messages;
-    const found = [
+    const warnings = [
       ...Object.entries(others).map(([outcome, count]) => t(`queue.outcome.${outcome}`, { count })),
       ...(['silent', 'unconfirmed'] as const).flatMap((gap) =>
         result[gap].length > 0 ? [t(`queue.outcome.${gap}`, { names: result[gap].join(', ') })] : [],
       ),
     ];
     if (done > 0) toast(t(`queue.act.${shown}.done`, { domain, count: done }));
-    if (found.length > 0) toast(found.join(' '), 'warn');
+    if (warnings.length > 0) toast(warnings.join(' '), 'warn');
     else if (done === 0) toast(t('queue.outcome.none'), 'warn');
   };
   return (
     <Group gap="xs" mt="xs">
       {ACTIONS.filter((one) => one !== 'resume' || hasStopped).map((one) => (
-        <RowButton key={one} onClick={() => setAct(one)}>
+        <RowButton key={one} onClick={() => setAction(one)}>
           {t(`queue.act.${one}.action`)}
         </RowButton>
       ))}
       <ReasonDialog
-        opened={act !== null}
+        opened={action !== null}
         title={t(`queue.act.${shown}.title`, { domain })}
         explanation={t(`queue.act.${shown}.text`)}
         action={t(`queue.act.${shown}.action`)}
         dangerous={shown === 'remove' || shown === 'giveBack'}
-        onClose={() => setAct(null)}
+        onClose={() => setAction(null)}
         onConfirm={perform}
         invalidates={[['queue']]}
       >

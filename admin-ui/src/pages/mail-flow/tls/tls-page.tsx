@@ -91,16 +91,16 @@ function ReportedCard() {
   return (
     <Surface title={t('tlsOut.reported')} flush>
       <QueryResult query={query}>
-        {(ways) => (
+        {(reports) => (
           <>
             <BodyText px="md" pb="md">
-              {ways.length === 0
+              {reports.length === 0
                 ? t('tlsOut.reportedNone')
                 : t('tlsOut.reportedDays', { count: REPORTED_DAYS })}
             </BodyText>
             <RowList
               name={t('tlsOut.reported')}
-              rows={ways}
+              rows={reports}
               columns={[
                 { label: t('list.domain'), value: (row) => row.domain },
                 { label: t('list.succeeded'), value: (row) => row.succeeded },

@@ -23,7 +23,7 @@ const signInMethod = (one: Account) =>
 export function AccountList({ state: { accounts, provider } }: { state: SignInState }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [open, setOpen] = useState<{ act: ActionName; account: Account } | null>(null);
+  const [open, setOpen] = useState<{ action: ActionName; account: Account } | null>(null);
   const detailsOf = (one: Account): string =>
     [
       one.subject ?? [],
@@ -34,13 +34,13 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
     ]
       .flat()
       .join(' · ');
-  const button = (act: ActionName, account: Account) =>
-    can(`signIn.${act}`) && (
+  const button = (action: ActionName, account: Account) =>
+    can(`signIn.${action}`) && (
       <SubtleButton
-        aria-label={`${account.id}: ${t(`accounts.${act}`)}`}
-        onClick={() => setOpen({ act, account })}
+        aria-label={`${account.id}: ${t(`accounts.${action}`)}`}
+        onClick={() => setOpen({ action, account })}
       >
-        {t(`accounts.${act}`)}
+        {t(`accounts.${action}`)}
       </SubtleButton>
     );
   return (
@@ -74,24 +74,32 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
   );
 }
 
-function AccountDialog({ act, account, onClose }: { act: ActionName; account: Account; onClose(): void }) {
+function AccountDialog({
+  action,
+  account,
+  onClose,
+}: {
+  action: ActionName;
+  account: Account;
+  onClose(): void;
+}) {
   const { t } = useTranslation();
   const form = useForm({ subject: account.subject ?? '', factor: 'all' });
   const { subject, factor } = form.values;
   const { id } = account;
   const perform = async (reason: string): Promise<void> => {
-    if (act === 'bind') await api.signIn.bind.mutate({ id, subject: subject.trim() || null, reason });
+    if (action === 'bind') await api.signIn.bind.mutate({ id, subject: subject.trim() || null, reason });
     else await api.signIn.removeFactor.mutate({ id, factor, reason });
   };
   return (
     <ReasonDialog
-      title={t(`accounts.${act}`)}
-      explanation={t(`accounts.${act}Text`, { id })}
+      title={t(`accounts.${action}`)}
+      explanation={t(`accounts.${action}Text`, { id })}
       onClose={onClose}
       onConfirm={perform}
       invalidates={[ALL_QUERIES]}
     >
-      {act === 'bind' ? (
+      {action === 'bind' ? (
         <TextInput
           label={t('accounts.subject')}
           description={t('accounts.subjectHelp')}

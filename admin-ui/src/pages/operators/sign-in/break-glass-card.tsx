@@ -18,12 +18,12 @@ import type { SignInState } from './sign-in-state.ts';
 export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state: SignInState }) {
   const { t } = useTranslation();
   const can = useCan();
-  const isItself = useSession().method === 'break-glass';
-  const [act, setAct] = useState<'make' | 'renew' | 'acknowledge' | null>(null);
+  const isBreakGlassSession = useSession().method === 'break-glass';
+  const [action, setAction] = useState<'make' | 'renew' | 'acknowledge' | null>(null);
   const [created, setCreated] = useState<{ id: string; password: string } | null>(null);
   const perform = async (reason: string): Promise<void> => {
     const sessions = uses.map(({ id }) => id);
-    if (act === 'acknowledge') await api.signIn.acknowledgeBreakGlass.mutate({ sessions, reason });
+    if (action === 'acknowledge') await api.signIn.acknowledgeBreakGlass.mutate({ sessions, reason });
     else setCreated(await api.signIn.makeBreakGlass.mutate({ reason }));
   };
   const creating = breakGlass?.enabled ? 'renew' : 'make';
@@ -41,20 +41,22 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
             {t('breakGlass.used', { address, time: formatDateTime(openedAtMs) })}
           </Notice>
         ))}
-        {can('signIn.makeBreakGlass') && !isItself && (
+        {can('signIn.makeBreakGlass') && !isBreakGlassSession && (
           <Group gap="sm">
             {uses.length > 0 && (
-              <Button onClick={() => setAct('acknowledge')}>{t('breakGlass.acknowledge')}</Button>
+              <Button onClick={() => setAction('acknowledge')}>{t('breakGlass.acknowledge')}</Button>
             )}
-            <SecondaryButton onClick={() => setAct(creating)}>{t(`breakGlass.${creating}`)}</SecondaryButton>
+            <SecondaryButton onClick={() => setAction(creating)}>
+              {t(`breakGlass.${creating}`)}
+            </SecondaryButton>
           </Group>
         )}
       </Stack>
       <ReasonDialog
-        opened={act !== null}
-        title={t(`breakGlass.${act ?? creating}`)}
-        explanation={t(`breakGlass.${act ?? creating}Text`)}
-        onClose={() => setAct(null)}
+        opened={action !== null}
+        title={t(`breakGlass.${action ?? creating}`)}
+        explanation={t(`breakGlass.${action ?? creating}Text`)}
+        onClose={() => setAction(null)}
         onConfirm={perform}
         invalidates={[ALL_QUERIES]}
       />

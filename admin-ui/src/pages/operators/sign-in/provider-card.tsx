@@ -20,8 +20,8 @@ type RoleMappings = Provider['roles'];
 export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
   const { t } = useTranslation();
   const can = useCan();
-  const [act, setAct] = useState<'set' | 'remove' | null>(null);
-  const onClose = () => setAct(null);
+  const [action, setAction] = useState<'set' | 'remove' | null>(null);
+  const onClose = () => setAction(null);
   return (
     <Surface title={t('provider.title')}>
       <Stack gap="sm" className="sg-long">
@@ -35,18 +35,18 @@ export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
         ))}
         {can('signIn.setProvider') && (
           <Group gap="sm">
-            <SecondaryButton onClick={() => setAct('set')}>
+            <SecondaryButton onClick={() => setAction('set')}>
               {t(provider ? 'provider.change' : 'provider.add')}
             </SecondaryButton>
             {provider && (
-              <SecondaryButton onClick={() => setAct('remove')}>{t('provider.remove')}</SecondaryButton>
+              <SecondaryButton onClick={() => setAction('remove')}>{t('provider.remove')}</SecondaryButton>
             )}
           </Group>
         )}
       </Stack>
-      {act === 'set' && <ProviderDialog provider={provider} onClose={onClose} />}
+      {action === 'set' && <ProviderDialog provider={provider} onClose={onClose} />}
       <ReasonDialog
-        opened={act === 'remove'}
+        opened={action === 'remove'}
         title={t('provider.remove')}
         explanation={t('provider.removeText')}
         dangerous
@@ -86,11 +86,11 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
       reason,
     });
   };
-  const returns = pages.map((page) => `${page.replace(/\/$/, '')}/sign-in/return`).join(', ');
+  const redirectUris = pages.map((page) => `${page.replace(/\/$/, '')}/sign-in/return`).join(', ');
   return (
     <ReasonDialog
       title={t('provider.title')}
-      explanation={<span className="sg-long">{t('provider.setText', { returns })}</span>}
+      explanation={<span className="sg-long">{t('provider.setText', { returns: redirectUris })}</span>}
       action={t('provider.save')}
       onClose={onClose}
       onConfirm={save}
@@ -124,7 +124,7 @@ function RoleMappingFields({
     ...own.map(({ name }) => name),
   ];
   return [...roles, { value: '', role: 'auditor' }].map((one, at) => {
-    const put = (change: object): void =>
+    const update = (change: object): void =>
       onChange([...roles.slice(0, at), { ...one, ...change }, ...roles.slice(at + 1)]);
     return (
       // biome-ignore lint/suspicious/noArrayIndexKey: rows are only appended, and their text changes during typing.
@@ -132,13 +132,13 @@ function RoleMappingFields({
         <TextInput
           label={t('provider.value')}
           value={one.value}
-          onChange={(event) => put({ value: event.currentTarget.value })}
+          onChange={(event) => update({ value: event.currentTarget.value })}
         />
         <NativeSelect
           label={t('provider.role')}
           data={choices}
           value={one.role}
-          onChange={(event) => put({ role: event.currentTarget.value })}
+          onChange={(event) => update({ role: event.currentTarget.value })}
         />
       </Group>
     );

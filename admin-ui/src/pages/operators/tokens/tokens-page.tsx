@@ -157,11 +157,11 @@ function CreateTokenDialog({ onClose }: { onClose(): void }) {
 
 function TokenFields({ form }: { form: Form<TokenOptions> }) {
   const { t } = useTranslation();
-  const { data: words = [] } = useQuery({
+  const { data: scopes = [] } = useQuery({
     queryKey: ['token-scopes'],
     queryFn: () => api.tokens.scopes.query(),
   });
-  const kinds = ['read', ...(words.includes('metrics') ? ['metrics'] : []), 'chosen', 'all'];
+  const kinds = ['read', ...(scopes.includes('metrics') ? ['metrics'] : []), 'chosen', 'all'];
   return (
     <>
       <TextInput
@@ -181,7 +181,7 @@ function TokenFields({ form }: { form: Form<TokenOptions> }) {
         <TagsInput
           label={t('tokens.chosen')}
           description={t('tokens.chosenHelp')}
-          data={words}
+          data={scopes}
           limit={SUGGESTIONS_MAX}
           {...form.field('chosen')}
         />

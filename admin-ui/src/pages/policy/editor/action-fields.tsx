@@ -36,12 +36,12 @@ const METHOD_ORDERS: readonly (readonly Method[])[] = [
 
 export function ActionFields({ action, onChange }: ActionFieldsProps) {
   const { t } = useTranslation();
-  const text = (label: string, value: string, put: (value: string) => void) => (
+  const text = (label: string, value: string, onText: (value: string) => void) => (
     <TextInput
       aria-label={t(`action.field.${label}`)}
       placeholder={t(`action.field.${label}`)}
       value={value}
-      onChange={(event) => put(event.currentTarget.value)}
+      onChange={(event) => onText(event.currentTarget.value)}
     />
   );
   switch (action.do) {

@@ -13,7 +13,7 @@ import { useConditionKinds } from './condition-kinds.ts';
 import { withOptional } from './shared-fields.tsx';
 
 type Commands = RuleSet['commands'];
-const WORD = /^[a-z][a-z0-9_]*$/; // The rule language's syntax for a command name.
+const COMMAND_NAME = /^[a-z][a-z0-9_]*$/; // The rule language's syntax for a command name.
 
 export function CommandsEditor({
   commands,
@@ -25,9 +25,9 @@ export function CommandsEditor({
   const { t } = useTranslation();
   const form = useForm({ word: '' });
   const { word } = form.values;
-  const own = useOwnCommands();
-  const valid = WORD.test(word) && !Object.hasOwn(commands, word) && !own.includes(word);
-  const added = Object.entries(commands).filter(([name]) => !own.includes(name));
+  const builtIn = useBuiltInCommands();
+  const valid = COMMAND_NAME.test(word) && !Object.hasOwn(commands, word) && !builtIn.includes(word);
+  const added = Object.entries(commands).filter(([name]) => !builtIn.includes(name));
   const add = form.onSubmit(() => {
     if (!valid) return;
     onChange({ ...commands, [word]: word });
@@ -38,7 +38,7 @@ export function CommandsEditor({
       <Hint>
         {t('commands.text')} {t('commands.several')}
       </Hint>
-      <OwnCommands commands={commands} onChange={onChange} />
+      <BuiltInCommands commands={commands} onChange={onChange} />
       {added.map(([name, written]) => (
         <Group key={name} gap="sm">
           <RowTitle w={140} truncate>
@@ -76,7 +76,7 @@ interface CommandWordsProps {
   onChange(words: string | string[]): void;
 }
 
-function wordsIn(text: string): string | string[] {
+function parseKeywords(text: string): string | string[] {
   if (!text.includes(',')) return text;
   const words = text.split(',').flatMap((word) => word.trim() || []);
   return words.length > 1 ? words : (words[0] ?? '');
@@ -91,19 +91,19 @@ function CommandWords({ label, words, onChange }: CommandWordsProps) {
       value={text}
       onChange={(event) => {
         setText(event.currentTarget.value);
-        onChange(wordsIn(event.currentTarget.value));
+        onChange(parseKeywords(event.currentTarget.value));
       }}
     />
   );
 }
 
 /** The names of the built-in subject commands. */
-function useOwnCommands(): readonly string[] {
+function useBuiltInCommands(): readonly string[] {
   const { field } = useConditionKinds().command;
   return field.type === 'command' ? field.own : [];
 }
 
-function OwnCommands({
+function BuiltInCommands({
   commands,
   onChange,
 }: {
@@ -111,7 +111,7 @@ function OwnCommands({
   onChange(commands: Commands): void;
 }) {
   const { t } = useTranslation();
-  return useOwnCommands().map((name) => (
+  return useBuiltInCommands().map((name) => (
     <Group key={name} gap="sm">
       <RowTitle w={140} truncate>
         {name}

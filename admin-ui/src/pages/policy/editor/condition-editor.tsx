@@ -25,8 +25,8 @@ interface ConditionEditorProps {
 
 const GROUPS: readonly ConditionGroup[] = ['all', 'any', 'not'];
 /** The initial value of a new condition. */
-const FIRST: Condition = { direction: 'outgoing' };
-const OWN_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
+const NEW_CONDITION: Condition = { direction: 'outgoing' };
+const LOCAL_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 export function ConditionEditor({ condition, commands, onChange, onRemove }: ConditionEditorProps) {
   const { t } = useTranslation();
@@ -34,9 +34,9 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
   const kinds = useConditionKinds();
   const value = conditionValue(condition);
   const choose = (next: ConditionKind): void => {
-    if (next === 'not') onChange({ not: FIRST });
+    if (next === 'not') onChange({ not: NEW_CONDITION });
     else if (next === 'time')
-      onChange(conditionOf(next, { ...(kinds.time.begin as object), zone: OWN_ZONE }));
+      onChange(conditionOf(next, { ...(kinds.time.begin as object), zone: LOCAL_ZONE }));
     else if (!isGroup(next)) onChange(conditionOf(next, kinds[next].begin));
     // Switching between `all` and `any` keeps the members.
     else onChange(conditionOf(next, kind === 'all' || kind === 'any' ? value : [condition]));
@@ -115,7 +115,7 @@ function Members({ members, commands, onChange }: MembersProps) {
       ))}
       <SubtleButton
         leftSection={<IconPlus size={15} aria-hidden />}
-        onClick={() => onChange([...members, FIRST])}
+        onClick={() => onChange([...members, NEW_CONDITION])}
       >
         {t('condition.add')}
       </SubtleButton>

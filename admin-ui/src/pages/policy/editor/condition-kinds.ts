@@ -7,8 +7,8 @@ import i18next, { type TFunction } from 'i18next';
 import { api } from '../../../api/client.ts';
 import type { Condition } from '../../../api/types.ts';
 
-type RecoverableKeys<T> = T extends unknown ? keyof T : never;
-export type ConditionKind = RecoverableKeys<Condition>;
+type KeysOfUnion<T> = T extends unknown ? keyof T : never;
+export type ConditionKind = KeysOfUnion<Condition>;
 export type Group = 'all' | 'any' | 'not';
 export type SingleKind = Exclude<ConditionKind, Group>;
 export type ConditionKinds = Awaited<ReturnType<typeof api.policy.conditions.query>>;
@@ -39,8 +39,8 @@ export function useConditionKinds(): ConditionKinds {
 }
 
 /** Translates a condition's text, such as `priority.name`. */
-export const conditionText = (t: TFunction, key: string, places: Record<string, unknown> = {}): string =>
-  t(key, { ns: TEXTS, ...places });
+export const conditionText = (t: TFunction, key: string, params: Record<string, unknown> = {}): string =>
+  t(key, { ns: TEXTS, ...params });
 
 export const isGroup = (kind: ConditionKind): kind is Group => ['all', 'any', 'not'].includes(kind);
 

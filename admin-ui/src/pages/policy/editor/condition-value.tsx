@@ -28,7 +28,7 @@ const MEGABYTE = 1024 * 1024;
  * Splits `a@x, b@x` into two entries. Text with names, quotes or regular expressions is left whole; the server also
  * parses it as a list.
  */
-function separated(text: string): string[] {
+function splitPatterns(text: string): string[] {
   const parts = splitList(text);
   return !/["<(/]/.test(text) && parts.every((part) => /[@.*]/.test(part)) ? parts : [text.trim()];
 }
@@ -104,7 +104,7 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
           w={{ base: '100%', sm: 320 }}
           value={[value].flat().map(String)}
           onChange={(typed) => {
-            const list = typed.flatMap(separated);
+            const list = typed.flatMap(splitPatterns);
             onChange(list.length === 1 ? list[0] : list);
           }}
           splitChars={[';']}
@@ -142,7 +142,7 @@ export interface Attachment {
 function AttachmentValue({ value, onChange }: { value: Attachment; onChange(value: Attachment): void }) {
   const { t } = useTranslation();
   /** An empty field imposes no constraint. With no constraints, any attachment matches. */
-  const put = (name: 'name' | 'type', text: string): void => {
+  const update = (name: 'name' | 'type', text: string): void => {
     const { any, [name]: _, ...others } = value;
     const next: Attachment = text === '' ? others : { ...others, [name]: text };
     onChange(Object.keys(next).length === 0 ? { any: true } : next);
@@ -153,13 +153,13 @@ function AttachmentValue({ value, onChange }: { value: Attachment; onChange(valu
         aria-label={t('condition.attachmentName')}
         placeholder={t('condition.attachmentName')}
         value={value.name ?? ''}
-        onChange={(event) => put('name', event.currentTarget.value)}
+        onChange={(event) => update('name', event.currentTarget.value)}
       />
       <TextInput
         aria-label={t('condition.attachmentType')}
         placeholder={t('condition.attachmentType')}
         value={value.type ?? ''}
-        onChange={(event) => put('type', event.currentTarget.value)}
+        onChange={(event) => update('type', event.currentTarget.value)}
       />
     </Group>
   );

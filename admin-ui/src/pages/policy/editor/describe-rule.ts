@@ -14,24 +14,32 @@ import type { Time } from './time-value.tsx';
 import { weekdayName } from './weekday-name.ts';
 
 /** Nested groups are put in parentheses. */
-export function describeCondition(c: Condition, kinds: ConditionKinds, t: TFunction, inner = false): string {
+export function describeCondition(
+  condition: Condition,
+  kinds: ConditionKinds,
+  t: TFunction,
+  inner = false,
+): string {
   const joined = (members: readonly Condition[], word: string): string => {
     const text = members
       .map((member) => describeCondition(member, kinds, t, members.length > 1))
       .join(` ${word} `);
     return inner && members.length > 1 ? `(${text})` : text;
   };
-  if ('all' in c) return c.all.length === 0 ? t('words.always') : joined(c.all, t('words.and'));
-  if ('any' in c) return c.any.length === 0 ? t('words.never') : joined(c.any, t('words.or'));
-  if ('not' in c) return t('words.not', { condition: describeCondition(c.not, kinds, t, true) });
-  const kind = kindOf(c) as SingleKind;
-  return describeSingle(kind, kinds[kind].field, conditionValue(c), t);
+  if ('all' in condition)
+    return condition.all.length === 0 ? t('words.always') : joined(condition.all, t('words.and'));
+  if ('any' in condition)
+    return condition.any.length === 0 ? t('words.never') : joined(condition.any, t('words.or'));
+  if ('not' in condition)
+    return t('words.not', { condition: describeCondition(condition.not, kinds, t, true) });
+  const kind = kindOf(condition) as SingleKind;
+  return describeSingle(kind, kinds[kind].field, conditionValue(condition), t);
 }
 
 const MEGABYTE = 1024 ** 2;
 
 function describeSingle(kind: SingleKind, field: ConditionField, operand: unknown, t: TFunction): string {
-  const phrase = (name: string, places = {}): string => conditionText(t, `${kind}.${name}`, places);
+  const phrase = (name: string, params = {}): string => conditionText(t, `${kind}.${name}`, params);
   switch (field.type) {
     case 'yesno':
       return phrase(operand === true ? 'yes' : 'no');
@@ -71,7 +79,7 @@ function describeSingle(kind: SingleKind, field: ConditionField, operand: unknow
 function describeTime(
   { weekdays = [], hours, days, from, until, zone }: Time,
   known: readonly string[],
-  phrase: (name: string, places?: object) => string,
+  phrase: (name: string, params?: object) => string,
   t: TFunction,
 ): string {
   const names = weekdays.map((day) => weekdayName(known.indexOf(day), i18next.language));
@@ -87,7 +95,7 @@ function describeTime(
 
 function describeAttachment(
   { any, name, type, countOver }: Attachment,
-  phrase: (name: string, places?: object) => string,
+  phrase: (name: string, params?: object) => string,
   and: string,
 ): string {
   if (any === false) return phrase('none');

@@ -47,7 +47,7 @@ export function GroupValue({ value, onChange }: ValueProps<GroupCondition>) {
 export function AttributeValue({ value, onChange }: ValueProps<AttributeCondition>) {
   const { t } = useTranslation();
   const attributes = useNames()?.attributes ?? [];
-  const own = attributes.find(({ name }) => name.toLowerCase() === value.name.trim().toLowerCase());
+  const attribute = attributes.find(({ name }) => name.toLowerCase() === value.name.trim().toLowerCase());
   return (
     <Group gap="xs">
       <WhoSelect kind="attribute" value={value.of} onChange={(of) => onChange({ ...value, of })} />
@@ -59,7 +59,7 @@ export function AttributeValue({ value, onChange }: ValueProps<AttributeConditio
       />
       <NamePatterns
         label={t('condition.attributeValues')}
-        known={own?.values ?? []}
+        known={attribute?.values ?? []}
         value={value.matches}
         onChange={(matches) => onChange({ ...value, matches })}
       />

@@ -75,23 +75,23 @@ function useDraft(start: RuleSet, version: number, onSaved: () => void) {
 
   /** Parses the source and shows its problems. Returns null if it is invalid. */
   const readSource = async (): Promise<RuleSet | null> => {
-    const answer = await api.policy.checkSource.mutate({ source });
-    setProblems([...answer.problems, ...answer.doubts]);
-    if (answer.book !== null) setBook(answer.book);
-    return answer.book;
+    const response = await api.policy.checkSource.mutate({ source });
+    setProblems([...response.problems, ...response.doubts]);
+    if (response.book !== null) setBook(response.book);
+    return response.book;
   };
   /** Generates the source from the rule set and shows its problems. */
   const writeSource = async (): Promise<boolean> => {
-    const answer = await api.policy.sourceOf.mutate({ book: { ...book } });
-    setSource(answer.source);
-    setProblems([...answer.problems, ...answer.doubts]);
-    return answer.problems.length === 0;
+    const response = await api.policy.sourceOf.mutate({ book: { ...book } });
+    setSource(response.source);
+    setProblems([...response.problems, ...response.doubts]);
+    return response.problems.length === 0;
   };
-  const show = useAction(async (requested: View) => {
-    if (requested === view) return;
-    if (requested === 'source') await writeSource();
+  const show = useAction(async (nextView: View) => {
+    if (nextView === view) return;
+    if (nextView === 'source') await writeSource();
     else if ((await readSource()) === null) return;
-    setView(requested);
+    setView(nextView);
   });
   const save = useMutation({
     mutationFn: async () => {
@@ -131,7 +131,7 @@ function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
   const area = useRef<HTMLTextAreaElement>(null);
   const numbers = useRef<HTMLDivElement>(null);
   const lines = source.split('\n');
-  const wrong = new Set(problems.map((problem) => problem.line));
+  const problemLines = new Set(problems.map((problem) => problem.line));
   const goTo = (line: number): void => {
     const start = lines.slice(0, line - 1).join('\n').length + (line > 1 ? 1 : 0);
     area.current?.focus();
@@ -155,7 +155,7 @@ function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
         <div ref={numbers} className="sg-line-numbers" aria-hidden>
           {lines.map((_, index) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: a line is its number.
-            <div key={index} data-wrong={wrong.has(index + 1)}>
+            <div key={index} data-wrong={problemLines.has(index + 1)}>
               {index + 1}
             </div>
           ))}

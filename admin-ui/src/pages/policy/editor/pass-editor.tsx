@@ -34,7 +34,7 @@ const ACTIONS: { readonly [W in Action['do']]: Extract<Action, { do: W }> } = {
   acknowledge: { do: 'acknowledge' },
   alert: { do: 'alert', to: [] },
 };
-const WORDS = Object.keys(ACTIONS) as Action['do'][];
+const ACTION_NAMES = Object.keys(ACTIONS) as Action['do'][];
 
 export function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
   const { t } = useTranslation();
@@ -56,7 +56,7 @@ export function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps)
                 onChange={(event) =>
                   withActions(pass.actions.with(index, ACTIONS[event.currentTarget.value as Action['do']]))
                 }
-                data={WORDS.map((word) => ({ value: word, label: t(`action.${word}`) }))}
+                data={ACTION_NAMES.map((name) => ({ value: name, label: t(`action.${name}`) }))}
               />
               <ActionFields
                 action={action}

@@ -41,9 +41,9 @@ export function RuleCard({ rule, number, aside, problems = [] }: RuleCardProps) 
               </strong>
             </BodyText>
             <List size="sm" spacing={2}>
-              {describePass(pass, t).map((words) => (
-                <List.Item key={words} className="sg-long">
-                  {words}
+              {describePass(pass, t).map((description) => (
+                <List.Item key={description} className="sg-long">
+                  {description}
                 </List.Item>
               ))}
             </List>

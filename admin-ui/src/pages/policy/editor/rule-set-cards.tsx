@@ -26,10 +26,10 @@ interface RuleSetCardsProps {
   onChange(change: (book: RuleSet) => RuleSet): void;
 }
 
-function uniqueName(book: RuleSet, requested: string): string {
+function uniqueName(book: RuleSet, baseName: string): string {
   const names = new Set(book.rules.map((rule) => rule.name));
-  let name = requested;
-  for (let n = 2; names.has(name); n++) name = `${requested} ${n}`;
+  let name = baseName;
+  for (let n = 2; names.has(name); n++) name = `${baseName} ${n}`;
   return name;
 }
 
@@ -76,7 +76,7 @@ function applyTool(book: RuleSet, tool: RuleTool, index: number): Rule[] {
 }
 
 /** Moves the focus with a rule, so that pressing the key again moves it further. At the end of the list, focuses *Edit*. */
-function follow(card: Element | undefined, tool: RuleTool): void {
+function focusTool(card: Element | undefined, tool: RuleTool): void {
   const button = (one: RuleTool) => card?.querySelector<HTMLElement>(`[data-tool=${one}]:enabled`);
   (button(tool) ?? button('edit'))?.focus();
 }
@@ -91,24 +91,24 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
   const use = useCallback(
     (tool: RuleTool, index: number): void => {
       flushSync(() => {
-        if (tool !== 'edit') onChange((now) => ({ ...now, rules: applyTool(now, tool, index) }));
+        if (tool !== 'edit') onChange((current) => ({ ...current, rules: applyTool(current, tool, index) }));
         setOpen(tool === 'edit' ? index : tool === 'copy' ? index + 1 : null);
       });
       if (tool === 'up' || tool === 'down')
-        follow(list.current?.children[index + (tool === 'up' ? -1 : 1)], tool);
+        focusTool(list.current?.children[index + (tool === 'up' ? -1 : 1)], tool);
     },
     [onChange],
   );
   const set =
     <Key extends keyof RuleSet>(key: Key) =>
     (value: RuleSet[Key]) =>
-      onChange((now) => ({ ...now, [key]: value }));
+      onChange((current) => ({ ...current, [key]: value }));
   const addAt = (index: number, text: string) => (
     <AddButton
       variant="default"
       onClick={() => {
         const rule = newRule(uniqueName(book, t('rules.newName')));
-        onChange((now) => ({ ...now, rules: now.rules.toSpliced(index, 0, rule) }));
+        onChange((current) => ({ ...current, rules: current.rules.toSpliced(index, 0, rule) }));
         setOpen(index);
       }}
     >
@@ -122,7 +122,9 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
           rule={rule}
           commands={Object.keys(book.commands)}
           problems={ruleProblems.get(index) ?? NO_PROBLEMS}
-          onChange={(changed) => onChange((now) => ({ ...now, rules: now.rules.with(index, changed) }))}
+          onChange={(changed) =>
+            onChange((current) => ({ ...current, rules: current.rules.with(index, changed) }))
+          }
           onDone={() => setOpen(null)}
         />
       </li>
@@ -151,7 +153,7 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
         book={book}
         onAdd={(rule) => {
           const named = { ...rule, name: uniqueName(book, rule.name) };
-          onChange((now) => ({ ...now, rules: [named, ...now.rules] }));
+          onChange((current) => ({ ...current, rules: [named, ...current.rules] }));
           setOpen(null); // The indexes of the other rules have shifted.
         }}
       />
@@ -165,13 +167,13 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
         texts="lists"
         named={book.lists ?? {}}
         problems={problemsOf('lists', problems)}
-        onChange={(lists) => onChange((now) => withNames(now, 'lists', lists))}
+        onChange={(lists) => onChange((current) => withNames(current, 'lists', lists))}
       />
       <NamesEditor
         texts="namedDays"
         named={book.days ?? {}}
         problems={problemsOf('days', problems)}
-        onChange={(days) => onChange((now) => withNames(now, 'days', days))}
+        onChange={(days) => onChange((current) => withNames(current, 'days', days))}
       />
       <RuleSetSwitch texts="autocrypt" isOn={book.autocrypt ?? true} onChange={set('autocrypt')} />
       <RuleSetSwitch texts="detachKeys" isOn={book.detachKeys ?? false} onChange={set('detachKeys')} />
@@ -192,13 +194,16 @@ interface RuleSetCardProps {
 
 /** A collapsed rule, which re-renders only when it changes. */
 const RuleSetCard = memo(function RuleSetCard({ rule, index, isLast, problems, onTool }: RuleSetCardProps) {
-  const ends: RuleTool[] = [...(index === 0 ? ['up' as const] : []), ...(isLast ? ['down' as const] : [])];
+  const disabledTools: RuleTool[] = [
+    ...(index === 0 ? ['up' as const] : []),
+    ...(isLast ? ['down' as const] : []),
+  ];
   return (
     <RuleCard
       rule={rule}
       number={index + 1}
       problems={problems}
-      aside={<RuleTools rule={rule.name} disabled={ends} onTool={(tool) => onTool(tool, index)} />}
+      aside={<RuleTools rule={rule.name} disabled={disabledTools} onTool={(tool) => onTool(tool, index)} />}
     />
   );
 });
@@ -235,7 +240,7 @@ function RuleTools({ rule, disabled, onTool }: RuleToolsProps) {
   );
 }
 
-const exception = (name: string): Rule => ({
+const meetingRule = (name: string): Rule => ({
   name,
   when: { all: [{ direction: 'outgoing' }, { isCalendar: true }] },
   passes: [{ actions: [{ do: 'nothing' }] }],
@@ -256,7 +261,7 @@ function MeetingRuleSuggestion({ book, onAdd }: { book: RuleSet; onAdd(rule: Rul
     <Notice tone="calm" title={t('rules.meetings.title')}>
       <Stack gap="xs" align="flex-start">
         <BodyText>{t('rules.meetings.text')}</BodyText>
-        <SecondaryButton onClick={() => onAdd(exception(t('rules.meetings.name')))}>
+        <SecondaryButton onClick={() => onAdd(meetingRule(t('rules.meetings.name')))}>
           {t('rules.meetings.add')}
         </SecondaryButton>
       </Stack>

@@ -50,11 +50,11 @@ export function MeetingRequestsOption({ form, onChange }: MeetingRequestsOptionP
   );
 }
 
-type Chosen = RuleSet['unpackWinmail'];
+type WinmailMode = RuleSet['unpackWinmail'];
 
 interface WinmailOptionProps {
-  readonly chosen: Chosen;
-  onChange(chosen: Chosen): void;
+  readonly chosen: WinmailMode;
+  onChange(chosen: WinmailMode): void;
 }
 
 /** Chooses when Outlook's `winmail.dat` is unpacked. */

@@ -26,9 +26,9 @@ const FIELD_WIDTH = 260; // Wide enough for the placeholder example.
 export function TimeValue({ weekdays, value, onChange }: TimeValueProps) {
   const { t, i18n } = useTranslation();
   const dayNames = useDayNames();
-  const put = (name: keyof Time, given: string | string[]): void => {
+  const update = (name: keyof Time, input: string | string[]): void => {
     const { [name]: _, ...others } = value;
-    onChange((given.length === 0 ? others : { ...others, [name]: given }) as Time);
+    onChange((input.length === 0 ? others : { ...others, [name]: input }) as Time);
   };
   const textField = (name: 'hours' | 'from' | 'until') => (
     <TextInput
@@ -36,7 +36,7 @@ export function TimeValue({ weekdays, value, onChange }: TimeValueProps) {
       placeholder={t(`condition.${name}`)}
       w={FIELD_WIDTH}
       value={value[name] ?? ''}
-      onChange={(event) => put(name, event.currentTarget.value)}
+      onChange={(event) => update(name, event.currentTarget.value)}
     />
   );
   return (
@@ -45,7 +45,7 @@ export function TimeValue({ weekdays, value, onChange }: TimeValueProps) {
         aria-label={t('condition.weekdays')}
         value={[...(value.weekdays ?? [])]}
         onChange={(chosen) =>
-          put(
+          update(
             'weekdays',
             weekdays.filter((day) => chosen.includes(day)),
           )
@@ -62,7 +62,7 @@ export function TimeValue({ weekdays, value, onChange }: TimeValueProps) {
         <NativeSelect
           aria-label={t('condition.days')}
           value={value.days ?? ''}
-          onChange={(event) => put('days', event.currentTarget.value)}
+          onChange={(event) => update('days', event.currentTarget.value)}
           data={[{ value: '', label: t('condition.anyDay') }, ...dayNames]}
         />
       </Group>

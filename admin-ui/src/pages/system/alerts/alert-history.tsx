@@ -8,7 +8,7 @@ import { Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
-import { AlarmLink, alarmWords } from './alert-words.tsx';
+import { AlertLink, alertText } from './alert-words.tsx';
 
 type PastAlert = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
 
@@ -28,10 +28,10 @@ export function AlertHistory() {
     { label: t('alarms.column.until'), value: (row: PastAlert) => row.endedAtMs, isTime: true },
     { label: t('alarms.column.state'), value: stateOf, filter: true },
     { label: t('alarms.column.code'), value: (row: PastAlert) => row.code, filter: true },
-    { label: t('alarms.column.what'), value: (row: PastAlert) => alarmWords(row, t).what },
+    { label: t('alarms.column.what'), value: (row: PastAlert) => alertText(row, t).what },
   ];
   const renderRow = (row: PastAlert) => {
-    const { what, todo } = alarmWords(row, t);
+    const { what, todo } = alertText(row, t);
     const times = [row.sinceMs, row.endedAtMs].flatMap((atMs) => (atMs === null ? [] : formatDateTime(atMs)));
     return (
       <div className="sg-row" key={`${row.sinceMs} ${row.code} ${row.sentence}`}>
@@ -46,7 +46,7 @@ export function AlertHistory() {
         </Caption>
         {row.endedAtMs === null && (
           <LongText>
-            {todo} <AlarmLink page={row.page} />
+            {todo} <AlertLink page={row.page} />
           </LongText>
         )}
       </div>

@@ -6,7 +6,7 @@ import { useCan } from '../../../auth/use-session.ts';
 import { TextLink } from '../../../components/links.tsx';
 
 /** The procedure that each page requires, by URL prefix. The first match wins. */
-const NEEDS: Readonly<Record<string, string>> = {
+const REQUIRED_PROCEDURES: Readonly<Record<string, string>> = {
   '/mails/held': 'queue.heldEverywhere',
   '/mail-flow': 'cloud.list',
   '/certificates': 'certificates.list',
@@ -22,7 +22,7 @@ const NEEDS: Readonly<Record<string, string>> = {
   '/system': 'alarms.channels',
 };
 
-export function alarmWords(
+export function alertText(
   { code, facts }: Pick<Alarm, 'code' | 'facts'>,
   t: TFunction,
 ): { what: string; todo: string } {
@@ -31,10 +31,10 @@ export function alarmWords(
 }
 
 /** Renders nothing if the operator may not view the page. */
-export function AlarmLink({ page }: Pick<Alarm, 'page'>) {
+export function AlertLink({ page }: Pick<Alarm, 'page'>) {
   const { t } = useTranslation();
   const can = useCan();
-  const needs = Object.entries(NEEDS).find(([start]) => page.startsWith(start))?.[1];
+  const needs = Object.entries(REQUIRED_PROCEDURES).find(([start]) => page.startsWith(start))?.[1];
   if (page === '/' || (needs !== undefined && !can(needs))) return null;
   return (
     <TextLink inherit underline="always" c="inherit" to={page}>

@@ -17,24 +17,24 @@ interface DialogProps {
 
 export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
   const { t } = useTranslation();
-  const isSealed = channel?.kind === 'webhook'; // The gateway never returns a webhook's full URL.
+  const isTargetHidden = channel?.kind === 'webhook'; // The gateway never returns a webhook's full URL.
   const form = useForm({
     name: channel?.name ?? '',
     kind: channel?.kind ?? 'mail',
-    target: isSealed ? '' : (channel?.target ?? ''),
+    target: isTargetHidden ? '' : (channel?.target ?? ''),
     secret: '',
     file: null as File | null,
     least: channel?.least ?? 'amber',
   });
   const { name, kind, target, secret, file, least } = form.values;
   const isTaken = channel === null && taken.some((one) => one.name === name);
-  const given = {
+  const entered = {
     ...(target.trim() !== '' && { target }),
     ...(kind === 'webhook' && secret !== '' && { secret }),
   };
   const save = async (reason: string): Promise<void> => {
     const trusted = kind === 'webhook' && file && { trusted: { base64: await fileAsBase64(file) } };
-    await api.alarms.setChannel.mutate({ name, kind, least, ...given, ...trusted, reason });
+    await api.alarms.setChannel.mutate({ name, kind, least, ...entered, ...trusted, reason });
   };
   const kinds = {
     mail: t('alarms.kind.mail'),
@@ -46,7 +46,7 @@ export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
       title={t(channel ? 'alarms.editTitle' : 'alarms.add')}
       explanation={t('alarms.dialogText')}
       action={t('alarms.save')}
-      blocked={name === '' || isTaken || (!isSealed && target.trim() === '')}
+      blocked={name === '' || isTaken || (!isTargetHidden && target.trim() === '')}
       onClose={onClose}
       onConfirm={save}
       invalidates={[['alarms', 'channels']]}
@@ -69,10 +69,10 @@ export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
       )}
       <TextInput
         label={t('alarms.field.target')}
-        description={t(isSealed ? 'alarms.keeps' : `alarms.target.${kind}`)}
+        description={t(isTargetHidden ? 'alarms.keeps' : `alarms.target.${kind}`)}
         {...form.field('target')}
         autoComplete="off"
-        required={!isSealed}
+        required={!isTargetHidden}
       />
       {kind === 'webhook' && (
         <PasswordInput

@@ -11,13 +11,13 @@ import { useAction } from '../../../components/use-action.ts';
 
 export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[number];
 
-interface LineProps {
+interface ChannelItemProps {
   readonly channel: Channel;
   onEdit(): void;
   onRemove(): void;
 }
 
-export function ChannelItem({ channel, onEdit, onRemove }: LineProps) {
+export function ChannelItem({ channel, onEdit, onRemove }: ChannelItemProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { name, kind, target, least, sentAtMs, failure } = channel;

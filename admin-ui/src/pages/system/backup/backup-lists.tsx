@@ -26,7 +26,7 @@ const sizeOf = ({ end }: BackupRun): number | null => (end && 'sizeBytes' in end
 
 export function RunList({ runs }: { runs: readonly BackupRun[] }) {
   const { t } = useTranslation();
-  const wordOf = (run: BackupRun): string => t(`backup.outcome.${outcomeOf(run)}`);
+  const outcomeLabel = (run: BackupRun): string => t(`backup.outcome.${outcomeOf(run)}`);
   const renderRow = (run: BackupRun) => {
     const size = sizeOf(run);
     const facts = [formatDateTime(run.begunAt), run.gateway, size && formatBytes(size)];
@@ -34,7 +34,7 @@ export function RunList({ runs }: { runs: readonly BackupRun[] }) {
       <div key={run.name} className="sg-row">
         <Group justify="space-between" gap="xs">
           <RowTitle>{facts.filter(Boolean).join(' · ')}</RowTitle>
-          <StatusBadge tone={TONES[outcomeOf(run)]}>{wordOf(run)}</StatusBadge>
+          <StatusBadge tone={TONES[outcomeOf(run)]}>{outcomeLabel(run)}</StatusBadge>
         </Group>
         <Hint long>{detailOf(run, t)}</Hint>
       </div>
@@ -48,7 +48,7 @@ export function RunList({ runs }: { runs: readonly BackupRun[] }) {
         columns={[
           { label: t('backup.column.begun'), value: (run) => run.begunAt, isTime: true },
           { label: t('backup.column.gateway'), value: (run) => run.gateway, filter: true },
-          { label: t('backup.column.result'), value: wordOf, filter: true },
+          { label: t('backup.column.result'), value: outcomeLabel, filter: true },
           { label: t('backup.column.size'), value: sizeOf },
           { label: t('backup.column.file'), value: (run) => run.name },
         ]}

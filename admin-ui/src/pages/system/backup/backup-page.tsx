@@ -102,8 +102,7 @@ function PlanCard({ plan, edit }: { plan: BackupPlan; edit: ReactNode }) {
 }
 
 /** Quotes an argument for the shell. */
-const quoted = (word: string): string =>
-  /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+const quoted = (arg: string): string => (/^[\w./:-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`);
 
 function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: string }) {
   const { t } = useTranslation();
@@ -119,8 +118,8 @@ function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: s
           '--secret-file',
           's3.secret',
         ];
-  const words = ['sealgate', 'restore', ...from, '--key', 'sealgate-backup.key', '--signer', signer];
-  const command = words.map(quoted).join(' ');
+  const args = ['sealgate', 'restore', ...from, '--key', 'sealgate-backup.key', '--signer', signer];
+  const command = args.map(quoted).join(' ');
   return (
     <Card title={t('backup.restore.title')} align="flex-start">
       <BodyText>{t('backup.restore.text')}</BodyText>

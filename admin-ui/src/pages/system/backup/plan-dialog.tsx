@@ -17,7 +17,7 @@ const INTERVALS_HOURS = [1, 6, 12, 24, 168, 0] as const;
 
 function formOf(plan: BackupPlan | null) {
   const { keys = [], target, everyHours = 24, atHourUtc = 2, keepDays = 30 } = plan ?? {};
-  const place = {
+  const targetDefaults = {
     kind: 'folder' as 'folder' | 's3',
     path: '',
     url: '',
@@ -25,7 +25,7 @@ function formOf(plan: BackupPlan | null) {
     accessKeyId: '',
   };
   return {
-    ...place,
+    ...targetDefaults,
     ...target,
     trust: (target?.kind === 's3' && target.trust) || '',
     secretKey: '',
@@ -95,7 +95,7 @@ export function PlanDialog({ plan, onClose }: DialogProps) {
 
 function KeyFields({ form }: FieldsProps) {
   const { t } = useTranslation();
-  const created = useMutation({
+  const createKey = useMutation({
     async mutationFn() {
       const { publicKey, file } = await newAgeKey();
       saveFile({
@@ -119,10 +119,10 @@ function KeyFields({ form }: FieldsProps) {
         required
       />
       <Group>
-        <RowButton onClick={() => created.mutate()}>{t('backup.makeKey')}</RowButton>
+        <RowButton onClick={() => createKey.mutate()}>{t('backup.makeKey')}</RowButton>
       </Group>
-      {created.isSuccess && <Notice tone="warn">{t('backup.keyMade')}</Notice>}
-      {created.isError && <Notice tone="bad">{t('backup.noKeyHere')}</Notice>}
+      {createKey.isSuccess && <Notice tone="warn">{t('backup.keyMade')}</Notice>}
+      {createKey.isError && <Notice tone="bad">{t('backup.noKeyHere')}</Notice>}
     </>
   );
 }

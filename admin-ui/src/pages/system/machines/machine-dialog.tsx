@@ -19,35 +19,35 @@ interface DialogProps {
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'usual'] as const;
 const MINUTES = [10, 30, 120, 1440];
 
-export function MachineDialog({ act, ...props }: DialogProps & { readonly act: MachineAction }) {
+export function MachineDialog({ action, ...props }: DialogProps & { readonly action: MachineAction }) {
   const { t } = useTranslation();
-  const { gateway, ...ends } = props;
-  if (act === 'log') return <LogLevelDialog {...props} />;
-  if ('level' in act)
+  const { gateway, ...callbacks } = props;
+  if (action === 'log') return <LogLevelDialog {...props} />;
+  if ('level' in action)
     return (
       <ReasonDialog
-        title={`${gateway}: ${t(`machines.level.${act.level}.action`)}`}
-        explanation={t(`machines.level.${act.level}.text`)}
-        action={t(`machines.level.${act.level}.action`)}
-        dangerous={act.level === 'stopped'}
-        onConfirm={(reason) => api.system.setRunLevel.mutate({ gateway, ...act, reason })}
-        {...ends}
+        title={`${gateway}: ${t(`machines.level.${action.level}.action`)}`}
+        explanation={t(`machines.level.${action.level}.text`)}
+        action={t(`machines.level.${action.level}.action`)}
+        dangerous={action.level === 'stopped'}
+        onConfirm={(reason) => api.system.setRunLevel.mutate({ gateway, ...action, reason })}
+        {...callbacks}
       />
     );
-  const isSpecial = act.process === 'web' || act.process === 'hsm';
+  const isSpecial = action.process === 'web' || action.process === 'hsm';
   return (
     <ReasonDialog
-      title={t('machines.restart.title', { gateway, process: act.process })}
-      explanation={t(`machines.restart.${isSpecial ? act.process : 'text'}`)}
+      title={t('machines.restart.title', { gateway, process: action.process })}
+      explanation={t(`machines.restart.${isSpecial ? action.process : 'text'}`)}
       action={t('machines.restart.action')}
-      onConfirm={(reason) => api.system.restart.mutate({ gateway, ...act, reason })}
-      success={t(act.process === 'web' ? 'machines.restart.follows' : 'machines.restart.done')}
-      {...ends}
+      onConfirm={(reason) => api.system.restart.mutate({ gateway, ...action, reason })}
+      success={t(action.process === 'web' ? 'machines.restart.follows' : 'machines.restart.done')}
+      {...callbacks}
     />
   );
 }
 
-function LogLevelDialog({ gateway, ...ends }: DialogProps) {
+function LogLevelDialog({ gateway, ...callbacks }: DialogProps) {
   const { t } = useTranslation();
   const form = useForm({ level: 'debug' as (typeof LOG_LEVELS)[number], minutes: 30 });
   const { level, minutes } = form.values;
@@ -60,7 +60,7 @@ function LogLevelDialog({ gateway, ...ends }: DialogProps) {
       onConfirm={(reason) =>
         api.system.setLogLevel.mutate({ gateway, level: level === 'usual' ? null : level, minutes, reason })
       }
-      {...ends}
+      {...callbacks}
     >
       <NativeSelect
         label={t('machines.log.level')}

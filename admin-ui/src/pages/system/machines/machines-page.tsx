@@ -47,7 +47,7 @@ const LEVELS = ['running', 'draining', 'stopped'] as const;
 function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [act, setAct] = useState<MachineAction | null>(null);
+  const [action, setAction] = useState<MachineAction | null>(null);
   const { name, isThis, state } = row;
   const title = isThis ? t('machines.this', { name }) : name;
   if (state === null)
@@ -70,18 +70,18 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
             <Button
               key={to}
               variant={to === 'running' ? 'filled' : 'default'}
-              onClick={() => setAct({ level: to })}
+              onClick={() => setAction({ level: to })}
             >
               {t(`machines.level.${to}.action`)}
             </Button>
           ))}
         {can('system.setLogLevel') && (
-          <SecondaryButton onClick={() => setAct('log')}>{t('machines.log.action')}</SecondaryButton>
+          <SecondaryButton onClick={() => setAction('log')}>{t('machines.log.action')}</SecondaryButton>
         )}
       </Group>
-      <Processes state={state} onRestart={state.isSupervised && can('system.restart') ? setAct : null} />
-      {act !== null && (
-        <MachineDialog gateway={name} act={act} onClose={() => setAct(null)} onDone={onChanged} />
+      <Processes state={state} onRestart={state.isSupervised && can('system.restart') ? setAction : null} />
+      {action !== null && (
+        <MachineDialog gateway={name} action={action} onClose={() => setAction(null)} onDone={onChanged} />
       )}
     </Card>
   );
@@ -140,7 +140,7 @@ function Processes({
   onRestart,
 }: {
   state: MachineState;
-  onRestart: ((act: MachineAction) => void) | null;
+  onRestart: ((action: MachineAction) => void) | null;
 }) {
   const { t } = useTranslation();
   return (

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { runs, SecondaryButton } from '../../../components/buttons.tsx';
+import { actionProps, SecondaryButton } from '../../../components/buttons.tsx';
 import { formatDateTime } from '../../../components/format.tsx';
 import { Card, PageHeader } from '../../../components/layout.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
@@ -58,10 +58,10 @@ export function NetworkPage() {
         {({ state }) => (
           <>
             <Card title={t('network.names')} gap={4}>
-              <Line name="hostname" values={[state.hostname]} />
-              <Line name="servers" values={state.dns.servers} />
-              <Line name="search" values={state.dns.search} />
-              <Line
+              <SettingRow name="hostname" values={[state.hostname]} />
+              <SettingRow name="servers" values={state.dns.servers} />
+              <SettingRow name="search" values={state.dns.search} />
+              <SettingRow
                 name="timeServers"
                 values={state.timeServers.length > 0 ? state.timeServers : [t('network.ofSystem')]}
               />
@@ -78,10 +78,10 @@ export function NetworkPage() {
                 }
                 gap={4}
               >
-                <Line name="addresses" values={link.addresses} />
-                <Line name="routes" values={link.routes.map(({ to, via }) => `${to} via ${via}`)} />
-                <Line name="given" values={link.given} />
-                <Line name="mac" values={[link.mac]} />
+                <SettingRow name="addresses" values={link.addresses} />
+                <SettingRow name="routes" values={link.routes.map(({ to, via }) => `${to} via ${via}`)} />
+                <SettingRow name="given" values={link.given} />
+                <SettingRow name="mac" values={[link.mac]} />
                 {link.fixedBy === null
                   ? changeButton(link, link.name)
                   : readOnly === null && <BodyText>{t(`network.fixedBy.${link.fixedBy}`)}</BodyText>}
@@ -102,7 +102,7 @@ export function NetworkPage() {
   );
 }
 
-function Line({ name, values }: { name: string; values: readonly string[] }) {
+function SettingRow({ name, values }: { name: string; values: readonly string[] }) {
   const { t } = useTranslation();
   return (
     <LongText>
@@ -135,10 +135,10 @@ function TrialNotice({ trial: { id, stage, change }, untilMs, onEnded }: TrialPr
         {addresses.length > 0 && t('network.elsewhere', { addresses: addresses.join(', ') })}
         {stage !== 'undoing' && can('network.keep') && (
           <Group gap="xs" mt="xs">
-            <Button disabled={stage !== 'waits'} {...runs(keep)}>
+            <Button disabled={stage !== 'waits'} {...actionProps(keep)}>
               {t('network.keep')}
             </Button>
-            <SecondaryButton {...runs(undo)}>{t('network.undo')}</SecondaryButton>
+            <SecondaryButton {...actionProps(undo)}>{t('network.undo')}</SecondaryButton>
           </Group>
         )}
       </Notice>

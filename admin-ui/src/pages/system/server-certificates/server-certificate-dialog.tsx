@@ -21,7 +21,7 @@ interface DialogProps {
 const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 
 /** The dialog props that all four methods share. */
-function useFrame({ row, method, onClose, onDone }: DialogProps) {
+function useDialogProps({ row, method, onClose, onDone }: DialogProps) {
   const { t } = useTranslation();
   return {
     opened: true,
@@ -37,7 +37,7 @@ function useFrame({ row, method, onClose, onDone }: DialogProps) {
 }
 
 export function ServerCertificateDialog(props: DialogProps) {
-  const frame = useFrame(props);
+  const dialogProps = useDialogProps(props);
   if (props.method === 'upload') return <UploadDialog {...props} />;
   if (props.method === 'acme') return <AcmeDialog {...props} />;
   const { server } = props.row;
@@ -45,7 +45,7 @@ export function ServerCertificateDialog(props: DialogProps) {
     props.method === 'own'
       ? api.serverCertificates.useOwnAuthority.mutate({ server, reason })
       : api.serverCertificates.stopOrdering.mutate({ server, reason });
-  return <ReasonDialog {...frame} onConfirm={confirm} />;
+  return <ReasonDialog {...dialogProps} onConfirm={confirm} />;
 }
 
 function UploadDialog(props: DialogProps) {
@@ -63,7 +63,7 @@ function UploadDialog(props: DialogProps) {
     });
   };
   return (
-    <ReasonDialog {...useFrame(props)} blocked={chosen.length === 0} onConfirm={upload}>
+    <ReasonDialog {...useDialogProps(props)} blocked={chosen.length === 0} onConfirm={upload}>
       <FileInput
         data-autofocus
         multiple
@@ -108,7 +108,7 @@ function AcmeDialog(props: DialogProps) {
       reason,
     });
   return (
-    <ReasonDialog {...useFrame(props)} blocked={!agrees} onConfirm={order}>
+    <ReasonDialog {...useDialogProps(props)} blocked={!agrees} onConfirm={order}>
       <TextInput {...field('names')} data-autofocus required />
       <TextInput {...field('directory')} type="url" required />
       <TextInput {...field('contact')} type="email" />

@@ -101,8 +101,8 @@ function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: Certif
         </Notice>
       )}
       <Group gap="xs">
-        {methods.flatMap(([method, isOpen]) =>
-          isOpen ? (
+        {methods.flatMap(([method, isAvailable]) =>
+          isAvailable ? (
             <SecondaryButton key={method} onClick={() => onMethod(method)}>
               {t(`servers.${method}.action`)}
             </SecondaryButton>

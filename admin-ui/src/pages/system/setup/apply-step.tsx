@@ -5,7 +5,7 @@ import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES, invalidate } from '../../../api/query-client.ts';
-import { runs } from '../../../components/buttons.tsx';
+import { actionProps } from '../../../components/buttons.tsx';
 import { RadioGroupField } from '../../../components/fields.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -74,7 +74,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
       {state.tryOut && (
         <RadioGroupField label={t('setup.mode.label')} {...form.field('mode')} choices={modes} />
       )}
-      <QueryResult query={plan}>{(known) => <Changes plan={known} />}</QueryResult>
+      <QueryResult query={plan}>{(data) => <Changes plan={data} />}</QueryResult>
       <TextInput
         label={t('reason.label')}
         description={t('reason.help')}
@@ -86,7 +86,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
       {outcome === 'written' && <Notice tone="warn">{t('setup.written')}</Notice>}
       <ErrorNotice error={apply.error} />
       <Group gap="sm">
-        <Button {...runs(apply)} disabled={!plan.isSuccess}>
+        <Button {...actionProps(apply)} disabled={!plan.isSuccess}>
           {t(state.tryOut && leaveTryOut ? 'setup.applyLeaving' : 'setup.apply')}
         </Button>
         <Button variant="subtle" onClick={onNext}>

@@ -17,8 +17,8 @@ function Field({ name, value, onChange }: { name: string; value: string; onChang
   const label = t(`setup.field.${name}`);
   const choices = CHOICES[name];
   if (choices) {
-    const words = Object.fromEntries(choices.map((one) => [one, t(`setup.choice.${one}`)]));
-    return <RadioGroupField label={label} value={value} choices={words} onChange={onChange} />;
+    const labels = Object.fromEntries(choices.map((one) => [one, t(`setup.choice.${one}`)]));
+    return <RadioGroupField label={label} value={value} choices={labels} onChange={onChange} />;
   }
   return (
     <TextInput
@@ -44,22 +44,22 @@ export function QuestionStep({ name, state, onNext }: StepProps & { name: Questi
   const { t } = useTranslation();
   const question = QUESTIONS[name];
   // A test result only applies to the answer that was tested.
-  const form: Form<StepValues> = useForm(question.begin(state), () => check.reset());
+  const form: Form<StepValues> = useForm(question.initialValues(state), () => check.reset());
   const { values } = form;
-  const answers = question.answer(values, state);
+  const answers = question.toAnswers(values, state);
   const check = useAction(() =>
     api.setup.check.mutate({ answers, partner: values.partner?.trim() || undefined }),
   );
-  const keep = useAction((given: Answers) => api.setup.answer.mutate({ answers: given }), {
+  const save = useAction((toSave: Answers) => api.setup.answer.mutate({ answers: toSave }), {
     invalidates: [SETUP_KEY],
     onSuccess: onNext,
   });
   return (
-    <StackForm onSubmit={form.onSubmit(() => keep.mutate(answers))}>
+    <StackForm onSubmit={form.onSubmit(() => save.mutate(answers))}>
       {name === 'authority' && !state.authority.mayBeNamed && (
         <Notice tone="calm">{t('setup.authorityStays', { name: state.authority.name })}</Notice>
       )}
-      {question.shown(values, state).map((field) => (
+      {question.visibleFields(values, state).map((field) => (
         <Field
           key={field}
           name={field}
@@ -69,23 +69,23 @@ export function QuestionStep({ name, state, onNext }: StepProps & { name: Questi
       ))}
       {name === 'rules' && <Notice tone="calm">{t(`setup.book.${values.book}`)}</Notice>}
       <Findings findings={check.data} />
-      <ErrorNotice error={keep.error ?? check.error} />
+      <ErrorNotice error={save.error ?? check.error} />
       <Group gap="sm">
-        <Button type="submit" loading={keep.isPending}>
+        <Button type="submit" loading={save.isPending}>
           {t('setup.next')}
         </Button>
         {isTestable(answers) && (
           <SecondaryButton
             loading={check.isPending}
             onClick={({ currentTarget }) => {
-              keep.reset();
+              save.reset();
               if (currentTarget.form?.reportValidity()) check.mutate();
             }}
           >
             {t('setup.check')}
           </SecondaryButton>
         )}
-        <Button variant="subtle" onClick={() => keep.mutate({ [name]: null })}>
+        <Button variant="subtle" onClick={() => save.mutate({ [name]: null })}>
           {t('setup.skip')}
         </Button>
       </Group>

@@ -7,9 +7,9 @@ import type { Answers, QuestionName, SetupState } from './use-setup.ts';
 export type StepValues = Readonly<Record<string, string>>;
 
 interface Question {
-  begin(state: SetupState): StepValues;
-  shown(form: StepValues, state: SetupState): readonly string[];
-  answer(form: StepValues, state: SetupState): Answers;
+  initialValues(state: SetupState): StepValues;
+  visibleFields(form: StepValues, state: SetupState): readonly string[];
+  toAnswers(form: StepValues, state: SetupState): Answers;
 }
 
 type Server = Extract<NonNullable<Answers['mailServer']>, { host: string }>;
@@ -36,73 +36,76 @@ const serverOf = ({ host = '', port, tls }: StepValues) => ({
 
 export const QUESTIONS: Readonly<Record<QuestionName, Question>> = {
   hostname: {
-    begin: ({ answers, tryOut, hostname }) => ({ hostname: answers.hostname ?? (tryOut ? '' : hostname) }),
-    shown: () => ['hostname'],
-    answer: ({ hostname }) => ({ hostname }),
+    initialValues: ({ answers, tryOut, hostname }) => ({
+      hostname: answers.hostname ?? (tryOut ? '' : hostname),
+    }),
+    visibleFields: () => ['hostname'],
+    toAnswers: ({ hostname }) => ({ hostname }),
   },
   domains: {
-    begin: ({ answers }) => ({ domains: answers.domains?.join(', ') ?? '' }),
-    shown: () => ['domains'],
-    answer: ({ domains = '' }) => ({ domains: splitList(domains) }),
+    initialValues: ({ answers }) => ({ domains: answers.domains?.join(', ') ?? '' }),
+    visibleFields: () => ['domains'],
+    toAnswers: ({ domains = '' }) => ({ domains: splitList(domains) }),
   },
   mailServer: {
-    begin: ({ answers: { mailServer: known } }) => ({
+    initialValues: ({ answers: { mailServer: known } }) => ({
       server: known?.kind ?? 'postfix',
       ...serverFields(known),
       peers: known && 'peers' in known ? known.peers.join(', ') : '',
     }),
-    shown: (form) => (isCloud(form) ? ['server'] : ['server', 'host', 'port', 'peers', 'tls']),
-    answer: (form) => ({
+    visibleFields: (form) => (isCloud(form) ? ['server'] : ['server', 'host', 'port', 'peers', 'tls']),
+    toAnswers: (form) => ({
       mailServer: isCloud(form)
         ? { kind: form.server as 'google' }
         : { kind: form.server as Server['kind'], ...serverOf(form), peers: splitList(form.peers ?? '') },
     }),
   },
   listen: {
-    begin: ({ answers: { listen } }) => ({
+    initialValues: ({ answers: { listen } }) => ({
       address: listen?.address ?? '0.0.0.0',
       insidePort: String(listen?.insidePort ?? 2525),
       outsidePort: String(listen?.outsidePort ?? 25),
     }),
-    shown: () => ['address', 'insidePort', 'outsidePort'],
-    answer: ({ address = '', insidePort, outsidePort }) => ({
+    visibleFields: () => ['address', 'insidePort', 'outsidePort'],
+    toAnswers: ({ address = '', insidePort, outsidePort }) => ({
       listen: { address: address.trim(), insidePort: Number(insidePort), outsidePort: Number(outsidePort) },
     }),
   },
   nextHop: {
-    begin: ({ answers: { nextHop } }) => ({
+    initialValues: ({ answers: { nextHop } }) => ({
       hop: nextHop?.kind ?? 'mx',
       ...serverFields(nextHop),
       partner: '',
     }),
-    shown: ({ hop }) => (hop === 'mx' ? ['hop', 'partner'] : ['hop', 'host', 'port', 'tls', 'partner']),
-    answer: (form) => ({
+    visibleFields: ({ hop }) =>
+      hop === 'mx' ? ['hop', 'partner'] : ['hop', 'host', 'port', 'tls', 'partner'],
+    toAnswers: (form) => ({
       nextHop: form.hop === 'mx' ? { kind: 'mx' } : { kind: 'relay', ...serverOf(form) },
     }),
   },
   authority: {
-    begin: ({ answers: { authority, hostname } }) => {
+    initialValues: ({ answers: { authority, hostname } }) => {
       const crlUrl = hostname ? `http://${hostname}/crl/internal.crl` : '';
       const { kind = 'own', ...known } = authority ?? {};
       return { source: kind, organization: '', country: '', crlUrl, ...known };
     },
-    shown: ({ source }, { authority }) => {
+    visibleFields: ({ source }, { authority }) => {
       if (!authority.mayBeNamed) return [];
       return source === 'own' ? ['source', 'organization', 'country', 'crlUrl'] : ['source'];
     },
-    answer: ({ source, organization = '', country = '', crlUrl = '' }, { authority }) => {
+    toAnswers: ({ source, organization = '', country = '', crlUrl = '' }, { authority }) => {
       if (!authority.mayBeNamed) return { authority: null };
       const own = { kind: 'own', organization, country: country.trim().toUpperCase(), crlUrl } as const;
       return { authority: source === 'own' ? own : { kind: 'import' } };
     },
   },
   rules: {
-    begin: ({ answers: { rules } }) => ({
+    initialValues: ({ answers: { rules } }) => ({
       book: rules?.book ?? 'where-possible',
       always: rules?.always.join(', ') ?? '',
     }),
-    shown: ({ book }) => (book === 'board-and-hr' ? ['book', 'always'] : ['book']),
-    answer: ({ book, always = '' }) => ({
+    visibleFields: ({ book }) => (book === 'board-and-hr' ? ['book', 'always'] : ['book']),
+    toAnswers: ({ book, always = '' }) => ({
       rules: { book: book as 'board-and-hr', always: book === 'board-and-hr' ? splitList(always) : [] },
     }),
   },

@@ -3,7 +3,7 @@ import { Button, Group } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { runs } from '../../../components/buttons.tsx';
+import { actionProps } from '../../../components/buttons.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { ButtonLink } from '../../../components/links.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
@@ -23,7 +23,7 @@ export function SetupOffer() {
         <ButtonLink to="/system/setup">
           {t(Object.keys(state.answers).length > 0 ? 'setup.offer.goOn' : 'setup.offer.begin')}
         </ButtonLink>
-        <Button variant="subtle" {...runs(decline)}>
+        <Button variant="subtle" {...actionProps(decline)}>
           {t('setup.offer.decline')}
         </Button>
       </Group>

@@ -39,17 +39,17 @@ function StepBody({ step, ...props }: StepProps & { step: Step }) {
 function Steps({ state }: { state: SetupState }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
-  const requested = route.useSearch().step;
-  const begin = useRef(
+  const urlStep = route.useSearch().step;
+  const firstStep = useRef(
     QUESTION_NAMES.find((name) => state.answers[name] === undefined) ?? ('apply' as const),
   ).current;
-  const step = STEPS.find((name) => name === requested) ?? begin;
+  const step = STEPS.find((name) => name === urlStep) ?? firstStep;
   const number = STEPS.indexOf(step) + 1;
-  const go = (to: Step | undefined): void => void navigate({ search: { step: to } });
+  const goTo = (to: Step | undefined): void => void navigate({ search: { step: to } });
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
-    if (requested !== undefined) heading.current?.focus();
-  }, [requested]);
+    if (urlStep !== undefined) heading.current?.focus();
+  }, [urlStep]);
   const isAnswered = (name: Step): boolean =>
     QUESTION_NAMES.some((one) => one === name && state.answers[one]);
   return (
@@ -65,7 +65,7 @@ function Steps({ state }: { state: SetupState }) {
             rightSection={
               isAnswered(name) && <IconCheck size={14} role="img" aria-label={t('setup.answered')} />
             }
-            onClick={() => go(name)}
+            onClick={() => goTo(name)}
           >
             {index + 1}. {t(`setup.step.${name}.name`)}
           </Button>
@@ -76,7 +76,7 @@ function Steps({ state }: { state: SetupState }) {
           {t(`setup.step.${step}.title`)}
         </Title>
         <BodyText maw={680}>{t(`setup.step.${step}.text`)}</BodyText>
-        <StepBody step={step} state={state} onNext={() => go(STEPS[number])} />
+        <StepBody step={step} state={state} onNext={() => goTo(STEPS[number])} />
       </Card>
     </Stack>
   );

@@ -41,18 +41,18 @@ const FORMS = {
   certificates: CertificatesStep,
   reading: ReadingStep,
 };
-const TESTED: readonly string[] = ['server', 'user', 'people'];
+const TESTABLE_STEPS: readonly string[] = ['server', 'user', 'people'];
 
 export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryDialogProps) {
   const { t } = useTranslation();
   // A test result only applies to the settings that were tested.
   const form: Form<DirectorySettings> = useForm(settings, () => test.reset());
   const draft = form.values;
-  const [at, setAt] = useState(0);
+  const [stepIndex, setStepIndex] = useState(0);
   const test = useAction(() => api.directories.test.mutate({ settings: draft }));
   const title = isNew ? t('directories.connect') : t('directories.changeOf', { name: settings.name });
   const isReady = draft.name.trim() !== '' && draft.servers.length > 0 && draft.servers.every(isServer);
-  const step = STEPS[at];
+  const step = STEPS[stepIndex];
   if (step === undefined)
     return (
       <ReasonDialog
@@ -65,23 +65,26 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
         onDone={() => onDone(draft.name.trim())}
       >
         <Group justify="space-between">
-          <RowTitle>{t('directories.step', { at: at + 1, of: STEPS.length + 1 })}</RowTitle>
-          <SecondaryButton onClick={() => setAt(at - 1)}>{t('directories.back')}</SecondaryButton>
+          <RowTitle>{t('directories.step', { at: stepIndex + 1, of: STEPS.length + 1 })}</RowTitle>
+          <SecondaryButton onClick={() => setStepIndex(stepIndex - 1)}>
+            {t('directories.back')}
+          </SecondaryButton>
         </Group>
       </ReasonDialog>
     );
   const Step = FORMS[step];
   const next = form.onSubmit(() => {
-    if (isReady) setAt(at + 1);
+    if (isReady) setStepIndex(stepIndex + 1);
   });
   return (
     <Dialog opened onClose={onClose} title={title}>
       <StackForm onSubmit={next}>
         <RowTitle aria-live="polite">
-          {t('directories.step', { at: at + 1, of: STEPS.length + 1 })}: {t(`directories.steps.${step}`)}
+          {t('directories.step', { at: stepIndex + 1, of: STEPS.length + 1 })}:{' '}
+          {t(`directories.steps.${step}`)}
         </RowTitle>
-        <Step key={step} form={form} isNew={isNew} found={test.data ?? null} />
-        {TESTED.includes(step) && (
+        <Step key={step} form={form} isNew={isNew} lastTest={test.data ?? null} />
+        {TESTABLE_STEPS.includes(step) && (
           <>
             <ActionButton action={test} disabled={!isReady}>
               {t('directories.test')}
@@ -90,12 +93,12 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
           </>
         )}
         <Group justify="space-between">
-          <SecondaryButton onClick={() => (at === 0 ? onClose() : setAt(at - 1))}>
-            {t(at === 0 ? 'cancel' : 'directories.back')}
+          <SecondaryButton onClick={() => (stepIndex === 0 ? onClose() : setStepIndex(stepIndex - 1))}>
+            {t(stepIndex === 0 ? 'cancel' : 'directories.back')}
           </SecondaryButton>
           <Group gap="xs">
-            {!isNew && at < STEPS.length - 1 && (
-              <SecondaryButton disabled={!isReady} onClick={() => setAt(STEPS.length)}>
+            {!isNew && stepIndex < STEPS.length - 1 && (
+              <SecondaryButton disabled={!isReady} onClick={() => setStepIndex(STEPS.length)}>
                 {t('directories.finish')}
               </SecondaryButton>
             )}

@@ -18,7 +18,7 @@ export interface StepProps {
   readonly form: Form<DirectorySettings>;
   readonly isNew: boolean;
   /** The result of the last test, or null if these settings have not been tested. */
-  readonly found: DirectoryTest | null;
+  readonly lastTest: DirectoryTest | null;
   /** The purpose of a one-time query. Nothing is saved, and only the fields needed for that purpose are shown. */
   readonly once?: 'people' | 'groups' | 'certificates' | 'outlook';
 }
@@ -26,7 +26,7 @@ export interface StepProps {
 export function ServerStep({ form, isNew, once }: StepProps) {
   const { t } = useTranslation();
   const { servers } = form.values;
-  const wrong = servers.find((one) => !isServer(one));
+  const invalidServer = servers.find((one) => !isServer(one));
   return (
     <>
       {isNew && !once && (
@@ -48,7 +48,9 @@ export function ServerStep({ form, isNew, once }: StepProps) {
         maxTags={once ? 1 : 10}
         acceptValueOnBlur
         required
-        error={wrong === undefined ? undefined : t('directories.wrongServer', { server: wrong })}
+        error={
+          invalidServer === undefined ? undefined : t('directories.wrongServer', { server: invalidServer })
+        }
         onChange={(typed) => form.setValues({ servers: [...new Set(typed.map(serverOf))] })}
       />
       {servers.some((server) => server.startsWith('ldap:')) && <StartTlsField {...form.field('startTls')} />}

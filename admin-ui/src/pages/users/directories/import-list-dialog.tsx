@@ -16,7 +16,7 @@ import { SkippedReferrals } from './test-result.tsx';
 type Request = Parameters<typeof api.directory.preview.mutate>[0];
 type Options = Required<Omit<Request, 'base64'>>;
 
-const BEGIN: Options = { list: '', isPartial: false, encoding: null, columns: [] };
+const DEFAULT_OPTIONS: Options = { list: '', isPartial: false, encoding: null, columns: [] };
 
 interface ImportListDialogProps {
   /** Data read from a directory server, used instead of a file. */
@@ -31,25 +31,25 @@ interface ImportListDialogProps {
 export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
   const { t } = useTranslation();
   const [file, setFile] = useState<File | null>(null);
-  const [options, setOptions] = useState({ ...BEGIN, columns: read?.columns ?? [] });
+  const [options, setOptions] = useState({ ...DEFAULT_OPTIONS, columns: read?.columns ?? [] });
   const form = useForm({ confirmed: false });
   const { confirmed } = form.values;
-  const isGiven = file !== null || read !== undefined;
+  const hasInput = file !== null || read !== undefined;
   const content = async (): Promise<string> => (file ? gzipAsBase64(file) : (read?.base64 ?? ''));
   const preview = useQuery({
     queryKey: ['import-preview', file?.name, file?.size, file?.lastModified, options],
     queryFn: async () => api.directory.preview.mutate({ ...options, base64: await content() }),
-    enabled: isGiven,
+    enabled: hasInput,
     placeholderData: keepPreviousData,
     retry: false,
     gcTime: 0, // The lists may change in the meantime.
   });
-  const shown = !isGiven || preview.isError ? null : (preview.data ?? null);
+  const shown = !hasInput || preview.isError ? null : (preview.data ?? null);
   const change = (next: Partial<Options>): void => {
     setOptions({ ...options, ...next });
     form.setValues({ confirmed: false });
   };
-  const take = async (reason: string): Promise<void> => {
+  const importList = async (reason: string): Promise<void> => {
     await api.directory.import.mutate({ ...options, base64: await content(), confirmed, reason });
   };
   return (
@@ -59,7 +59,7 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
       action={t('directory.take')}
       blocked={shown === null || preview.isFetching || (shown.mustConfirm && !confirmed)}
       onClose={onClose}
-      onConfirm={take}
+      onConfirm={importList}
       success={t('directory.imported', { list: shown?.list ?? '' })}
       invalidates={[['directory']]}
     >

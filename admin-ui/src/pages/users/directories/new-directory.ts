@@ -24,14 +24,14 @@ const NEW_DIRECTORY: DirectorySettings = {
 };
 
 /** Defaults a bare host name to `ldaps://`, so that the password is not sent unencrypted. */
-export const serverOf = (written: string): string => {
-  const text = written.trim().replace(/\/+$/, '');
+export const serverOf = (input: string): string => {
+  const text = input.trim().replace(/\/+$/, '');
   return text === '' || /^\w+:\/\//.test(text) ? text : `ldaps://${text}`;
 };
 
 /** Referral hosts are stored without a scheme, since they are contacted in the same way as the directory. */
-export const hostOf = (written: string): string =>
-  written
+export const hostOf = (input: string): string =>
+  input
     .trim()
     .replace(/^ldaps?:\/\//i, '')
     .replace(/\/+$/, '');
@@ -43,10 +43,10 @@ export function newDirectory(others: readonly DirectorySettings[]): DirectorySet
   const taken = new Set(
     others.flatMap(({ peopleList, groupsList }) => [peopleList, groupsList]).map((one) => one.toLowerCase()),
   );
-  const free = (name: string): string => {
-    let found = name;
-    for (let number = 2; taken.has(found); number += 1) found = `${name} ${number}`;
-    return found;
+  const unusedName = (name: string): string => {
+    let candidate = name;
+    for (let number = 2; taken.has(candidate); number += 1) candidate = `${name} ${number}`;
+    return candidate;
   };
-  return { ...NEW_DIRECTORY, peopleList: free('people'), groupsList: free('groups') };
+  return { ...NEW_DIRECTORY, peopleList: unusedName('people'), groupsList: unusedName('groups') };
 }

@@ -20,12 +20,12 @@ export function TestResult({ test, hasUser }: { test: DirectoryTest; hasUser: bo
   return (
     <Stack gap="xs">
       {test.servers.map(({ server, finding, detail }) => {
-        const word = finding === 'sign-in' && !hasUser ? 'needs-user' : finding;
-        const tone = finding === 'well' ? 'good' : word === 'needs-user' ? 'calm' : 'bad';
+        const outcome = finding === 'sign-in' && !hasUser ? 'needs-user' : finding;
+        const tone = finding === 'well' ? 'good' : outcome === 'needs-user' ? 'calm' : 'bad';
         return (
           <Notice key={server} tone={tone} title={server}>
-            {t(`directories.finding.${word}`)}
-            {detail !== '' && word !== 'needs-user' && <div>{detail}</div>}
+            {t(`directories.finding.${outcome}`)}
+            {detail !== '' && outcome !== 'needs-user' && <div>{detail}</div>}
           </Notice>
         );
       })}

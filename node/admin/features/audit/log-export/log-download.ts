@@ -7,7 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
-import { type ExportSource, exportPieces } from '#node/admin/audit/export-log.ts';
+import { type ExportSource, exportChunks } from '#node/admin/audit/export-log.ts';
 
 const PATH = '/log-export/';
 const TICKET_MS = 60_000; // The page fetches it at once.
@@ -30,7 +30,7 @@ export function logExportService(ledger: ExportSource, nowMs: () => number) {
     take(ticket: string): AsyncIterable<string> | null {
       const untilMs = tickets.get(ticket) ?? 0;
       tickets.delete(ticket);
-      return untilMs < nowMs() ? null : exportPieces(ledger);
+      return untilMs < nowMs() ? null : exportChunks(ledger);
     },
   };
 }

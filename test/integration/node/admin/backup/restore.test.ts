@@ -20,8 +20,8 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import { newAgeKey, opened, sealed } from '#node/admin/backup/format/age-file.ts';
-import { headOf } from '#node/admin/backup/format/tar.ts';
+import { decryptBackup, encryptBackup, newAgeKey } from '#node/admin/backup/format/age-file.ts';
+import { tarHeader } from '#node/admin/backup/format/tar.ts';
 import { restoreBackup } from '#node/admin/backup/restore-backup.ts';
 import { startJob } from '#node/admin/backup/start-job.ts';
 import { writeBackup } from '#node/admin/backup/write-backup.ts';
@@ -48,7 +48,7 @@ function backup(
   settings = stage.parts.settings,
 ): Promise<Buffer> {
   const order = { settings, name: 'test', madeAtMs: Date.now() };
-  const octets = sealed([key.publicKey], async (write) => {
+  const octets = encryptBackup([key.publicKey], async (write) => {
     await writeBackup(order, async (piece) => {
       await meanwhile(Buffer.from(piece));
       await write(piece);
@@ -57,8 +57,10 @@ function backup(
   return buffer(octets);
 }
 
-const plainOf = (file: Buffer): Promise<Buffer> => buffer(opened(Readable.from([file]), [key.privateKey]));
-const sealedOf = (tar: Buffer): Promise<Buffer> => buffer(sealed([key.publicKey], (write) => write(tar)));
+const plainOf = (file: Buffer): Promise<Buffer> =>
+  buffer(decryptBackup(Readable.from([file]), [key.privateKey]));
+const sealedOf = (tar: Buffer): Promise<Buffer> =>
+  buffer(encryptBackup([key.publicKey], (write) => write(tar)));
 
 function restore(
   file: Buffer,
@@ -208,7 +210,7 @@ describe('a restore', () => {
   });
 
   it('writes nothing outside of its folder', async () => {
-    const head = headOf({ name: 'data/../../../outside', sizeBytes: 0, changedAtMs: 0 });
+    const head = tarHeader({ name: 'data/../../../outside', sizeBytes: 0, changedAtMs: 0 });
     await refused(/an entry has an invalid name/, await sealedOf(head));
     assert.ok(!existsSync(join(folder, 'outside')));
   });

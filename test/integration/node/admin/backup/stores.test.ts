@@ -15,7 +15,7 @@ import { after, before, describe, it } from 'node:test';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { mayBeStore, s3Address, s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { isAllowedStoreAddress, s3Address, s3Store } from '#node/admin/backup/stores/s3-store.ts';
 import { NO_S3_SERVER, type S3Server, s3Server } from '../../../../support/node/admin/backup/s3-server.ts';
 
 const MEGABYTE = 1024 * 1024;
@@ -104,7 +104,7 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
 describe('the address of an S3 store', () => {
   it('is public or in an allowed range, and never link-local or that of metadata', () => {
     const among = (ranges: string[], addresses: string) =>
-      addresses.split(' ').filter((one) => mayBeStore(one, ranges));
+      addresses.split(' ').filter((one) => isAllowedStoreAddress(one, ranges));
     const usual = '52.216.1.1 10.1.2.3 192.168.1.1 fd12::1';
     assert.deepEqual(among([], usual), ['52.216.1.1']);
     assert.deepEqual(among(['10.0.0.0/8', 'fd12::/16'], usual), ['52.216.1.1', '10.1.2.3', 'fd12::1']);
