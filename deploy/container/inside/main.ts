@@ -7,7 +7,7 @@
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { checkHealth } from './health.ts';
 import { acceptInvitation, invite } from './invitation.ts';
-import { keepRunning } from './keep-running.ts';
+import { runContainer } from './run-container.ts';
 import { ContainerError } from './volume.ts';
 
 const USAGE = `sealgate-container start                     runs the gateway or witness of this container
@@ -16,7 +16,7 @@ sealgate-container invite gateway|witness    on a gateway: prints a secret invit
 sealgate-container join                      reads an invitation from standard input and joins the cluster`;
 
 const COMMANDS = new Map<string, () => Promise<number>>([
-  ['start', keepRunning],
+  ['start', runContainer],
   ['health', checkHealth],
   ['invite gateway', () => invite('gateway')],
   ['invite witness', () => invite('witness')],

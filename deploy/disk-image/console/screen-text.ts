@@ -1,5 +1,5 @@
 /** Renders the console screen as 80 columns by 24 lines of ASCII. Pure. */
-import type { AdminPage, ConsoleStatus } from './situation.ts';
+import type { AdminPage, ConsoleStatus } from './status.ts';
 
 const ADDRESSES_MAX = 4; // More would push the top off the screen.
 const HALF_CHARS = 48; // 16 of the fingerprint's 32 bytes.

@@ -5,7 +5,7 @@
 import { changeNetwork } from './change-network.ts';
 import { hasRootPassword, setRootPassword } from './root-password.ts';
 import { screenText } from './screen-text.ts';
-import { readStatus } from './situation.ts';
+import { readStatus } from './status.ts';
 import { type Terminal, withTerminal } from './terminal.ts';
 
 const POLL_MS = 1000;

@@ -7,9 +7,9 @@ import { networkInterfaces } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { firstPassword } from './first-visit.ts';
+import { firstPassword } from './first-sign-in.ts';
 import { gatewayCommand } from './gateway-command.ts';
-import { type AdminPage, type ConsoleStatus, STATUS_FILE } from './situation.ts';
+import { type AdminPage, type ConsoleStatus, STATUS_FILE } from './status.ts';
 
 const SETTINGS_FILE = '/etc/sealgate/sealgate.yaml';
 const FAST_POLL_MS = 3000; // While someone is waiting at the screen.

@@ -4,7 +4,7 @@ import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Alarm } from '../../api/types.ts';
 import { Notice } from '../../components/notice.tsx';
-import { AlertLink, alertText } from '../system/alerts/alert-words.tsx';
+import { AlertLink, alertText } from '../system/alerts/alert-text.tsx';
 
 export function AlertList({ alarms }: { alarms: readonly Alarm[] }) {
   const { t } = useTranslation();

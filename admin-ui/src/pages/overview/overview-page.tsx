@@ -14,7 +14,7 @@ import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { useInsidePort } from '../../components/use-inside-port.ts';
-import { AlertLink } from '../system/alerts/alert-words.tsx';
+import { AlertLink } from '../system/alerts/alert-text.tsx';
 import { BackupCard } from '../system/backup/backup-status.tsx';
 import { SetupOffer } from '../system/setup/setup-offer.tsx';
 import { AlertList } from './alert-list.tsx';

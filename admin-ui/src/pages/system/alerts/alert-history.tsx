@@ -8,7 +8,7 @@ import { Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
-import { AlertLink, alertText } from './alert-words.tsx';
+import { AlertLink, alertText } from './alert-text.tsx';
 
 type PastAlert = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
 

@@ -1,17 +1,17 @@
 /** Time travel: the ports of the management, built a second time over the log as it was (docs/development/adr/0017-time-travel.md). */
 
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { FoldCache, type Folded, type Folding } from './fold-cache.ts';
-import { LogFold } from '#node/admin/audit/log-fold.ts';
-import { MomentError, momentText, readMoment, type Moment } from '#node/admin/audit/moment.ts';
-import { changesBetween, type Changes } from '#node/admin/audit/past-state.ts';
 import { stringify } from 'yaml';
+import { LogFold } from '#node/admin/audit/log-fold.ts';
+import { type Moment, MomentError, momentText, readMoment } from '#node/admin/audit/moment.ts';
+import { type Changes, changesBetween } from '#node/admin/audit/past-state.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
-import { toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { type Difference, type PastMoment, type PastService, type PastView } from './past-types.ts';
-import { type ReadModels } from '#projections/read-models.ts';
-import { type StateRow } from '#projections/state-row.ts';
-import { type StateSection } from '#projections/gateway-state.ts';
+import type { StateSection } from '#projections/gateway-state.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { StateRow } from '#projections/state-row.ts';
+import { FoldCache, type Folded, type Folding } from './fold-cache.ts';
+import type { Difference, PastMoment, PastService, PastView } from './past-types.ts';
 
 const ROWS_MAX = 1000; // Of one section. More is a mass import, which nobody reads on a page; the command line has all.
 const EVENTS_MAX = 10; // Of one row: the newest.

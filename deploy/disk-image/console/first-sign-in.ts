@@ -9,7 +9,7 @@ import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { gatewayCommand } from './gateway-command.ts';
-import { RUN_FOLDER } from './situation.ts';
+import { RUN_FOLDER } from './status.ts';
 
 const FILE = '/var/lib/sealgate-console/first-visit.json';
 const STREAM = 'operator/admin';

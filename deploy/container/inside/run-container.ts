@@ -64,7 +64,7 @@ async function stopEtcd(): Promise<boolean> {
   return false;
 }
 
-export async function keepRunning(): Promise<number> {
+export async function runContainer(): Promise<number> {
   const stopping = new AbortController();
   for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => stopping.abort());
   lockVolume();
