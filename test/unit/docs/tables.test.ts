@@ -89,7 +89,7 @@ describe('docs/development/adr', () => {
 
 describe('ARCHITECTURE.md', () => {
   it('tells what each process reads, holds and reaches', () => {
-    const [, table = ''] = readFileSync('ARCHITECTURE.md', 'utf8').split('| process | reads hostile bytes |');
+    const [, table = ''] = readFileSync('ARCHITECTURE.md', 'utf8').split('| Process | Untrusted input |');
     const told = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name);
     assert.deepEqual(told.sort(), [...PROCESS_NAMES].sort());
   });
