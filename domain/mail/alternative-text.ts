@@ -12,7 +12,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 /** A letter of some pages in armour, and its HTML. */
 const OCTETS_MAX = 4 * 1024 * 1024;
 
-/** False when it cannot be told. */
+/** False when it cannot be determined. */
 export function sameText(octets: Octets, text: MimeEntity, html: MimeEntity): boolean {
   if (Math.max(text.end - text.bodyStart, html.end - html.bodyStart) > OCTETS_MAX) return false;
   const [plain, markup] = [text, html].map((part) => {

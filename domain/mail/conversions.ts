@@ -1,4 +1,4 @@
-/** What the gateway's conversions could not carry over, and how the reader is told. The originals are attached to the message. */
+/** What the gateway's conversions could not carry over, and how the reader is informed. The originals are attached to the message. */
 import { cleanLine } from '#domain/formats/mime/subject.ts';
 import type { OutlookOnly } from '#domain/formats/tnef/unpack-mail.ts';
 import type { Language } from '#domain/kernel/language.ts';

@@ -26,7 +26,7 @@ export interface CopyGroup {
 export interface RecipientTraits {
   /** The algorithms a recipient reads S/MIME in. */
   abilities(recipient: string): string;
-  /** That the status is told in. */
+  /** The language of the status. */
   language(recipient: string): string;
   /** Whose rules decide: what one does with its copy is no business of another. */
   organisation(recipient: string): string;
@@ -99,7 +99,7 @@ const readerOf = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string)
 const isBeside = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>
   deliverTo !== recipient && copies.some((copy) => copy.deliverTo === recipient);
 
-/** Reports to the sender name whom he wrote to, wherever the copy goes (RFC 3464 §4.2), and ask his wishes for them. */
+/** Reports to the sender name whom he wrote to, wherever the copy goes (RFC 3464 §4.2), and follow that recipient's NOTIFY parameter. */
 function deliveredTo({ header }: PlannedMail, address: string, copy: Copy): EnvelopeRecipient {
   const original = withAddress(header.envelope.recipients, address) ?? { address };
   if (copy.deliverTo === address) return original;

@@ -59,7 +59,7 @@ export function replaceFilesWithLink(
   if (isEmptied(root)) return [messageFields(root), textPart(word)];
   const rest = withoutFiles(octets, root, emptied).octets;
   const parsed = parseMime(rest);
-  if (parsed.kind !== 'continue') throw new Error('a mail that was readable is not any more');
+  if (parsed.kind !== 'continue') throw new Error('the message cannot be parsed after editing');
   return (
     withBodyNotice(rest, parsed.mail, word, 'top') ?? prependNotice(rest, parsed.mail, word, newBoundary())
   );

@@ -75,7 +75,7 @@ export interface OutgoingMail {
   readonly recipients: readonly EnvelopeRecipient[];
   /** The recipients of the received mail that this copy is for. */
   readonly plannedFor: readonly string[];
-  /** Beside the one that they get: an operator is told when it cannot be delivered, not the sender. */
+  /** Beside the one that they get: a delivery failure alerts an administrator, not the sender. */
   readonly beside?: true;
   readonly copy: Copy;
   readonly zone: 'inside' | 'outside';

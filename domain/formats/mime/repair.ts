@@ -2,7 +2,7 @@
  * Mends what programs write wrongly and mail readers read differently, or not at all: so that every text of a mail is
  * shown to whom it goes to. What is in order keeps its octets; a mail without a fault is not even copied.
  *
- * The empty line behind a header is put in, fields become such as every relay takes (`tidyField`), a Content-Type that
+ * The empty line behind a header is put in, fields become such as every relay takes (`normaliseField`), a Content-Type that
  * is none gets one, a multipart its boundary. Text that a fault leaves outside all parts (`strayTexts`) becomes a
  * part of its own. A well-formed message keeps its structure. What somebody signed or encrypted is never touched.
  */

@@ -104,10 +104,10 @@ export interface SpoolHeader {
   readonly sizeBytes: number;
   /** `Message-ID` made at reception when the mail had none (so that a second run is the same mail), else null. */
   readonly messageIdMade: string | null;
-  /** It has waited for a PDF password: its sender is told when it goes on. */
+  /** It has waited for a PDF password: its sender is notified when it is released. */
   readonly pdfWaited?: true;
   /** Notices that a rule asks for and that were sent before it was held: nobody gets the same one twice. */
-  readonly told?: readonly RuleNotice[];
+  readonly told?: readonly RuleNotice[]; // legacy name
   /** Rules that held it and that an operator let it pass: their `hold` is not asked again. */
   readonly pastRules?: readonly string[];
   /** When an operator last released it past a rule. */

@@ -86,7 +86,7 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
   let properties = new MapiProperties(codePage);
   let people: OutlookPerson[] = [];
   while (from.left > 0 && !isPadding(from.rest())) {
-    from.u8(); // The level: told by the attribute as well.
+    from.u8(); // The level, which the attribute implies.
     const attribute = from.u16();
     from.u16();
     const data = from.take(from.u32());

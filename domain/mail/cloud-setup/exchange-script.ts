@@ -1,7 +1,7 @@
 /**
  * The PowerShell script that connects Exchange Online with a gateway.
  *
- * It can run again at any time: what is there is brought up to date. Until it is told to switch on, only mail with the test word
+ * It can run again at any time: what is there is brought up to date. Until it is run with `-SwitchOn`, only mail with the test word
  * in its subject takes the new way. `-WhatIf` shows what it would do.
  */
 import {

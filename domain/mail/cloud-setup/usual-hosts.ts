@@ -1,4 +1,4 @@
-/** Where a cloud takes mail from a gateway, unless the customer was told another place. */
+/** Where a cloud takes mail from a gateway, unless the provider has given the customer another host. */
 import type { CloudKind } from '#domain/mail/cloud/cloud-server.ts';
 
 /**

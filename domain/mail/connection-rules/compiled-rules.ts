@@ -110,7 +110,7 @@ export interface ExplainedConnection {
   readonly dns: readonly { readonly check: DnsCheck; readonly then: 'later' | 'refuse' }[];
 }
 
-/** What the door would say to a client, step by step, without asking DNS and without counting. Pure. */
+/** The replies a client would get at each step, without DNS lookups or rate limits. Pure. */
 export const replyLine = ({ code, status, text }: Rejection): string => `${code} ${status} ${text}`;
 
 /** `connection`: that refuses it before any rule is asked. */

@@ -1,7 +1,7 @@
 /**
  * Who may connect and what they may say: the connection rules, in their order, and the limits for all.
  *
- * Stream `door`. Both are set as a whole, so that no mail is ever judged by half a change.
+ * Each is replaced as a whole, so that no message is ever checked against half a change.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { ConnectionRule } from './connection-rule.ts';

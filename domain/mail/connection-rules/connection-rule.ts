@@ -1,7 +1,7 @@
 /**
  * A connection rule: whom it is about, and what a client may do then. The first rule that fits a connection decides.
  *
- * This schema is the form in which rules are written, the storage format of `ConnectionRulesSet`, and what `receive` is told.
+ * This schema is the form in which rules are written, the storage format of `ConnectionRulesSet`, and the form published to `receive`.
  */
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
@@ -124,7 +124,7 @@ export function readConnectionRules(
   const rules = parsed.data;
   const problems = rules.flatMap((rule, i) => [
     ...(rules.findIndex(({ name }) => name === rule.name) < i
-      ? [{ path: `${i}.name`, message: `two rules are called '${rule.name}'` }]
+      ? [{ path: `${i}.name`, message: `two rules are named '${rule.name}'` }]
       : []),
     ...patternProblems(rule).map(({ path, message }) => ({ path: `${i}.${path}`, message })),
   ]);

@@ -1,5 +1,5 @@
 /**
- * What a client is told when the door refuses something (RFC 5321 §4.2, RFC 3463). Texts go to strangers: they name no rule.
+ * Replies of the connection policy (RFC 5321 §4.2, RFC 3463). Texts go to strangers: they name no rule.
  */
 import type { DnsCheck } from './receive-limits.ts';
 
@@ -13,26 +13,26 @@ const rejection = (code: number, status: string, text: string): Rejection => ({ 
 
 export const POLICY_REJECTIONS = {
   connection: rejection(554, '5.7.1', 'Access denied'),
-  connectionLater: rejection(421, '4.7.1', 'Access denied for now, try again later'),
+  connectionLater: rejection(421, '4.7.1', 'Access temporarily denied, try again later'),
   tooManyConnections: rejection(421, '4.7.0', 'Too many connections, try again later'),
-  tooManyMails: rejection(450, '4.7.0', 'Too many mails, try again later'),
+  tooManyMails: rejection(450, '4.7.0', 'Too many messages, try again later'),
   tooManyRecipients: rejection(450, '4.7.0', 'Too many recipients, try again later'),
-  command: rejection(502, '5.5.1', 'Command not taken here'),
+  command: rejection(502, '5.5.1', 'Command not allowed'),
   parameter: rejection(555, '5.5.4', 'Parameter not recognized'),
   /** RFC 3207 §4 */
   tlsFirst: rejection(530, '5.7.0', 'Must issue a STARTTLS command first'),
-  sender: rejection(550, '5.7.1', 'Sender not taken here'),
-  recipient: rejection(550, '5.7.1', 'Recipient not taken here'),
+  sender: rejection(550, '5.7.1', 'Sender address rejected'),
+  recipient: rejection(550, '5.7.1', 'Recipient address rejected'),
   tooManyHops: rejection(554, '5.4.6', 'Too many hops'),
-  forbiddenHop: rejection(554, '5.7.1', 'Mail came over a server that is not allowed'),
+  forbiddenHop: rejection(554, '5.7.1', 'Message was relayed by a blocked server'),
 } as const satisfies Record<string, Rejection>;
 
 /** The code for a final refusal: RFC 7372 §3.3 has the one for the client's name. */
 const DNS_REJECTIONS: Readonly<Record<DnsCheck, readonly [status: string, text: string]>> = {
-  peerName: ['7.25', 'Your address has no name in DNS that leads back to it'],
-  heloName: ['7.1', 'The name given with EHLO does not exist in DNS'],
-  senderDomain: ['1.8', 'The domain of the sender cannot receive mail'],
-  recipientDomain: ['1.2', 'The domain of the recipient cannot receive mail'],
+  peerName: ['7.25', 'Client address has no valid reverse DNS name'],
+  heloName: ['7.1', 'EHLO name not found in DNS'],
+  senderDomain: ['1.8', 'Sender domain cannot receive mail'],
+  recipientDomain: ['1.2', 'Recipient domain cannot receive mail'],
 };
 
 export function dnsRejection(check: DnsCheck, then: 'later' | 'refuse'): Rejection {

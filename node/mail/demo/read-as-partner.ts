@@ -157,7 +157,7 @@ function partnerResponder({ authorities, openPgpKeys }: KnownToPartner, seen: Ui
       return validateSigner(signer, authorities);
     }
     if (request === 'announced') return null; // The demonstration partner remembers nothing.
-    if (request !== 'openPgpSigners') throw new Error(`no answer to ${request}`);
+    if (request !== 'openPgpSigners') throw new Error(`unknown request: ${request}`);
     const keys = openPgpKeys.map((publicKey) => ({ publicKey, fingerprint: '', trusted: true }));
     return { keys } satisfies OpenPgpSigners;
   };

@@ -45,9 +45,9 @@ export async function replyAsPartner(
   request: MailToRead,
 ): Promise<Reply> {
   const { reading, certificates } = await readAsPartner(layout, partner, request);
-  if (sender === null) throw notAnswerable('It has no sender to answer to.');
+  if (sender === null) throw notAnswerable('The message has no sender to reply to.');
   const from = [DEMO_PARTNER, DEMO_PARTNER_PGP].find((address) => request.recipients.includes(address));
-  if (!from) throw notAnswerable('It is not for the demonstration partner.');
+  if (!from) throw notAnswerable('The message is not addressed to the demo partner.');
   const outer = outerFields(from, sender, reading.subject, request.atMs);
   const raw =
     from === DEMO_PARTNER
@@ -81,7 +81,8 @@ function certificateOf(sender: string, certificates: readonly Uint8Array[]): X50
     .map((der) => readCertificate(der))
     .filter((item) => bindsAddress(item, sender) && allowsMailUsage(item, 'encrypt'))
     .sort((a, b) => b.notBeforeMs - a.notBeforeMs);
-  if (!fitting[0]) throw notAnswerable('No certificate of the sender came with it: it was not signed.');
+  if (!fitting[0])
+    throw notAnswerable('The message is not signed, so the certificate of the sender is unknown.');
   return fitting[0];
 }
 
@@ -94,7 +95,7 @@ async function replySmime(
   const { certificate } = partner.smime;
   const port = partnerPort(partner);
   const scheme = chooseScheme(certificate, []);
-  if (!scheme) throw new Error('an RSA key signs');
+  if (!scheme) throw new Error('no signature scheme for the demo key');
   const content = textEntity();
   const signature = await signDetached([content], {
     certificate,

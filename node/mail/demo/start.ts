@@ -4,7 +4,7 @@
  *
  * It plays the demonstration partner's mail program, too: what left is shown as the partner reads it, and is answered.
  *
- * IPC: `list()` → KeptMail[] (newest first), `get({ id })` → { raw }, `open({ id, known })` → PartnerReading,
+ * IPC: `list()` → StoredMessage[] (newest first), `get({ id })` → { raw }, `open({ id, known })` → PartnerReading,
  * `answer({ id, known })` → { raw, from, to }, not yet sent, `clear()`. Errors: `no-such-mail`, `not-answerable`.
  */
 import { once } from 'node:events';
@@ -35,7 +35,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       collect(stream).then(
         (raw) => {
           if (stream.sizeExceeded) {
-            done(Object.assign(new Error('5.3.4 mail too large'), { responseCode: 552 }));
+            done(Object.assign(new Error('5.3.4 Message too big'), { responseCode: 552 }));
             return;
           }
           mails.add({ ...envelopeOf(session), atMs: Date.now(), raw });

@@ -2,7 +2,7 @@
  * What SPF, DKIM, DMARC and ARC say of a mail from outside, as it came (RFC 7208, 6376, 7489, 8617), by the library mailauth.
  *
  * Never rejects: without an answer of DNS the result is `temperror`, and the mail goes on. None of it says who wrote the mail:
- * a reader is told about signatures of persons only (domain/mail/verdict.ts).
+ * the reader sees only personal signatures (domain/mail/verdict.ts).
  */
 import { Readable } from 'node:stream';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
@@ -106,7 +106,7 @@ function dnsBudget(fetch: Ports): DnsBudget {
       queries += 1;
       if (left <= 0 || queries > QUERIES_MAX) {
         hasFailed = true;
-        throw dnsError('ETIMEOUT', 'no time is left');
+        throw dnsError('ETIMEOUT', 'DNS time limit exceeded');
       }
       const result = await fetch.dnsRecords({ name, type: type as RecordType, timeoutMs: left });
       if (result.kind === 'ok') return result.records;

@@ -1,4 +1,4 @@
-/** What a mail domain signs with, and what it is told to workers as. */
+/** The DKIM keys of the mail domains, in the form that workers receive. */
 import { createHash } from 'node:crypto';
 import type { DkimKey } from '#domain/mail/dkim/dkim-keys.ts';
 import type { MailChecks } from '#domain/mail/dkim/mail-checks.ts';

@@ -126,7 +126,7 @@ export const start: StartProcess = async (context) => {
         await directory.ask(addresses);
         return addresses.every((address) => !directory.about(address).unknown);
       },
-      applyRequest: (holdId, wish) => applyReleaseRequest(layout, keys, holdId, wish),
+      applyRequest: (holdId, request) => applyReleaseRequest(layout, keys, holdId, request),
     }),
     pendingPasswordsJob({
       ...deps,
@@ -160,12 +160,12 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   await ensureInitialState(ledger, authority, settings, nowMs());
   if (settings.tryOut && !(await importDemoPartner(ledger, layout, nowMs()))) {
-    log.warn({}, 'the mailbox has made no demonstration partner yet');
+    log.warn({}, 'the demo partner has not been created yet');
   }
   const models = new ReadModels(textFile(layout.modelTexts, { keeps: true }));
   const feed = shutdown.add(await feedModels(ledger, models, { saves: true }));
   feed.done.catch((error: Error) => {
-    log.fatal({ error: error.message }, 'the log cannot be followed');
+    log.fatal({ error: error.message }, 'cannot follow the event log');
     process.exit(1); // The supervisor restarts the process; messages stay in the spool.
   });
   const state = pipelineStateWriter(layout);
@@ -242,7 +242,8 @@ function startPipeline(deps: Deps, answer: PoolOptions<unknown>['answer']) {
   const shutdown = new ShutdownStack();
   const inFlight = shutdown.add(openInFlight(join(layout.spoolHold, 'running')));
   const records = shutdown.add(keepRecords(settings, layout, log));
-  const onError = (error: Error): void => log.error({ error: error.message }, 'trace not written');
+  const onError = (error: Error): void =>
+    log.error({ error: error.message }, 'cannot write the message trace');
   const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
   const ending = shutdown.add(messageFinisher(layout, shutdown.add(keepSpares(layout.spoolSpare)), log));
   const pool = workerPool<SpooledJob | KeyUpdateJob | OutlineJob, PipelineResult>({

@@ -16,7 +16,7 @@ const NOTHING = Buffer.alloc(0);
 
 /** Takes octets that are no commands. */
 export interface ByteConsumer {
-  /** Takes `chunk`, not empty. Resolves to MORE_WANTED, or to how many octets it took when it is done. */
+  /** Takes `chunk`, not empty. Resolves to NEEDS_MORE, or to how many octets it took when it is done. */
   take(chunk: Uint8Array): Promise<number> | number;
 }
 export const NEEDS_MORE = -1;

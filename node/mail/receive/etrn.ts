@@ -45,7 +45,7 @@ export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, lo
       if (waiting === 0) return { ...REPLIES.queueEmpty, text: `OK, no messages waiting for node ${node}` };
       return { ...REPLIES.queueWaiting, text: `OK, ${waiting} pending messages for node ${node} started` };
     } catch (error) {
-      log.error({ error: (error as Error).message }, 'the queue cannot be asked');
+      log.error({ error: (error as Error).message }, 'cannot pass ETRN to the queue');
       return { ...REPLIES.queueNotStarted, text: `Unable to queue messages for node ${node}` };
     }
   }

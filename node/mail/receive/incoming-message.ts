@@ -1,7 +1,7 @@
 /**
  * One mail while its octets come in: checks it, puts our fields in front, hands it to the spool.
  *
- * What is wrong is remembered and told at the end of the message; its octets are dropped from then on. `finish` never
+ * What is wrong is remembered and reported at the end of the message; its octets are dropped from then on. `finish` never
  * rejects: its reply is 250 only when the mail is on stable storage.
  */
 
@@ -116,7 +116,7 @@ export class IncomingMessage implements MessageSink {
       if (!(error instanceof SpoolError)) throw error;
       this.#context.log.error(
         { spoolId: this.spoolId, code: error.code, error: error.message },
-        'not spooled',
+        'cannot spool the message',
       );
       if (error.code === 'not-copied') return REPLIES.notCopied;
       return error.code === 'spool-full' ? REPLIES.storageFull : REPLIES.localError;

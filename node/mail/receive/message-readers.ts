@@ -75,7 +75,7 @@ function push(sink: MessageSink, piece: Uint8Array | null): Promise<void> | unde
 export interface MessageSink {
   /** `piece` must not change afterwards. A promise asks to wait with the next one; it never rejects. */
   push(piece: Uint8Array): Promise<void> | undefined;
-  /** The first refusal stands, and is told at the end. */
+  /** The first refusal stands, and is reported at the end. */
   refuse(reply: Reply): undefined;
   /** The message has ended. Never rejects. */
   finish(): Promise<Reply>;

@@ -104,7 +104,7 @@ export interface MessageSession {
   divertTo(consumer: ByteConsumer): void;
   /** True while the client waits for us. */
   setWaiting(waits: boolean): void;
-  /** The message is over, and with it its transaction; tells the client. `intake` null: it was told before. */
+  /** The message is over, and with it its transaction; tells the client. `incoming` null: it was accepted earlier. */
   ended(incoming: IncomingMessage | null, reply: Reply): void;
 }
 
@@ -206,7 +206,7 @@ export class MessageTransfer {
     const { sizeBytesMax } = this.#context.settings.receive;
     if (match === null || sizeBytes > CHUNKS_OVERRUN * sizeBytesMax) {
       this.#session.reply(match === null ? REPLIES.syntax : REPLIES.tooBig);
-      this.#session.close(); // What follows cannot be told from commands, or is not worth reading.
+      this.#session.close(); // What follows cannot be distinguished from commands, or is not worth reading.
       callback();
       return;
     }

@@ -1,5 +1,5 @@
 /**
- * What the door says to a client at each step: the rule that fits its connection, how often it comes, and what DNS knows of it.
+ * The connection policy at each step of a session: the rule that fits its connection, how often it comes, and what DNS knows of it.
  *
  * Order: what costs nothing first, DNS last. Null = nothing is against it.
  */
@@ -42,7 +42,7 @@ export function traceConnection(
   reply: Rejection,
   rule: string,
 ): void {
-  if (!rates.take(`told ${rule}`, connection.peer, 1)) return;
+  if (!rates.take(`traced ${rule}`, connection.peer, 1)) return;
   const { peer, listener } = connection;
   const record = {
     event: 'refused',

@@ -1,5 +1,5 @@
 /**
- * Whose mail is taken from outside, as `protect` last told it in a file. Without the file nobody can be judged yet.
+ * Whose mail is taken from outside, as last published by `protect`. Without the file nobody can be judged yet.
  */
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';

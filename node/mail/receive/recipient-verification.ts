@@ -97,7 +97,7 @@ export function recipientVerifier(
       server.session?.close();
       server.session = null;
       server.restUntilMs = performance.now() + BACKOFF_MS;
-      log.warn({ server: spec.key, error: (error as Error).message }, 'mail server not asked for recipients');
+      log.warn({ server: spec.key, error: (error as Error).message }, 'recipient verification failed');
       return 'unsure';
     } finally {
       clearTimeout(late);

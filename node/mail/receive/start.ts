@@ -54,11 +54,12 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     publicKey,
     freeBytesMin: settings.receive.freeBytesMin,
     onBroken: (error) => {
-      log.fatal({ error: error.message }, 'spool sync failed: no mail is accepted any more');
+      log.fatal({ error: error.message }, 'spool sync failed; no longer accepting mail');
       writeState('broken');
     },
   });
-  const onError = (error: Error): void => log.error({ error: error.message }, 'trace not written');
+  const onError = (error: Error): void =>
+    log.error({ error: error.message }, 'cannot write the message trace');
   const journal = shutdown.add(openJournal(layout.trace, 'receive', { onError }));
   let stopping = false;
   const runLevel = followRunLevel(layout, log);
@@ -110,7 +111,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const forget = makesOwnKey(settings)
     ? followCertificate(layout.receiveTls, log, (own) => {
         for (const server of servers) server.useCertificate(own);
-        log.info({}, 'STARTTLS with a certificate of the own authority');
+        log.info({}, 'using a certificate from the built-in CA for STARTTLS');
       })
     : certificate.stop;
   writeState('ready');
@@ -137,7 +138,7 @@ function stateWriter(folder: string, log: Log): (state: 'ready' | 'broken' | 'st
     try {
       writeFileSync(path, JSON.stringify({ v: 1, state, atMs: Date.now() }));
     } catch (error) {
-      log.error({ error: (error as Error).message }, 'state not written');
+      log.error({ error: (error as Error).message }, 'cannot write the process state');
     }
   };
 }

@@ -104,12 +104,12 @@ export function makeFields(
   const messageIdMade = facts.hasMessageId || !completes ? null : `<${spoolId}@${hostname}>`;
   const tls = session.tls ? `\r\n\t(version=${session.tls.protocol} cipher=${session.tls.cipher})` : '';
   // Also of a stranger's mail that a mailbox in a cloud passes on.
-  const policy = isExternal ? `\r\n\t${FROM_OUTSIDE}` : '';
+  const outsideMark = isExternal ? `\r\n\t${FROM_OUTSIDE}` : '';
   const peerName = session.peerName === undefined ? '' : `${session.peerName} `;
   const lines = [
     // RFC 5321 §4.4. No `for`: it would show a Bcc recipient.
     `Received: from ${heloName(session.helo)} (${peerName}${addressLiteral(session.peerAddress)})`,
-    `\tby ${hostname} with ${protocolOf(session, envelope.smtpUtf8)} id ${spoolId}${tls}${policy};`,
+    `\tby ${hostname} with ${protocolOf(session, envelope.smtpUtf8)} id ${spoolId}${tls}${outsideMark};`,
     `\t${date}`,
     ...(messageIdMade ? [`Message-ID: ${messageIdMade}`] : []),
     ...(facts.hasDate || !completes ? [] : [`Date: ${date}`]),

@@ -140,7 +140,7 @@ export class Transaction {
     const refused = this.#session.zone === 'outside' ? await this.#refusalOf(address) : null;
     if (refused !== null) return refused;
     if (this.#nameLookup) this.#peerName = await this.#nameLookup;
-    this.#recipients.set(address, { ...parsed.value, address }); // The same one again replaces its DSN wishes.
+    this.#recipients.set(address, { ...parsed.value, address }); // The same one again replaces its DSN parameters.
     return REPLIES.recipientOk;
   }
 

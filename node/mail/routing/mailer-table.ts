@@ -138,7 +138,7 @@ export function ownListener({ listeners }: Settings['receive']): DestinationSpec
   };
 }
 
-/** `door`: where mail for another organisation of this cluster comes in again. */
+/** `listener`: where mail for another organisation of this cluster comes in again. */
 export function createRouter(rows: readonly RouteRow[], listener: DestinationSpec | null = null): RouteOf {
   const rowOf = rowFinder(rows);
   return (address, requireTls, comesBack = false) => {

@@ -126,7 +126,9 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     const mail = kept ?? (await reopen(attempt));
     if (mail === 'later') {
       const left = [...progress.open];
-      const results = left.map(() => localResult('later', '4.3.0', 'queued mail cannot be read now'));
+      const results = left.map(() =>
+        localResult('later', '4.3.0', 'queued message cannot be read at the moment'),
+      );
       finish(attempt, settlement.answered(attempt, left, results, null));
       return 'done';
     }
@@ -137,7 +139,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     if (end === 'unreadable') {
       attempt.unreadable = true;
       attempt.lastAnswer = DAMAGED;
-      log.error({ queueId: attempt.queueId }, 'queued mail is damaged, held');
+      log.error({ queueId: attempt.queueId }, 'queued message is damaged; put on hold');
       finish(attempt, Promise.resolve());
       return 'done';
     }
@@ -189,7 +191,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
       return await openQueuedMessage(ports.pathOf(queueId), ports.openBox);
     } catch (error) {
       if (error instanceof SealedFileError) return null;
-      log.error({ queueId, error: (error as Error).message }, 'queued mail cannot be opened');
+      log.error({ queueId, error: (error as Error).message }, 'cannot open queued message');
       return 'later';
     }
   }

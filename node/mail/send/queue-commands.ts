@@ -127,7 +127,7 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
       writeFileSync(resultFileOf(commandFile), JSON.stringify(result), { flag: 'r+' });
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
-      if (code !== 'ENOENT') log.warn({ error: message }, 'result of a queue command not written');
+      if (code !== 'ENOENT') log.warn({ error: message }, 'cannot write the result of a queue command');
     }
   }
 
@@ -180,7 +180,7 @@ export function etrnRequestHandler(
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The notification of its removal.
       rmSync(path, { force: true });
-      log.warn({ error: (error as Error).message }, 'question about the queue not answered');
+      log.warn({ error: (error as Error).message }, 'cannot handle ETRN request');
     }
   };
 }

@@ -2,7 +2,7 @@
  * Reports to a mail's sender: failure, delay, and `relayed` where the next hop knows no DSN; put into the queue like
  * any mail, from the null reverse-path.
  *
- * Who is told: RFC 3461 §5.2 (NOTIFY), RFC 3464; never a report about a report (RFC 3461 §6).
+ * Who is notified: RFC 3461 §5.2 (NOTIFY), RFC 3464; never a report about a report (RFC 3461 §6).
  */
 
 import { isAscii } from 'node:buffer';
@@ -66,7 +66,7 @@ export interface Reports {
 
 const WORDS = { failed: 'FAILURE', delayed: 'DELAY', relayed: 'SUCCESS' } as const;
 
-/** RFC 3461 §4.1: without NOTIFY a failure is told, and a delay may be. A forged sender gets a bounce only on an operator's command. */
+/** RFC 3461 §4.1: without NOTIFY a failure is reported, and a delay may be. A forged sender gets a bounce only on an operator's command. */
 export function isWanted(kind: ReportKind, about: QueueHeader, recipient: EnvelopeRecipient): boolean {
   if (about.envelope.sender === null || about.kind !== 'mail') return false;
   if (about.forgedSender !== undefined && kind !== 'failed') return false;
@@ -120,7 +120,7 @@ export function reportComposer(hostname: string): ComposeReport {
   return (report, serial, original) => {
     const { about } = report;
     const sender = about.envelope.sender;
-    if (sender === null) throw new Error('a report needs someone to go to');
+    if (sender === null) throw new Error('a delivery report needs a recipient');
     const id = createHash('sha256').update(`${about.queueId}.${serial}`).digest('hex').slice(0, 32);
     const toOutside = about.zone === 'inside';
     return buildDsn({

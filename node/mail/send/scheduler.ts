@@ -219,7 +219,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       if (journal.waiting.has(queueId)) await settlement.removed(queueId); // Someone removed the file by hand.
       return;
     }
-    log.error({ queueId, error: error.message }, 'queued mail cannot be opened');
+    log.error({ queueId, error: error.message }, 'cannot open queued message');
     if (error.syscall !== undefined) return; // Out of descriptors, a bad disk: found again by the next listing.
     const known = journal.waiting.get(queueId);
     const { cancellations: _, ...state } = known
@@ -238,7 +238,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       dialled?.add(spec.key);
       if (!place.isFull) return true;
       attempt.unreachable = { key: spec.key, untilMs: 0 };
-      attempt.lastAnswer ||= 'waits for its turn: many mails go to the same server';
+      attempt.lastAnswer ||= 'waiting: many messages are queued for the same server';
       return false;
     });
   }

@@ -189,7 +189,7 @@ export function settlement(ports: SettlementPorts): Settlement {
       await queueReport(attempt, 'relayed', done, doneResults, `r${serialOf(done)}`);
     for (const [n, index] of done.entries()) recordResult(attempt, index, doneResults[n] as DeliveryResult);
     const { queueId } = attempt;
-    // Who is still to be told that it is there has not got it yet: another gateway that takes over goes on with that.
+    // It does not count as delivered until its follow-up has left, so a gateway that takes over sends that.
     if (done.length > 0 && !attempt.header.then) {
       ports.news.notify({
         type: 'delivered',
@@ -240,20 +240,20 @@ export function settlement(ports: SettlementPorts): Settlement {
     }
     const left = waitingOf(attempt);
     const results = lastResultsOf(attempt, left);
-    const delayTold =
-      attempt.delayTold ||
+    const delayNotified =
+      attempt.delayNotified ||
       (step.notifyDelay &&
         !attempt.isFiltered &&
         (await queueReport(attempt, 'delayed', left, results, 'd')));
     if (attempt.isTried) traceResults(attempt, 'deferred', left, results);
     else attempt.attempts -= 1; // It only waits for its turn.
-    if (delayTold && !attempt.delayTold) {
+    if (delayNotified && !attempt.delayNotified) {
       const reported = left.filter((index) =>
         isWanted('delayed', attempt.header, recipientAt(attempt, index)),
       );
       trace(attempt, 'delayed', addresses(attempt, reported), '', null);
     }
-    await journal.put(stateAfter(attempt, { nextAtMs: step.nextAtMs, held: false, delayTold }));
+    await journal.put(stateAfter(attempt, { nextAtMs: step.nextAtMs, held: false, delayNotified }));
   }
 
   /** Returns false when the bounce cannot be queued at the moment. */
@@ -280,30 +280,30 @@ export function settlement(ports: SettlementPorts): Settlement {
   }
 
   /**
-   * A report about a report would go round in circles (RFC 3461 §6), so an operator is told instead: it waits in the
+   * A report about a report would go round in circles (RFC 3461 §6), so an administrator is alerted instead: it waits in the
    * queue, where an alarm counts it. One to a stranger, or by one, goes after a while: senders of spam never take theirs. A copy that a
    * rule sends beside the mail waits the same way, and stays.
    */
   async function holdReport(attempt: Attempt, waiting: readonly number[]): Promise<void> {
-    const { queueId, delayTold } = attempt;
+    const { queueId, delayNotified } = attempt;
     const { zone, kind } = attempt.header;
     const isExternal = kind === 'mail' || (zone === 'outside' && kind !== 'copy');
     const until = isExternal ? { heldUntilMs: now() + ports.lifetimeMs } : {};
-    ports.log.error({ queueId, answer: attempt.lastAnswer }, 'a report cannot be delivered, held');
+    ports.log.error({ queueId, answer: attempt.lastAnswer }, 'undeliverable report put on hold');
     traceResults(attempt, 'held', waiting, lastResultsOf(attempt, waiting));
-    await journal.put(stateAfter(attempt, { nextAtMs: now(), held: true, delayTold, ...until }));
+    await journal.put(stateAfter(attempt, { nextAtMs: now(), held: true, delayNotified, ...until }));
   }
 
   /** A bounce would reach somebody who never sent the message (RFC 5321 §6.2). An administrator decides. */
   async function quarantine(attempt: Attempt, waiting: readonly number[]): Promise<void> {
-    const { queueId, delayTold } = attempt;
+    const { queueId, delayNotified } = attempt;
     const why = suspicionOf(attempt);
     const prefix = `${QUARANTINED}, not bounced, because ${why}: `;
     const results = lastResultsOf(attempt, waiting);
     ports.log.warn({ queueId, why }, 'undeliverable message quarantined');
     traceResults(attempt, 'held', waiting, results, { prefix });
     attempt.lastAnswer = `${prefix}${results[0]?.text}`;
-    await journal.put(stateAfter(attempt, { nextAtMs: now(), held: true, delayTold }));
+    await journal.put(stateAfter(attempt, { nextAtMs: now(), held: true, delayNotified }));
   }
 
   async function expired(state: QueuedState): Promise<void> {
@@ -335,7 +335,7 @@ export function settlement(ports: SettlementPorts): Settlement {
 
   function dropFile(queueId: string): void {
     ports.spares.end(ports.pathOf(queueId)).catch((error: Error) => {
-      ports.log.warn({ queueId, error: error.message }, 'a mail that has left cannot be removed');
+      ports.log.warn({ queueId, error: error.message }, 'cannot remove the queue file of a finished message');
     });
   }
 
@@ -348,9 +348,9 @@ interface TraceDetails {
   readonly asked?: Pick<SendTraceRecord, 'by' | 'reason'>;
 }
 
-const FOLLOW_UP_FAILED = localResult('later', '4.3.1', 'what follows this mail cannot be queued now');
+const FOLLOW_UP_FAILED = localResult('later', '4.3.1', 'cannot queue the follow-up message at the moment');
 
-/** Also one that another server wrote: nobody can be told that it did not arrive. */
+/** Also one that another server wrote: there is nobody to bounce it to. */
 function isReport({ header }: Attempt): boolean {
   return header.kind !== 'mail' || header.envelope.sender === null;
 }

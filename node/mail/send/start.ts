@@ -1,7 +1,7 @@
 /**
  * The sending process: takes sealed mails from the queue on disk and hands them over by SMTP.
  *
- * It holds the queue's key and nothing else; it takes no calls. It is told of new mails by the folder itself,
+ * It holds the queue's key and nothing else; it takes no calls. It watches the queue folder for new messages,
  * and takes commands as files. In a cluster it tells `peer` what became of mails, and begins deliveries only as long as
  * the fence is open (node/cluster/shadow/delivery-fence.ts).
  */
@@ -69,24 +69,26 @@ export async function startSending(
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   removeLeftDrafts(layout.queueIncoming, now());
   const onBroken = (error: Error): void => {
-    log.fatal({ error: error.message }, 'the queue journal cannot be written, nothing more is sent');
+    log.fatal({ error: error.message }, 'cannot write the queue journal; delivery stopped');
     // Ends the process: only what is on disk counts now, and the next start reads it from there.
     setImmediate(() => {
       throw error;
     });
   };
-  const onError = (error: Error): void => log.error({ error: error.message }, 'trace not written');
+  const onError = (error: Error): void =>
+    log.error({ error: error.message }, 'cannot write the message trace');
   const traceJournal = shutdown.add(openJournal(layout.trace, 'send', { onError }));
   const writer = shutdown.add(withReportsSigned(queueWriter(layout), layout));
   const { delayNoticeAfterMs } = context.settings.send;
-  const journal = await openStateJournal(layout, log, onBroken, ({ expiresAtMs, delayTold, queuedAtMs }) =>
-    delayTold ? expiresAtMs : Math.min(expiresAtMs, queuedAtMs + delayNoticeAfterMs),
-  );
+  const journal = await openStateJournal(layout, log, onBroken, (state) => {
+    if (state.delayTold) return state.expiresAtMs; // legacy name
+    return Math.min(state.expiresAtMs, state.queuedAtMs + delayNoticeAfterMs);
+  });
   shutdown.add(journal);
   const trace: SendTrace = (record) => traceJournal.write(record);
   const spares = keepSpares(layout.queueSpare);
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
-    log.error({ error: error.message }, 'policy of the cluster not read'),
+    log.error({ error: error.message }, 'cannot read the cluster spool policy'),
   );
   const progress = shutdown.add(progressClient(layout, () => policy.current() !== null));
   shutdown.add(spares);
@@ -125,8 +127,8 @@ export async function startSending(
     log,
   );
   const commands = await watchedFolder(layout.queueCommands, runner.notice, log);
-  const result = etrnRequestHandler(layout.queueRequests, running, log);
-  const questions = await watchedFolder(layout.queueRequests, result, log);
+  const onEtrn = etrnRequestHandler(layout.queueRequests, running, log);
+  const questions = await watchedFolder(layout.queueRequests, onEtrn, log);
   // Not a background job: an exception here is a bug, and must restart the process.
   const tick = setInterval(() => running.tick(), TICK_MS);
   const heartbeat = await heartbeatOf(context);
@@ -181,7 +183,10 @@ function assemble(
       mail.close();
       return { headerBytes, content };
     } catch (error) {
-      log.warn({ queueId, error: (error as Error).message }, 'header of a reported mail cannot be read');
+      log.warn(
+        { queueId, error: (error as Error).message },
+        'cannot read the original message for a delivery report',
+      );
       return null; // The report is made without it.
     }
   };

@@ -35,7 +35,9 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
     for (const listener of followers) listener(file);
   }
 
-  await run().catch((error: Error) => log.error({ error: error.message }, 'webmail servers not read'));
+  await run().catch((error: Error) =>
+    log.error({ error: error.message }, 'cannot read the list of webmail servers'),
+  );
   const { stop } = startJobs(log, [
     { name: 'reload webmail servers', intervalMs: POLL_MS, run, detached: true },
   ]);
@@ -46,7 +48,7 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
     const other = file?.servers[0];
     if (route || !other) return route;
     if (!left.has(server))
-      log.warn({ server, other: other.name }, 'mails for a removed webmail server go to another');
+      log.warn({ server, other: other.name }, 'rerouting messages for a removed webmail server');
     left.add(server);
     return other;
   }

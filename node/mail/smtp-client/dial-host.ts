@@ -172,7 +172,7 @@ export function hostAddresses(ask: LookUp = system, timeoutMs = LOOKUP_TIMEOUT_M
       timer = setTimeout(() => {
         const known = last.get(host);
         if (known) resolve(known);
-        else reject(Object.assign(new Error('DNS is silent'), { code: 'EAI_AGAIN' }));
+        else reject(Object.assign(new Error('no response from DNS'), { code: 'EAI_AGAIN' }));
       }, timeoutMs);
     });
     return Promise.race([sharedLookup(host), late]).finally(() => clearTimeout(timer));

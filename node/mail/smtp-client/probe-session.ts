@@ -67,7 +67,7 @@ async function dialFirst(
     }),
   );
   const targets = hops.flat();
-  let failure: unknown = new Error('the route names no host that can be asked');
+  let failure: unknown = new Error('the route has no host for recipient verification');
   for (const { host, port } of targets) {
     try {
       return await dialHost(host, port, { connectTimeoutMs: timeoutMs / targets.length, avoid: [], source });

@@ -11,7 +11,7 @@ import { SessionError } from './session-error.ts';
 const REPLY_CHARS_MAX = 256 * 1024; // Real replies have some hundred; this only stops a peer that never ends one.
 
 export interface ReplyReader {
-  /** Lines joined by LF. Rejects with `SessionFault`, `closed` or `timeout`. */
+  /** Lines joined by LF. Rejects with `SessionError`, `closed` or `timeout`. */
   next(timeoutMs: number): Promise<string>;
   /** A reply is there that nobody has waited for. */
   readonly isEarly: boolean;
@@ -57,7 +57,7 @@ export function replyReader(socket: Socket): ReplyReader {
     const text = chunk.toString('latin1');
     chars += text.length;
     if (chars > REPLY_CHARS_MAX) {
-      cause = 'a reply without end';
+      cause = 'the reply is too long';
       socket.destroy();
       return;
     }

@@ -4,7 +4,7 @@
  * RFC 5321 §3.1, §3.2, RFC 3207, RFC 4954. Each step has its own time, and running out of it is never taken for a
  * failure of TLS: a server that is slow must not get a mail in clear for it.
  *
- * Errors: `openSession` rejects with `SessionFault`; `tls` only when TLS was refused or its handshake failed.
+ * Errors: `openSession` rejects with `SessionError`; `tls` only when TLS was refused or its handshake failed.
  */
 
 import { createHmac } from 'node:crypto';
@@ -163,7 +163,7 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
       reject(fault);
     };
     const timer = setTimeout(
-      () => fail(new SessionError('timeout', 'no end of the TLS handshake in time')),
+      () => fail(new SessionError('timeout', 'the TLS handshake did not finish in time')),
       limits.replyMs,
     );
     let secured: TLSSocket | undefined;
@@ -176,7 +176,7 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
     }
     const done = secured;
     const onClose = (): void =>
-      fail(new SessionError('tls', `${HANDSHAKE_FAILED}: connection closed in the handshake`));
+      fail(new SessionError('tls', `${HANDSHAKE_FAILED}: connection closed during the handshake`));
     done.on('error', (error: NodeJS.ErrnoException) => {
       const { code = '', message } = error;
       if (NETWORK_ERRORS.has(code)) fail(new SessionError('closed', message));
@@ -244,7 +244,7 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /**
  * Signs in at a next hop: AUTH PLAIN, LOGIN or CRAM-MD5, the first of them that it offers (RFC 4954, 4616, 2195).
- * `offered`: what follows AUTH in the reply to EHLO. Rejects with `SessionFault`.
+ * `offered`: what follows AUTH in the reply to EHLO. Rejects with `SessionError`.
  */
 export async function logIn(ask: Ask, offered: string, { user, password }: Credentials): Promise<void> {
   const mechanisms = offered.toUpperCase().split(/[\s=]+/);
@@ -259,12 +259,12 @@ export async function logIn(ask: Ask, offered: string, { user, password }: Crede
     const challenge = Buffer.from(await expectChallenge(ask, 'AUTH CRAM-MD5'), 'base64').toString();
     reply = await ask(base64(`${user} ${createHmac('md5', password).update(challenge).digest('hex')}`));
   }
-  if (!reply.startsWith('2')) throw new SessionError('reply', 'sign-in refused', reply);
+  if (!reply.startsWith('2')) throw new SessionError('reply', 'authentication failed', reply);
 }
 
 /** Gives what the next hop wants to be answered. */
 async function expectChallenge(ask: Ask, line: string): Promise<string> {
   const reply = await ask(line);
-  if (!reply.startsWith('334')) throw new SessionError('reply', 'sign-in refused', reply);
+  if (!reply.startsWith('334')) throw new SessionError('reply', 'authentication failed', reply);
   return reply.slice(4).trim();
 }

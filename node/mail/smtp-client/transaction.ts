@@ -105,7 +105,8 @@ async function offer(
 /** 421 answers every command: the next hop is about to close (RFC 5321 §3.8). */
 async function nextReply(session: SmtpSession, timeoutMs: number): Promise<string> {
   const reply = await session.replies.next(timeoutMs);
-  if (reply.startsWith('421')) throw new SessionError('reply', 'the next hop closes', reply);
+  if (reply.startsWith('421'))
+    throw new SessionError('reply', 'the next hop is closing the connection', reply);
   return reply;
 }
 
@@ -144,7 +145,7 @@ function commandsFor(
 /** How the octets of a mail go on the wire. */
 type Wire = ReturnType<typeof dotStuffing>;
 
-const WRONG_SIZE = 'its size is not the one it had';
+const WRONG_SIZE = 'the message size has changed';
 
 /**
  * The whole mail as one chunk (RFC 3030 §2), octet by octet. Its size stands in front: when the content ends early, the
@@ -221,7 +222,7 @@ function isAccepted({ socket, replies }: SmtpSession, block: Buffer, timeoutMs: 
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       replies.wake = null;
-      reject(new SessionError('timeout', 'the next hop takes no more of the mail'));
+      reject(new SessionError('timeout', 'the next hop stopped reading the message'));
     }, timeoutMs);
     const end = (taken: boolean): void => {
       clearTimeout(timer);
@@ -236,7 +237,8 @@ function isAccepted({ socket, replies }: SmtpSession, block: Buffer, timeoutMs: 
 async function earlyReply({ socket, replies }: SmtpSession, limits: CommandLimits): Promise<string> {
   const reply = await replies.next(limits.replyMs);
   socket.destroy();
-  if (reply.startsWith('2')) throw new SessionError('closed', 'an answer before the end of the mail');
+  if (reply.startsWith('2'))
+    throw new SessionError('closed', 'the next hop replied before the end of the message');
   return reply;
 }
 

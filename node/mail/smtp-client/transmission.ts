@@ -19,7 +19,7 @@ export interface NextHopOffer {
   readonly binaryMime: boolean;
   readonly smtpUtf8: boolean;
   readonly requireTls: boolean;
-  /** 0: not told. */
+  /** 0: not announced. */
   readonly sizeBytesMax: number;
 }
 
@@ -52,8 +52,8 @@ export interface Transmission {
 type ContentEncoding = Pick<Transmission, 'sevenBit' | 'isBinary'> & { readonly isEightBit: boolean };
 
 const NOT_ASCII = /[^\x00-\x7f]/;
-const TOO_LARGE = ['refused', '5.3.4', 'mail is larger than the next hop takes'] as const; // RFC 1870 §6.1
-const NO_UTF8 = ['refused', '5.6.7', 'the next hop does not take internationalised addresses'] as const; // RFC 6531 §3.5
+const TOO_LARGE = ['refused', '5.3.4', 'the message exceeds the size limit of the next hop'] as const; // RFC 1870 §6.1
+const NO_UTF8 = ['refused', '5.6.7', 'the next hop does not accept internationalised addresses'] as const; // RFC 6531 §3.5
 const UNSENDABLE = /[\x00-\x1f\x7f<>]/; // Would break or change the command line.
 
 /** The transmission, or the answer that all recipients get from us. */
@@ -101,7 +101,7 @@ function refusalOf(envelope: Envelope, content: ContentFacts, offer: NextHopOffe
     return localResult(...TOO_LARGE);
   }
   if (envelope.smtpUtf8 && !offer.smtpUtf8 && content.needsUtf8Header()) {
-    return localResult('refused', '5.6.7', 'the next hop does not take internationalised header fields');
+    return localResult('refused', '5.6.7', 'the next hop does not accept internationalised header fields');
   }
   // RFC 8689 §4.2.1: without REQUIRETLS at the next hop the mail is not sent there. That the session is encrypted and
   // verified was seen to when it was opened (routes.ts).
@@ -130,7 +130,7 @@ function chooseEncoding(
     !(isBinary && (findings.hasNul || findings.hasBareLineEnd || findings.hasLongLine));
   if (!fits) {
     const what = isBinary ? 'binary' : '8-bit';
-    const text = `the next hop does not take ${what} content, and what is signed or encrypted cannot be converted`;
+    const text = `the next hop does not accept ${what} content, and signed or encrypted parts cannot be converted`;
     return localResult('refused', '5.6.3', text);
   }
   if (offer.sizeBytesMax > 0 && findings.sizeBytes > offer.sizeBytesMax) return localResult(...TOO_LARGE);

@@ -198,7 +198,7 @@ describe('a mail that cannot be read', () => {
       const spoolId = /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
       assert.match(await stage.endOf(id, spoolId), /^delivered$|^malformed|^too-complex/, name);
     }
-    assert.doesNotMatch(stage.gateway.output(), /process ended|did not survive/);
+    assert.doesNotMatch(stage.gateway.output(), /process ended|worker failed while processing/);
   });
 });
 

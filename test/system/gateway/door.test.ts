@@ -90,7 +90,7 @@ describe('the door of a gateway', () => {
     assert.match(stopped.text, /Nothing was changed/);
     assert.equal((await setRules(rules, '--anyway')).code, 0);
     await until(
-      async () => (await swaks(gateway.outsidePort)).text.includes('550 5.7.1 Sender not taken here'),
+      async () => (await swaks(gateway.outsidePort)).text.includes('550 5.7.1 Sender address rejected'),
       WAIT_MS,
       () => gateway.output(),
     );
@@ -142,7 +142,7 @@ describe('the door of a gateway', () => {
     assert.equal((await setRules(rules)).code, 0);
     const from = async (address: string): Promise<string> =>
       (await swaks(gateway.outsidePort, '--xclient-addr', address)).text;
-    const refusal = '550 5.7.25 Your address has no name in DNS that leads back to it';
+    const refusal = '550 5.7.25 Client address has no valid reverse DNS name';
     await until(
       async () => (await from('192.0.2.9')).includes(refusal),
       WAIT_MS,

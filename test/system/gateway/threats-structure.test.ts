@@ -84,7 +84,7 @@ describe('a mail that kills its worker', () => {
     await Promise.all(neighbours);
     assert.equal(held.reason, 'processing failed twice');
     assert.deepEqual(held.recipients, [alice]);
-    assert.equal(stage.gateway.output().match(/mail did not survive its worker/g)?.length ?? 0, 2);
+    assert.equal(stage.gateway.output().match(/worker failed while processing a message/g)?.length ?? 0, 2);
     noProcessEnded();
     await stage.incoming({ id: 't5-after', entity: PLAIN });
   });

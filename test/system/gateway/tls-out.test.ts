@@ -142,7 +142,7 @@ describe('a mail to a domain with TLSA records', () => {
     hop = await nextHop({ tls: wrong }, port);
     await write();
     await until(
-      async () => /certificate is not the one that the TLSA records/.test((await run('queue')).out),
+      async () => /certificate does not match the TLSA records/.test((await run('queue')).out),
       30_000,
       () => gateway.output(),
     );

@@ -42,7 +42,10 @@ function arrivalRecorder({ models, ledger, node, nowMs, log }: Ports): (origin: 
     // A log that takes nothing now is asked again at the next mail.
     execute(ledger, cloudServerDecider, cloudServerStream(server), command, meta)
       .catch((error: Error) =>
-        log.warn({ server, error: error.message }, 'arrival from a cloud not recorded'),
+        log.warn(
+          { server, error: error.message },
+          'cannot record the first message from a cloud mail server',
+        ),
       )
       .finally(() => inFlight.delete(server));
   };

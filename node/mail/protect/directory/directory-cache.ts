@@ -3,7 +3,7 @@
  * asked when a mail needs it is asked about nobody but people of our domains and of the partners that it is set for.
  *
  * Answers are kept for a while, also that nobody has the address. One question at a time goes to a directory, about all for whom
- * mails wait then; one that is silent is left alone for SILENT_MS.
+ * mails wait then; one that is silent is left alone for BACKOFF_MS.
  */
 
 import { setTimeout as wait } from 'node:timers/promises';
@@ -54,7 +54,7 @@ interface DirectoryCachePorts {
   readonly nowMs: () => number;
 }
 
-/** What one directory says of somebody, as rules are told it. */
+/** The facts about a user from one directory, as rules see them. */
 export interface DirectoryFacts {
   readonly directory: string;
   readonly person: PersonFacts;

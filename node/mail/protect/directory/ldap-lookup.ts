@@ -51,7 +51,7 @@ class LookupError extends Error {
   }
 }
 
-/** `null`: it does not know the address. By `addressKey`. Rejects with `NoAnswer`. */
+/** `null`: it does not know the address. By `addressKey`. Rejects with `LookupError`. */
 export async function lookUpUsers(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   server: DirectoryServer,
@@ -157,7 +157,7 @@ async function groupsOf(
   const accounts = textsOf(entry, 'uid').map((uid) => `(memberUid=${escapeFilterValue(uid)})`);
   for (let level = 0; below.length > 0; level += 1) {
     if (level === LEVELS_MAX)
-      throw new LookupError({ detail: `groups in groups, more than ${LEVELS_MAX} deep` });
+      throw new LookupError({ detail: `groups are nested more than ${LEVELS_MAX} levels deep` });
     const above: string[] = [];
     for (let at = 0; at < below.length; at += NAMES_MAX) {
       const members = below.slice(at, at + NAMES_MAX).map(escapeFilterValue);

@@ -57,7 +57,9 @@ export function capabilityLearner({ models, feed, ledger, outbox, node, log, now
     if (pending.get(key) === announcedIn(command)) return;
     inFlight.add(key);
     record(command)
-      .catch((error: Error) => log.warn({ error: error.message }, 'capabilities of a partner not recorded'))
+      .catch((error: Error) =>
+        log.warn({ error: error.message }, 'cannot record S/MIME capabilities of an external user'),
+      )
       .finally(() => inFlight.delete(key));
   };
 }

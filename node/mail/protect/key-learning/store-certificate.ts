@@ -45,7 +45,7 @@ export function certificateImporter(ports: ImportPorts): Learn {
       if (result !== 'recorded') return;
     }
     await catchUp(ports);
-    log.info({ address, mail: mail.spoolId }, 'kept the certificate of a partner');
+    log.info({ address, mail: mail.spoolId }, 'imported the certificate of an external user');
   }
 
   return (announced) => {
@@ -56,7 +56,7 @@ export function certificateImporter(ports: ImportPorts): Learn {
     if (keeping.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;
     const pending = store(announced)
       .catch((error: Error) =>
-        log.warn({ error: error.message, address }, 'certificate of a signed mail not kept'),
+        log.warn({ error: error.message, address }, 'cannot import the certificate from a signed message'),
       )
       .finally(() => keeping.delete(sha256));
     keeping.set(sha256, pending);

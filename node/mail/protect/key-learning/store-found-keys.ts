@@ -62,7 +62,7 @@ async function store(ports: FoundKeyPorts, found: FoundKeys): Promise<void> {
     await catchUp(ports);
   } catch (error) {
     if (!isLogUnavailable(error)) throw error;
-    const message = `a key of ${found.address} was found, and the log takes no changes now`;
+    const message = `a key of ${found.address} was found, but the event log is not writable`;
     throw Object.assign(new Error(message), { code: 'unavailable' });
   }
 }

@@ -46,12 +46,16 @@ export function openPgpKeyImporter({
   /** Why a key that is not known is left where it is; null: it is kept. */
   function skipReason({ address, signed, sentAtMs, revoked, facts }: SentKey): string | null {
     const { usages } = facts;
-    if (revoked || usages.length === 0 || (!signed && !usages.includes('encrypt'))) return 'it is of no use';
+    if (revoked || usages.length === 0 || (!signed && !usages.includes('encrypt')))
+      return 'the key is revoked or unusable';
     const known = models.partnerKeys.ofAddress(address);
-    if (known.some(({ importedAtMs }) => importedAtMs > sentAtMs)) return 'a newer mail brought another key';
+    if (known.some(({ importedAtMs }) => importedAtMs > sentAtMs))
+      return 'a later message contained another key';
     // Whoever signs with a key has it; of others the first one is enough to ask an operator about.
     if (!signed && known.length > 0) return 'another key is known';
-    return undecided() >= (signed ? UNDECIDED_MAX : UNSIGNED_MAX) ? 'too many are undecided' : null;
+    return undecided() >= (signed ? UNDECIDED_MAX : UNSIGNED_MAX)
+      ? 'too many keys are awaiting review'
+      : null;
   }
 
   /** The same of a newer copy. Its owner can make one with each mail, and each is an event with the whole key. */
@@ -61,9 +65,9 @@ export function openPgpKeyImporter({
     at: number,
   ): string | null {
     if (revoked) return null;
-    if (status === 'untrusted') return 'nobody has decided about it';
+    if (status === 'untrusted') return 'the key is awaiting review';
     const before = updatedAtMs.get(fingerprint) ?? Number.NEGATIVE_INFINITY;
-    return at - before < UPDATE_MS ? 'it was brought up to date today' : null;
+    return at - before < UPDATE_MS ? 'the key was already updated today' : null;
   }
 
   return (sent) => {
@@ -73,7 +77,7 @@ export function openPgpKeyImporter({
     const known = models.partnerKeys.get(fingerprint);
     const why = known ? skipUpdateReason(known, revoked, at) : skipReason(sent);
     if (why !== null) {
-      log.info({ address, fingerprint, why }, 'OpenPGP key of a mail not kept');
+      log.info({ address, fingerprint, why }, 'OpenPGP key from a message not imported');
       return;
     }
     const command = { type: 'ImportPartnerKey', fingerprint, origin, ...facts, revoked, at } as const;
@@ -85,7 +89,7 @@ export function openPgpKeyImporter({
     const pending = outbox
       .record({ of: 'partner-key', command, meta })
       .then(() => {})
-      .catch((error: Error) => log.warn({ error: error.message }, 'OpenPGP key of a mail not kept'))
+      .catch((error: Error) => log.warn({ error: error.message }, 'OpenPGP key from a message not imported'))
       .finally(() => keeping.delete(fingerprint));
     keeping.set(fingerprint, pending);
   };

@@ -140,7 +140,7 @@ function needsOwnerAction(
   { what, id, name }: EndingRow,
   { people, ownKeys, externalIssuing }: ReadModels,
 ): boolean {
-  // Nobody reads mail to the name that the keys of a whole domain have: the postmaster is told of them.
+  // Nobody reads mail to the name that the keys of a whole domain have: the postmaster is notified instead.
   if (id === null || people.domainOf(name) === null || domainOfKeys(name) !== null) return false;
   switch (what) {
     case 'own-imported-certificate': {

@@ -27,14 +27,15 @@ interface Ports {
 /** Call `close` after the job has stopped. */
 export function signReportsJob({ layout, keys, finish, log }: Ports): Job & { close(): unknown } {
   mkdirSync(layout.queueReports, { recursive: true, mode: FOLDER_MODE });
-  let queue: QueueWriter | null = null; // Made at need: `send` may still be making the queue's key.
+  let queue: QueueWriter | null = null; // Created on first use: `send` may still be making the queue's key.
 
   async function sign(path: string): Promise<void> {
     return withSealedFile(path, keys, async (file: OpenedFile<QueueHeader>) => {
       const { whole, parts } = partsOf(file.octets.chunks(), layout.scratch);
       const copy = { header: file.header, pieces: whole.chunks() };
       const isOurs = parts !== null && isReport(file.header, parts.header);
-      if (!isOurs) log.warn({ queueId: file.header.queueId }, 'not signed: it is no report');
+      if (!isOurs)
+        log.warn({ queueId: file.header.queueId }, 'not signed: the file is not a delivery report');
       queue ??= queueWriter(layout);
       await queue.write([isOurs ? await finish(copy) : copy]);
     });
@@ -47,7 +48,7 @@ export function signReportsJob({ layout, keys, finish, log }: Ports): Job & { cl
       try {
         await sign(path);
       } catch (error) {
-        log.warn({ name, error: (error as Error).message }, 'a report was not signed');
+        log.warn({ name, error: (error as Error).message }, 'cannot sign a delivery report');
         if (error instanceof SealedFileError) renameSync(path, `${path}.damaged`);
         continue; // All others are tried again.
       }

@@ -19,7 +19,7 @@ export interface SystemMail {
   readonly sender: string | null;
   readonly to: string;
   readonly zone: 'inside' | 'outside';
-  /** It leaves whatever the other side demands of TLS, and nobody is told when it does not arrive. */
+  /** It leaves whatever the other side demands of TLS, and never bounces. */
   readonly isTlsReport?: true;
   /** Absent: as any mail. */
   readonly expiresAtMs?: number;
@@ -39,7 +39,7 @@ interface SystemMailPorts {
 }
 
 export function systemMailWriter(ports: SystemMailPorts & { readonly layout: Layout }): WriteSystemMail {
-  let queue: QueueWriter | null = null; // Made at need: `send` may still be making the queue's key.
+  let queue: QueueWriter | null = null; // Created on first use: `send` may still be making the queue's key.
   return async (mail) => {
     queue ??= queueWriter(ports.layout);
     await queue.write([await systemMailCopy(mail, ports)]);

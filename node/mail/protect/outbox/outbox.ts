@@ -99,7 +99,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
     });
     adding = rewritten.catch(() => {});
     await rewritten;
-    log.info({ facts: done, of: before }, 'what came about without a majority is recorded');
+    log.info({ facts: done, of: before }, 'recorded changes that were buffered during the loss of quorum');
   }
 
   const flushing = startJobs(log, [{ name: 'flush outbox', intervalMs: POLL_MS, run: flush }]);

@@ -131,7 +131,7 @@ async function applyCommands(
   if (set.kind === 'done') return null;
   const { refusal } = set;
   if (isProblem(refusal)) return refusal;
-  throw new Error(`a stated password was refused: ${refusal}`);
+  throw new Error(`the password in the subject was rejected: ${refusal}`);
 }
 
 const PROBLEMS: readonly string[] = [
@@ -178,7 +178,7 @@ async function makePassword(
 ): Promise<PdfPassword> {
   const meta = metaOf(ports, 'first PDF', pair, spoolId);
   const result = await ensurePassword(ports, ports.models.pdf.policy, pair, spoolId, meta);
-  if (result.kind === 'refused') throw new Error(`no password was made: ${result.refusal}`);
+  if (result.kind === 'refused') throw new Error(`cannot generate a password: ${result.refusal}`);
   await catchUp(ports);
   return result.password;
 }
@@ -191,7 +191,7 @@ export async function orderMessenger(
   sender: string,
 ): Promise<boolean> {
   const { messengerUrl } = ports.models.pdf.policy;
-  if (messengerUrl === null) return true; // The policy was changed meanwhile: told in the notice instead.
+  if (messengerUrl === null) return true; // The policy was changed meanwhile: the notice carries the password instead.
   const stream = pdfPairStream(pair.sender, pair.recipient);
   const { version } = password;
   const meta = metaOf(ports, 'handed to the messenger', pair, `${stream}#${version}`);
@@ -206,7 +206,7 @@ export async function orderMessenger(
   };
   const result = await handOver(ports, messengerUrl, order, ports.nowMs());
   if (result.kind === 'failed') {
-    ports.log.warn({ detail: result.detail }, 'the messenger did not take a password');
+    ports.log.warn({ detail: result.detail }, 'the messenger did not accept a password');
     return false;
   }
   const command = { type: 'RecordPdfHandOver', password: version, at: meta.atMs } as const;
@@ -242,7 +242,7 @@ async function invite(
   const result = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
   await catchUp(ports);
   const invitation = result.kind === 'done' ? result.state : null;
-  if (invitation?.status !== 'open') throw new Error('an invitation that is not open');
+  if (invitation?.status !== 'open') throw new Error('the invitation is not open');
   const link = invitation.spoolId === spoolId ? await invitationAddress(ports, invitation) : null;
   const { expiresAt: untilMs } = invitation;
   return { waits: { kind: 'waits', why: 'registration', untilMs, invitationLink: link } };

@@ -1,6 +1,6 @@
 /**
  * What waits for a PDF password goes on by itself: a held mail when its partner has registered, when the invitation has
- * ended, when the log or the messenger is back. Invitations are repeated and ended, and a sender is told again.
+ * ended, when the log or the messenger is back. Invitations are repeated and ended, and passwords are sent to the sender again on request.
  *
  * Whoever records a reminder or a notice sends it: two gateways that look at the same moment send one.
  */
@@ -57,7 +57,8 @@ async function runOnce(
     if (!(await isReady(ports, pdfWait, isLogWritable, messengerBackOff))) return;
     // Where another part of the mail is on its way, the next look tries again.
     const result = releaseHeld(ports.layout, holdId);
-    if (result === 'released') ports.log.info({ holdId }, 'a waiting PDF goes on');
+    if (result === 'released')
+      ports.log.info({ holdId }, 'released a message that was waiting for a password');
   };
   await runAll([
     ...(await holds.list()).map((held) => () => releaseIfReady(held)),

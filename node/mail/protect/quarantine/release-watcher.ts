@@ -66,7 +66,7 @@ export function releaseJob(ports: ReleasePorts): Job {
     checkedMs = ports.nowMs();
     let allDone = true;
     for (const { holdId, held } of heldMails(ports.layout)) {
-      const why = held ? await releaseReason(ports, held) : 'half released before';
+      const why = held ? await releaseReason(ports, held) : 'an earlier release was interrupted';
       if (why !== null && !release(ports, holdId, why)) allDone = false;
     }
     seen = allDone ? position : null; // What is busy has its turn at the next look.
@@ -88,7 +88,7 @@ async function isReady(
     return true;
   } catch (error) {
     const { code, message } = error as Error & { code?: string };
-    log.error({ holdId, error: message }, 'what an operator wants of a held mail cannot be done');
+    log.error({ holdId, error: message }, 'cannot apply the release request for a quarantined message');
     if (code !== 'disconnected' && code !== 'unavailable') cancelRelease(layout, holdId);
     return false;
   }
@@ -100,15 +100,17 @@ async function releaseReason(
   held: HeldMail,
 ): Promise<string | null> {
   const { waitsFor = [], sender, recipients } = held;
-  if (held.reason === LOOKUP_PENDING) return 'it waits for a lookup in the spool';
+  if (held.reason === LOOKUP_PENDING) return 'returned to the spool to wait for a lookup';
   if (held.reason.startsWith(PERSON_UNKNOWN))
-    return (await areKnown([...(sender ? [sender] : []), ...recipients])) ? 'the directory answers' : null;
+    return (await areKnown([...(sender ? [sender] : []), ...recipients]))
+      ? 'the directory is available again'
+      : null;
   if (waitsFor.length === 0) return null;
   for (const address of held.recipients) {
     const methods = await possible(address, held.reason.startsWith(CLIENT_KEY_MISSING), held);
-    if (waitsFor.some((method) => methods.includes(method))) return 'its key is here';
+    if (waitsFor.some((method) => methods.includes(method))) return 'the recipient key is available';
     const keys = waitsFor.filter(isSignMethod);
-    if (keys.length > 0 && (await hasNews(address, keys))) return 'a key server has something now';
+    if (keys.length > 0 && (await hasNews(address, keys))) return 'a key server has a new result';
   }
   return null;
 }
@@ -116,7 +118,7 @@ async function releaseReason(
 /** False: it is to be tried again. */
 function release({ layout, log }: ReleasePorts, holdId: string, why: string): boolean {
   const result = releaseHeld(layout, holdId);
-  if (result === 'released') log.info({ holdId, why }, 'held mail released');
+  if (result === 'released') log.info({ holdId, why }, 'released a quarantined message');
   return result !== 'busy';
 }
 
@@ -164,7 +166,7 @@ export async function applyReleaseRequest(
   });
 }
 
-/** The last wish counts: a mail that was to be returned is not, once somebody wants it to be processed. */
+/** The latest request wins: a mail that was to be returned is not, once somebody wants it to be processed. */
 function withRequest(
   { sendBack: _, ...header }: SpoolHeader,
   { pastRule, sendBack }: ReleaseRequest,

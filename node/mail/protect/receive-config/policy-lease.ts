@@ -29,7 +29,7 @@ export async function servePolicyLease(
 ): Promise<() => Promise<void>> {
   let untilMs = 0;
   const onError = (error: Error): void =>
-    log.error({ error: error.message }, 'recipients cannot be refused for good');
+    log.error({ error: error.message }, 'cannot serve the recipient policy lease');
   const run = async (signal: AbortSignal): Promise<void> => {
     const atMs = Date.now();
     const status = await statusOf().catch(() => null);

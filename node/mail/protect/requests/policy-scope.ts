@@ -62,7 +62,7 @@ export function policyScopeOf(
   const used = new Map<string, SentRuleBook>();
   const bookFor = (organisation: string): DecidingBook => {
     const book = models.policy.inForce(organisation);
-    if (!book) throw Object.assign(new Error('no rule book yet'), { code: 'unavailable' });
+    if (!book) throw Object.assign(new Error('no rule set has been published yet'), { code: 'unavailable' });
     const position = book.position.toString();
     used.set(position, { owner: book.owner, position, book: book.book });
     return { organisation, position };

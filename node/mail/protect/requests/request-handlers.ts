@@ -114,7 +114,7 @@ export function createRequestHandler(
     },
   };
   return (request, params) => {
-    if (!Object.hasOwn(handlers, request)) throw new Error(`no answer to ${request}`);
+    if (!Object.hasOwn(handlers, request)) throw new Error(`unknown request: ${request}`);
     return handlers[request as keyof Handlers](params as never);
   };
 }

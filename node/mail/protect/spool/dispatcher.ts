@@ -98,7 +98,7 @@ export function dispatcher<R>(
       if (result.kind === 'later') forget(job, crashes);
       if (stopped) return;
       if (result.kind === 'later' && !ports.isHere(job)) {
-        ports.log.info({ spoolId: job.spoolId }, 'mail is not here any more');
+        ports.log.info({ spoolId: job.spoolId }, 'message is no longer in the spool');
         rmSync(markOf(job), { force: true });
         return;
       }
@@ -109,13 +109,19 @@ export function dispatcher<R>(
         break;
       }
       if (result.kind === 'later' && !(result.doubtful && ++uncertainRetries >= UNCERTAIN_RETRIES_MAX)) {
-        ports.log.warn({ spoolId: job.spoolId, reason: result.reason, againInMs: waitMs }, 'mail waits');
+        ports.log.warn(
+          { spoolId: job.spoolId, reason: result.reason, againInMs: waitMs },
+          'message deferred',
+        );
         ports.onWait(job.spoolId, result.reason);
         await wait(job.spoolId, waitMs);
         waitMs = Math.min(waitMs * 2, RETRY_MAX_MS);
         if (stopped) return;
       } else {
-        ports.log.warn({ spoolId: job.spoolId, reason: result.reason }, 'mail did not survive its worker');
+        ports.log.warn(
+          { spoolId: job.spoolId, reason: result.reason },
+          'worker failed while processing a message',
+        );
         crashes += 1;
       }
     }
@@ -157,7 +163,7 @@ export function dispatcher<R>(
     if (stopped || inFlight.has(job.spoolId)) return;
     const run = runToCompletion(job)
       .catch((error: Error) =>
-        ports.log.error({ spoolId: job.spoolId, error: error.message }, 'mail stays spooled'),
+        ports.log.error({ spoolId: job.spoolId, error: error.message }, 'message left in the spool'),
       )
       .finally(() => {
         inFlight.delete(job.spoolId);

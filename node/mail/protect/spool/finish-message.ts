@@ -2,7 +2,7 @@
  * How a mail leaves the spool when the line is through with it.
  *
  * On a gateway of its own its file ends. In a cluster the sealed original is kept until everything that was made of the
- * mail has left, so that another copy can be made of it when its holder is lost, and `peer` is told what to wait for.
+ * mail has left, so that another copy can be made of it when its holder is lost, and `peer` learns what to wait for.
  */
 
 import { existsSync, mkdirSync } from 'node:fs';
@@ -27,7 +27,7 @@ export interface MessageFinisher {
 
 export function messageFinisher(layout: Layout, spares: SpareKeeper, log: Log): MessageFinisher {
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
-    log.error({ error: error.message }, 'policy of the cluster not read'),
+    log.error({ error: error.message }, 'cannot read the cluster spool policy'),
   );
   const isCopied = (): boolean => (policy.current()?.shadow ?? 'off') !== 'off';
   const progress = progressClient(layout, isCopied);

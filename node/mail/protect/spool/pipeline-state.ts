@@ -1,5 +1,5 @@
 /**
- * What waits in the mail line, told to `web` by a small file, since it cannot be seen from outside: mails that something
+ * What is waiting in the pipeline, published to `web` in a small file, since it cannot be seen from outside: mails that something
  * else than themselves keeps from going on, by reason, and facts that wait for the log.
  */
 
@@ -72,7 +72,7 @@ export function pipelineStateWriter({
   };
 }
 
-/** Nothing waits where nothing is told. */
+/** A missing or unreadable file means that nothing is waiting. */
 export function readPipelineState({ pipelineState: path }: Pick<Layout, 'pipelineState'>): PipelineState {
   try {
     const { facts, waits } = stateSchema.parse(JSON.parse(readFileSync(path, 'utf8')));

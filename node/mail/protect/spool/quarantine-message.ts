@@ -1,7 +1,7 @@
 /**
  * Holds a mail that the line could not finish, with all its recipients, and takes it out of the spool.
  *
- * A file that cannot be read goes aside as it is: nothing of it is lost, an operator is told, and it is not tried for
+ * A file that cannot be read goes aside as it is: nothing of it is lost, an administrator is alerted, and it is not tried for
  * ever. When the disk was mended or a key is back, it can be released like any other.
  */
 

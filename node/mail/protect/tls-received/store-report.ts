@@ -40,7 +40,7 @@ export function storeTlsReport(mail: ClassifiedMail, layout: Layout, nowMs: numb
     if (report)
       write({ ...report, receivedAtMs: nowMs, isProven: Boolean(mail.checked) }, receivedFolder(layout));
   } catch {
-    // A full disk, a damaged file: told elsewhere.
+    // A full disk or a damaged file is reported elsewhere.
   }
 }
 

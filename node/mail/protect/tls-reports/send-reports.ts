@@ -114,7 +114,7 @@ async function submit(
     const limits = { timeoutMs: POST_MS, bytesMax: RESPONSE_BYTES_MAX };
     const result = await fetch.post({ url: uri.url, body: packed, headers, ...limits });
     if (result.kind !== 'ok')
-      log.info({ domain: facts.domain, why: result.detail }, 'a report on TLS was not taken');
+      log.info({ domain: facts.domain, why: result.detail }, 'TLS report was not accepted');
     return result.kind === 'ok';
   }
   await write({

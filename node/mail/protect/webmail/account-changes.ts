@@ -2,7 +2,7 @@
  * What becomes of webmail accounts without a mail: the servers learn of a new password, of a second step that was removed, of an account that was closed, or of one whose
  * partner is to choose a password; the partner gets a mail about it. Invitations are repeated, and end.
  *
- * One gateway does it. A change is written down as told when it is queued: after a crash in between it is told again, which changes
+ * One gateway does it. A change is recorded as published once it is queued: after a crash in between it is sent again, which changes
  * nothing at the servers.
  */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -39,7 +39,7 @@ import {
 } from '../notices/system-mail.ts';
 import type { HandOverPorts } from './hand-over-password.ts';
 
-const POLL_MS = 1000; // Whoever was told a new password on the telephone signs in at once.
+const POLL_MS = 1000; // A user who gets a new password by telephone signs in immediately.
 
 export interface ChangePorts
   extends Pick<HandOverPorts, 'models' | 'feed' | 'pdfKeys' | 'node' | 'nowMs' | 'log'> {
@@ -168,7 +168,7 @@ async function invitation(
 }
 
 function changeMail({ models }: ChangePorts, account: WebmailAccount, sender: string): WebmailNotice {
-  const { handedOver, password, told: published, secondRemoved } = account;
+  const { handedOver, password, told: published, secondRemoved } = account; // legacy name
   const language = partnerLanguageOf(models, account, account.sender);
   const url = models.webmail.policy.url ?? '';
   if (password <= published) return twoFactorRemovedNotice(language, { sender, url });

@@ -58,7 +58,7 @@ export async function handOverPassword(
     ports.nowMs(),
   );
   if (result.kind === 'failed') {
-    ports.log.warn({ detail: result.detail }, 'the messenger did not take a password');
+    ports.log.warn({ detail: result.detail }, 'the messenger did not accept a password');
     return false;
   }
   const command = { type: 'RecordWebmailHandOver', password, at: meta.atMs } as const;

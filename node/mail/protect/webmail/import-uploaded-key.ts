@@ -1,9 +1,9 @@
 /**
  * Keeps the certificate or OpenPGP key that a partner has uploaded in webmail, so that rules which prefer it can use it.
  *
- * Trust: who signs in there was told the password by the person who writes to her, which says more than a key that came by mail. So the
+ * Trust: whoever signs in there was given the password by the person who writes to her, which says more than a key that came by mail. So the
  * key is trusted when it names her address and no other; one that names further people waits for an operator, as do keys from mails.
- * What an operator distrusts, or what is revoked, stays so. The log says who brought it and how, and she is told in her own mailbox.
+ * What an operator distrusts, or what is revoked, stays so. The log says who brought it and how, and she is notified in her own mailbox.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -43,7 +43,7 @@ export async function importUploadedKey(
 ): Promise<void> {
   const { address } = account;
   return withSealedFile(path, ports.keys, async (file: OpenedFile<SubmissionHeader>) => {
-    if (file.octets.sizeBytes > KEY_FILE_BYTES_MAX) throw new Error('too large for a key');
+    if (file.octets.sizeBytes > KEY_FILE_BYTES_MAX) throw new Error('the key file is too large');
     const octets = gather(file.octets.chunks());
     const metaOf: MetaOf = (what) => ({
       requestId: `webmail key|${id}|${what}`,

@@ -1,6 +1,6 @@
 /**
  * Takes what webmail servers had for the gateways (node/mail/send/webmail/courier.ts): answers of partners go into the mail line as mail
- * from outside, on a listener of their own; notes change accounts or are told in the trace.
+ * from outside, on a listener of their own; notes change accounts or are written to the trace.
  *
  * Nothing that a server says is believed but whose mailbox it was: sender, session and id are made here, and mail goes to our own
  * domains only. A post that is taken is marked, and removed when its server has removed its own; one that cannot be read is put aside.
@@ -84,7 +84,7 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
         if (code === 'too-early') continue;
         // Nothing is wrong with the post: it is tried again.
         if (isLogUnavailable(error) || TRANSIENT_CODES.has(code) || syscall !== undefined) {
-          if (message !== lastFault) ports.log.warn({ name, error: message }, 'what came from webmail waits');
+          if (message !== lastFault) ports.log.warn({ name, error: message }, 'import from webmail deferred');
           lastFault = message;
           if (isLogUnavailable(error)) {
             isUnavailable = true;
@@ -92,7 +92,7 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
           } else if (syscall === undefined) return;
           continue; // Perhaps it is this file alone; and answers need no log.
         }
-        ports.log.error({ name, error: message }, 'what came from webmail cannot be taken');
+        ports.log.error({ name, error: message }, 'import from webmail rejected');
         end = 'refused';
       }
       needLog.delete(name);
@@ -101,7 +101,9 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
     }
   }
 
-  return poll(POLL_MS, importAll, (error) => ports.log.error({ error: error.message }, 'posts of webmail'));
+  return poll(POLL_MS, importAll, (error) =>
+    ports.log.error({ error: error.message }, 'import from webmail failed'),
+  );
 }
 
 /** Throws for a mailbox that no account has; `too-early` as long as another gateway may have opened it just now. */
@@ -109,7 +111,7 @@ function accountOf({ models, nowMs }: PostPorts, mailbox: string, path: string):
   const account = models.webmail.accountNamed(mailbox);
   if (account) return account;
   const isYoung = nowMs() - statSync(path).mtimeMs < UNKNOWN_MS;
-  throw Object.assign(new Error('it is of no mailbox that is known'), isYoung && { code: 'too-early' });
+  throw Object.assign(new Error('unknown mailbox'), isYoung && { code: 'too-early' });
 }
 
 class LogUnavailable extends Error {
@@ -120,7 +122,7 @@ class LogUnavailable extends Error {
 async function importNote(ports: PostPorts, path: string, isUnavailable: boolean): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
-  const note = noteSchema.parse(file.header.told);
+  const note = noteSchema.parse(file.header.told); // legacy name
   if (isUnavailable && !WITHOUT_LOG.has(note.note)) throw new LogUnavailable();
   await ports.obey(note, accountOf(ports, note.mailbox, path));
 }
@@ -134,9 +136,9 @@ async function importReply(
   return withSealedFile(path, ports.keys, async (file: OpenedFile<SubmissionHeader>) => {
     const { address } = accountOf(ports, mailbox, path);
     const { header: written, octets } = file;
-    if (!isWrittenBy(octets, address)) throw new Error('its author is not the owner of its mailbox');
+    if (!isWrittenBy(octets, address)) throw new Error('the author is not the owner of the mailbox');
     const recipients = written.recipients.filter((item) => models.people.domainOf(item) !== null);
-    if (recipients.length === 0) throw new Error('it is for nobody of ours');
+    if (recipients.length === 0) throw new Error('no recipient is in a hosted domain');
     const spoolId = partnerSpoolId(ports.secondCopy, id);
     const header: SpoolHeader = {
       v: 1,

@@ -43,7 +43,7 @@ export function mailboxHandler(ports: HandOverPorts): MailboxHandler {
         isNew: account.spoolId === spoolId,
         isRenewed: password !== account.opened,
         isChosen: chosenAt !== null,
-        toldBy: handedOver || pdf.policy.delivery === 'messenger' ? null : account.sender,
+        sharedBy: handedOver || pdf.policy.delivery === 'messenger' ? null : account.sender,
         delivery: pdf.policy.delivery,
         url: webmail.policy.url ?? '',
         keepDays: webmail.policy.keepDays,
@@ -78,7 +78,7 @@ async function accountFor(
     await catchUp(ports);
     return account;
   }
-  // A partner who is still invited when nobody is invited any more is told a password, too.
+  // A partner who is still invited when nobody is invited any more is given a password instead.
   const isOver = known.invitedUntil !== null && !policy.selfRegistration;
   if ((!reset && !isOver) || known.spoolId === spoolId) return known;
   const why = reset ? 'asked for by the sender' : 'partners do not register any more';

@@ -1,6 +1,6 @@
 /**
  * Tells a partner by mail that letters wait in the mailbox, several together, or that unread ones will go. Recorded first, so that of
- * several gateways one tells it; while the log takes no changes it is told all the same: rather twice than never.
+ * several gateways one tells it; while the log takes no changes it is sent anyway: better twice than never.
  */
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import {
@@ -118,11 +118,11 @@ async function claimNotification(
     );
     const last = result.kind === 'done' ? result.state[what] : undefined;
     if (!last || last.item === note.item) return last?.node === node;
-    // She was told after it had come.
+    // The recipient was notified after the message arrived.
     if (isEnding || last.at >= note.cameAtMs) return false;
   } catch (error) {
     if (!isLogReadOnly(error)) throw error;
     return true;
   }
-  throw new TooEarly('letters were announced a short while ago');
+  throw new TooEarly('the recipient was notified too recently');
 }

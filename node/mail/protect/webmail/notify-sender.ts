@@ -1,5 +1,5 @@
 /**
- * Tells the sender of a letter what became of it in the mailbox: read, never read, taken back or not. Recorded first, and told by the
+ * Tells the sender of a letter what became of it in the mailbox: read, never read, taken back or not. Recorded first, and sent by the
  * gateway that recorded it, once; a second try gives the same mail.
  */
 
@@ -92,7 +92,7 @@ async function notify(
   news: ReceiptKind,
 ): Promise<void> {
   const domain = models.people.domainOf(to);
-  if (domain === null) return; // Only our own people are told.
+  if (domain === null) return; // Only local users are notified.
   const language = domain.settings.language;
   const notice = { news, recipient, atMs, subject: about?.subject ?? '', writtenAtMs: about?.atMs ?? atMs };
   await write({

@@ -7,7 +7,7 @@ import type { FromWorker, ToWorker } from './worker-pool.ts';
 
 export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknown>): void {
   const port = parentPort;
-  if (!port) throw new Error('jobs are served in a worker thread');
+  if (!port) throw new Error('serveJobs must run in a worker thread');
   const post = batchPerTick<FromWorker>((messages) => port.postMessage(messages));
 
   let nextRequestId = 1;

@@ -21,12 +21,12 @@ export interface PoolOptions<J> {
   readonly workers: number;
   /** Mails at once in one worker: they wait for fsync and signatures most of the time. */
   readonly perWorkerMax: number;
-  /** Several such jobs count as one (see `choosePlace`); absent: none is. */
+  /** Several such jobs count as one (see `chooseWorker`); absent: none is. */
   readonly isSmall?: (job: J) => boolean;
   readonly memoryMb: number;
   readonly timeoutMs: number;
   readonly workerData: unknown;
-  /** Told when a job enters a worker; the result is called when it has left it. Neither throws. */
+  /** Called when a job enters a worker; the result is called when it has left it. Neither throws. */
   readonly onEnter?: (job: J) => () => void;
   /** Answers what a mail asks of the main thread (facts at a log position). */
   readonly answer: (request: string, params: unknown) => Promise<unknown>;

@@ -1,5 +1,5 @@
 /**
- * The mail servers in clouds that may prove to be ours, as `protect` last told them in a file (node/mail/protect/cloud/).
+ * The mail servers in clouds that may prove to be ours, as last published by `protect` (node/mail/protect/cloud/).
  *
  * Looked at again at most every CHECK_MS. Without the file there are none; one that cannot be read changes nothing.
  */
@@ -58,7 +58,7 @@ export function cloudPeersFrom(path: string, log: Log): () => readonly CloudPeer
       peers = found ? file.parse(JSON.parse(readFileSync(path, 'utf8'))).servers.map(peerOf) : [];
       version = stamp;
     } catch (error) {
-      log.error({ error: (error as Error).message }, 'mail servers in clouds not read');
+      log.error({ error: (error as Error).message }, 'cannot read the list of cloud mail servers');
     }
     return peers;
   };

@@ -1,5 +1,5 @@
 /**
- * Connections from the addresses of a cloud that do not prove to be from there: told to operators, since mail of our own people
+ * Connections from the addresses of a cloud that do not prove to be from there. They are reported to administrators, since mail of our own people
  * would be refused when the cloud's certificate does not count any more.
  *
  * `receive.cloud.json` beside the trace has the last one; `web` makes an alarm of it.
@@ -29,11 +29,11 @@ export function unverifiedReporter(layout: Pick<Layout, 'trace'>, log: Log): Rep
     const key = `${server} ${problem}`;
     if (nowMs - (reportedMs.get(key) ?? Number.NEGATIVE_INFINITY) < REPORT_INTERVAL_MS) return;
     reportedMs.set(key, nowMs);
-    log.warn({ server, peer, problem }, 'a connection from a cloud is not proven');
+    log.warn({ server, peer, problem }, 'cannot authenticate a connection from a cloud provider');
     try {
       replaceFile(pathIn(layout), JSON.stringify({ server, problem, atMs: Date.now() }));
     } catch (error) {
-      log.error({ error: (error as Error).message }, 'not told');
+      log.error({ error: (error as Error).message }, 'cannot record the unverified connection');
     }
   };
 }

@@ -1,5 +1,5 @@
 /**
- * The connection rules and the limits for all, as `protect` last told them in a file (node/mail/protect/receive-config/published-file.ts).
+ * The connection rules and the limits for all, as last published by `protect` (node/mail/protect/receive-config/published-file.ts).
  *
  * Without a file there are no rules, and the limits are those of `sealgate.yaml`.
  */
@@ -36,7 +36,7 @@ export interface PolicySource {
 }
 
 export function openPolicyFile(
-  { receiveConnectionRules: receiveDoor }: Pick<Layout, 'receiveConnectionRules'>,
+  { receiveConnectionRules: path }: Pick<Layout, 'receiveConnectionRules'>,
   settings: Settings,
   log: Log,
 ): PolicySource {
@@ -49,7 +49,7 @@ export function openPolicyFile(
   };
   let isUnreadable = false;
   const published = publishedFile(
-    receiveDoor,
+    path,
     (text) => {
       isUnreadable = true; // Until it was read.
       const policy = read(text);

@@ -1,5 +1,5 @@
 /**
- * When each device brought a mail last, and whom the doors for devices turned away: for the page, in a file beside the trace.
+ * When each device last submitted a message, and which clients were rejected: for the page, in a file beside the trace.
  *
  * A name that nobody has is not kept: people type their password there.
  */
@@ -70,7 +70,7 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
     try {
       writeFileSync(path, JSON.stringify(marks));
     } catch (error) {
-      log.error({ error: (error as Error).message }, 'state of the devices not written');
+      log.error({ error: (error as Error).message }, 'cannot write device activity');
     }
   };
   const changed = (): void => {
@@ -87,8 +87,8 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
         return peer === item.peer && device === item.device && because === item.why;
       });
       const [before] = at === -1 ? [] : marks.refused.splice(at, 1);
-      // Once: a device that was not told of its new password tries for weeks.
-      if (!before) log.warn(item, 'device turned away');
+      // Once: a device with an outdated password keeps trying for weeks.
+      if (!before) log.warn(item, 'device rejected');
       marks.refused.push({ ...item, atMs: Date.now(), count: (before?.count ?? 0) + 1 });
       if (marks.refused.length > REFUSED_MAX) marks.refused.shift();
       changed();

@@ -18,7 +18,7 @@ export interface Attempt {
   readonly recipients: RecipientState[];
   /** With this round; one in which the destination was left alone counts, so that waits grow. */
   attempts: number;
-  readonly delayTold: boolean;
+  readonly delayNotified: boolean;
   openJobs: number;
   /** The destination that could not be reached, and until when it is left alone. */
   unreachable: { readonly key: string; readonly untilMs: number } | null;
@@ -49,7 +49,7 @@ export function newAttempt(header: QueueHeader, known: QueuedState | null, lifet
         known?.recipients[index] ?? { address: recipient.address, state: 'waiting', answer: '' },
     ),
     attempts: (known?.attempts ?? 0) + 1,
-    delayTold: known?.delayTold ?? false,
+    delayNotified: known?.delayTold ?? false, // legacy name
     openJobs: 0,
     unreachable: null,
     lastAnswer: known?.lastAnswer ?? '',
@@ -93,7 +93,7 @@ export function recordResult(attempt: Attempt, index: number, result: DeliveryRe
 /** The record for the journal. */
 export function stateAfter(
   attempt: Attempt,
-  change: Pick<QueuedState, 'nextAtMs' | 'held' | 'delayTold' | 'heldUntilMs'>,
+  change: Pick<QueuedState, 'nextAtMs' | 'held' | 'heldUntilMs'> & Pick<Attempt, 'delayNotified'>,
 ): QueuedState {
   const { header } = attempt;
   const others = othersOf(header);
@@ -109,7 +109,7 @@ export function stateAfter(
     nextAtMs: change.nextAtMs,
     held: change.held || attempt.held,
     ...(change.heldUntilMs === undefined ? {} : { heldUntilMs: change.heldUntilMs }),
-    delayTold: change.delayTold,
+    delayTold: change.delayNotified, // legacy name
     unreachable: attempt.unreachable?.key ?? null,
     recipients: attempt.recipients,
     lastAnswer: attempt.lastAnswer,
@@ -120,7 +120,7 @@ export function stateAfter(
 
 /** The record for the journal while the round is in progress. An attempt counts once it has had a reply. */
 export function stateDuring(attempt: Attempt, nowMs: number): QueuedState {
-  const state = stateAfter(attempt, { nextAtMs: nowMs, held: false, delayTold: attempt.delayTold });
+  const state = stateAfter(attempt, { nextAtMs: nowMs, held: false, delayNotified: attempt.delayNotified });
   return attempt.isTried ? state : { ...state, attempts: attempt.attempts - 1 };
 }
 
@@ -143,7 +143,7 @@ export function unknownState(queueId: string, nowMs: number, lifetimeMs: number)
     attempts: 0,
     nextAtMs: nowMs,
     held: true,
-    delayTold: false,
+    delayTold: false, // legacy name
     unreachable: null,
     recipients: [],
     lastAnswer: '',
@@ -171,7 +171,7 @@ export function groupsOf(attempt: Attempt, routeOf: RouteOf): Group[] {
 
 /**
  * Of the copies of one mail for several webmail servers, the first that is taken is the sender's: the partner can read it then. The others
- * wait for their servers as long as the mail is of use, and their delay is told to operators, not to the sender. Pure.
+ * wait for their servers as long as the mail is of use, and their delay is reported to administrators, not to the sender. Pure.
  * `known`: what was noted at an earlier try; that another one was taken stands in its end.
  */
 export function asRedundantCopy(

@@ -32,7 +32,7 @@ export async function queueFollowUps(
     return true;
   } catch (error) {
     if (!(error instanceof QueueWriteError)) throw error;
-    log.error({ queueId: header.queueId, error: error.message }, 'what follows cannot be queued');
+    log.error({ queueId: header.queueId, error: error.message }, 'cannot queue the follow-up message');
     return false;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * When a mail that could not leave is tried again, when its sender is told of the delay, when it is given up. Pure.
+ * When a mail that could not leave is tried again, when its sender gets a delay notice, when it is given up. Pure.
  */
 
 import type { RetryPolicyOf } from '#node/mail/routing/mailer-table.ts';
@@ -21,7 +21,7 @@ export interface MailAge {
   readonly queuedAtMs: number;
   readonly expiresAtMs: number;
   readonly attempts: number;
-  readonly delayTold: boolean;
+  readonly delayNotified: boolean;
 }
 
 export interface NextStep {
@@ -42,7 +42,7 @@ export function afterDeferral(
   const wait = nowMs + waitAfter(mail.attempts, settings);
   return {
     giveUp,
-    notifyDelay: !giveUp && !mail.delayTold && nowMs - mail.queuedAtMs >= settings.delayNoticeAfterMs,
+    notifyDelay: !giveUp && !mail.delayNotified && nowMs - mail.queuedAtMs >= settings.delayNoticeAfterMs,
     nextAtMs: Math.min(Math.max(wait, notBeforeMs), Math.max(mail.expiresAtMs, nowMs)),
   };
 }
@@ -55,20 +55,20 @@ export interface MailStep {
   readonly nextAtMs: number;
 }
 
-/** What follows a round for its waiting recipients, each with the patience that the mailer table has for him. */
+/** The next step for the deferred recipients of an attempt, each under the retry policy of its route. */
 export function nextStep(
   attempt: Attempt,
   waiting: readonly number[],
   nowMs: number,
   { retryPolicyOf, delayNoticeAfterMs }: { retryPolicyOf: RetryPolicyOf; delayNoticeAfterMs: number },
 ): MailStep {
-  const { attempts, delayTold } = attempt;
+  const { attempts, delayNotified } = attempt;
   const queuedAtMs = attempt.header.createdAtMs;
   const notBeforeMs = attempt.unreachable?.untilMs ?? 0;
   const steps = waiting.map((index) => {
     const { retryAfterMs, lifetimeMs } = retryPolicyOf(recipientAt(attempt, index).address);
     const expiresAtMs = attempt.header.expiresAtMs ?? queuedAtMs + lifetimeMs;
-    const age = { queuedAtMs, expiresAtMs, attempts, delayTold };
+    const age = { queuedAtMs, expiresAtMs, attempts, delayNotified };
     return {
       index,
       expiresAtMs,

@@ -1,7 +1,7 @@
 /**
  * One SMTP session with a next hop, from its greeting to its end; it carries one mail after the other.
  *
- * Errors: `openLink` rejects with `LinkError`; `deliver` never rejects, it gives an answer for every recipient.
+ * Errors: `openConnection` rejects with `ConnectionError`; `deliver` never rejects, it gives an answer for every recipient.
  */
 import { isIP } from 'node:net';
 import type { Readable } from 'node:stream';
@@ -71,7 +71,7 @@ export interface Connection {
 /** `isTlsFailure`: TLS was refused, or its handshake failed. See reach.ts for what follows. */
 export class ConnectionError extends DialError {
   readonly isTlsFailure: boolean;
-  /** See SessionFault. */
+  /** See SessionError. */
   readonly code: string;
   constructor(result: DeliveryResult, isTlsFailure: boolean, code: string) {
     super(result);
@@ -139,7 +139,7 @@ function certificateRules(
 async function authenticate(session: SmtpSession, spec: DestinationSpec): Promise<void> {
   if (spec.user === null) return;
   // RFC 4954 §9: an operator who wants a password sent in clear must say `tls: none`.
-  if (tlsOf(session) === null && spec.tls !== 'none') throw new Error('no TLS, the password is not sent');
+  if (tlsOf(session) === null && spec.tls !== 'none') throw new Error('not sending the password without TLS');
   // A password has one line; empty ones behind it are the editor's.
   const password =
     spec.passwordFile === null

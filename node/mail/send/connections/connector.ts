@@ -19,8 +19,8 @@ import type { Dial } from './dial.ts';
 import { openWebmailConnection } from './webmail-connection.ts';
 
 const REQUIRED_BY = {
-  'mta-sts': "the domain's MTA-STS policy demands TLS with a valid certificate",
-  dane: 'the domain demands TLS by DANE',
+  'mta-sts': "the domain's MTA-STS policy requires TLS with a valid certificate",
+  dane: 'the domain requires TLS by DANE',
 };
 
 const FAILED_SERVERS_MAX = 10; // Servers that accept TCP but no SMTP, in one search.
@@ -174,7 +174,7 @@ function requiredByDomain(error: ConnectionError, { kind }: TlsRequirement): Dia
 /** Other servers of the domain are tried first; then the mail is returned, since no later try may send it otherwise either. */
 function requireTlsFailure(error: ConnectionError): DialError {
   if (!(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
-  const text = `the sender demands REQUIRETLS, and the next hop cannot do it: ${error.answer.text}`;
+  const text = `the sender requested REQUIRETLS, which the next hop cannot provide: ${error.answer.text}`;
   return new DialError(localResult('refused', '5.7.30', text));
 }
 

@@ -114,7 +114,7 @@ async function dialMx(domain: string, port: number, options: DialOptions, mx: Mx
     const requirement = records.requirementAt(hostname);
     if (requirement === null) {
       socket.destroy();
-      throw new Error(`what ${domain} demands for ${hostname} is not known`);
+      throw new Error(`the TLS requirements of ${domain} for ${hostname} are unknown`);
     }
     return {
       socket,
@@ -143,7 +143,7 @@ function resultOfMxError(domain: string, error: MxError, isIncomplete: boolean):
     return localResult('later', '4.7.5', `the MTA-STS policy of ${domain} allows none of its mail servers`);
   }
   if (error.code === NO_TLSA) {
-    const text = `whether ${domain} protects its mail servers by DANE cannot be told now: ${error.detail}`;
+    const text = `the DANE lookup for the mail servers of ${domain} failed: ${error.detail}`;
     return localResult('later', '4.7.5', text);
   }
   if (error.category === 'dns' && error.temporary !== true && !isIncomplete) {
@@ -198,6 +198,6 @@ export function dialWithFailover(dial: Dial, now: () => number): Dial {
         if (last === null || last.answer.outcome === 'refused') last = error;
       }
     }
-    throw last ?? new Error('a row of the mailer table without a host');
+    throw last ?? new Error('the route has no host');
   };
 }

@@ -19,7 +19,7 @@ const FRONT_BYTES_MAX = 64 * 1024; // What stands in front of the mail.
 
 /** What a webmail server answers, as a mail server would say it. */
 const REPLIES: Readonly<Record<number, string>> = {
-  204: '250 2.0.0 in the mailbox',
+  204: '250 2.0.0 delivered to the mailbox',
   403: '454 4.7.0 the webmail server does not know this gateway',
   413: '552 5.3.4 too large for the webmail server',
   507: '452 4.3.1 the disk of the webmail server is full',
@@ -92,7 +92,7 @@ export async function openWebmailConnection(
         const responseText = (await text(response)).slice(0, ANSWER_CHARS_MAX);
         if (!isWhole()) socket.destroy(); // Refused before its end: what would follow is no request.
         const reply =
-          REPLIES[statusCode] ?? `451 4.3.0 the webmail server says ${statusCode}: ${responseText}`;
+          REPLIES[statusCode] ?? `451 4.3.0 the webmail server returned ${statusCode}: ${responseText}`;
         return { answers: all(resultOfReply(reply, false)), end: 'replied' };
       } catch (error) {
         socket.destroy();

@@ -1,4 +1,4 @@
-/** The destinations that mails wait for: made at need, forgotten when idle, sharing the connections there are. */
+/** The destinations that mails wait for: created on demand, forgotten when idle, sharing the connections there are. */
 
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type RetrySettings, waitAfter } from '../attempts/retry-schedule.ts';

@@ -2,7 +2,7 @@
  * One destination: its waiting jobs, its connections, and whether it can be reached.
  *
  * Connections are kept and carry mail after mail. A destination that cannot be reached is left alone for a while and
- * all its jobs are told at once, so they wait on disk, not in memory; other destinations notice nothing of it. How fast
+ * all its jobs are deferred at once, so they wait on disk, not in memory; other destinations notice nothing of it. How fast
  * it gets mails, and on how many connections, is throttle.ts. Recipients that one server defers go to the next one at once
  * (RFC 5321 §5.1).
  */

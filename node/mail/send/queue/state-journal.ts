@@ -120,7 +120,7 @@ export async function openStateJournal(
   let batch: string[] = [];
   let waiters: (() => void)[] = [];
   let running: Promise<void> | null = null;
-  /** Ended by `commitAll` itself: who is told of his line may write the next one at once, before anybody hears of its end. */
+  /** Ended by `commitAll` itself: a caller whose line is committed may append the next one before the promise has settled. */
   let isRunning = false;
   let writable = true;
   let broken = false;
@@ -163,7 +163,7 @@ export async function openStateJournal(
         break;
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-        if (writable) log.error('no space left for the queue journal, sending pauses');
+        if (writable) log.error('no space left for the queue journal; delivery paused');
         writable = false;
         await file.truncate(fileBytes);
         await new Promise((resolve) => setTimeout(resolve, FULL_DISK_WAIT_MS));

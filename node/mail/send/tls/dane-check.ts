@@ -75,7 +75,7 @@ export function daneChecks(): DaneChecks {
         if (ca.length > 0 && socket.authorized) return 'right';
         if (hasLearned(authorities, issuers)) return 'learned';
         const code = ca.length > 0 ? String(socket.authorizationError) : TLSA_MISMATCH;
-        return { code, text: 'its certificate is not the one that the TLSA records of the domain name' };
+        return { code, text: 'the server certificate does not match the TLSA records' };
       },
     };
   };

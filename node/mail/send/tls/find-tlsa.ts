@@ -65,7 +65,7 @@ export interface RequirementSources {
 /**
  * What the domain of a mail demands of a connection to one of its mail servers.
  * `nextHop`: the domain and what it is an alias of; null when the way from there to the host is not signed. Null: nothing
- * may go there. Rejects with `DnsFault` when it cannot be told now.
+ * may go there. Rejects with `DnsFault` when the lookup fails.
  */
 export async function requirementAt(
   host: string,

@@ -157,7 +157,10 @@ export function openPolicyStore(path: string, now: () => number, log: Log): Poli
     try {
       replaceFile(path, JSON.stringify(Object.fromEntries(kept)), FILE_MODE);
     } catch (error) {
-      log.warn({ error: (error as Error).message }, 'MTA-STS policies are kept in memory only');
+      log.warn(
+        { error: (error as Error).message },
+        'cannot store MTA-STS policies; keeping them in memory only',
+      );
     }
   }
 
@@ -178,7 +181,7 @@ function readStore(path: string, log: Log): Record<string, StoredPolicy> {
     return storeSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
-      log.warn('the kept MTA-STS policies cannot be read');
+      log.warn('cannot read the stored MTA-STS policies');
     return {};
   }
 }

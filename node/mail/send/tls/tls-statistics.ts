@@ -63,7 +63,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
       await writeFile(`${path}.tmp`, JSON.stringify(Object.fromEntries(results)), { mode: FILE_MODE });
       renameSync(`${path}.tmp`, path);
     } catch (error) {
-      log.warn({ error: (error as Error).message }, 'results of TLS are not written');
+      log.warn({ error: (error as Error).message }, 'cannot write TLS statistics');
     }
   }
 

@@ -44,7 +44,7 @@ export interface CourierPorts {
 }
 
 export interface Courier {
-  /** The servers, or what they are told, have changed. */
+  /** The servers or their settings have changed. */
   update(file: WebmailFile | null): void;
   stop(): Promise<void>;
 }
@@ -179,8 +179,8 @@ function problemOf({
   counts,
   lost,
 }: PollResponse): Pick<NonNullable<WebmailServerState['problem']>, 'kind' | 'text'> | null {
-  if (lost > 0) return { kind: 'damaged', text: `files of ${lost} mails are gone from its disk` };
+  if (lost > 0) return { kind: 'damaged', text: `the files of ${lost} messages are missing from its disk` };
   if (counts.freeBytes < counts.freeBytesMin)
-    return { kind: 'full', text: 'its disk is full, it takes no mail' };
+    return { kind: 'full', text: 'its disk is full and it cannot accept mail' };
   return null;
 }

@@ -38,7 +38,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   const { gateway, posts, dial, onNews, onFault, log } = ports;
   const client = serverClient(route, dial);
   let shared = first;
-  /** What it knows; null: it has to be told anew. */
+  /** What it knows; null: it must be sent again. */
   let known: SharedState | null = null;
   /** Posts that it knows to be here. */
   const kept = new Set<string>();
@@ -82,7 +82,10 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       if (stopped) return;
       await take(name).catch((error: Error) => {
         if (error instanceof ServerError && error.kind !== 'other') throw error;
-        log.error({ server: route.name, name, error: error.message }, 'what a partner wrote was not fetched');
+        log.error(
+          { server: route.name, name, error: error.message },
+          'cannot fetch an item from the webmail server',
+        );
       });
     }
   }

@@ -9,7 +9,7 @@ const CONCURRENCY = 4;
 
 const PAUSE_MS = 2000; // Mails come to each server by themselves: most rows are the same already.
 const AFTER_FAULT_MS = 15_000;
-const LONG_MS = 10_000; // Of a copy that operators are told of.
+const LONG_MS = 10_000; // A replication that takes longer is shown to administrators.
 
 export interface Replicator {
   /** What a server has said last. */
@@ -71,7 +71,7 @@ export function createReplicator(ports: {
     } catch (error) {
       const { message } = error as Error;
       if (!behind.has(name))
-        log.warn({ from: from.line.way.name, to: name, error: message }, 'mailboxes not copied');
+        log.warn({ from: from.line.way.name, to: name, error: message }, 'cannot replicate mailboxes');
       markBehind(name);
       throw error;
     } finally {
@@ -84,7 +84,7 @@ export function createReplicator(ports: {
     const pair = pairOf(from, to);
     const mark = failedMarks.get(pair) ?? '';
     const next = await copyFailedSignIns(from.line, to.line, mark).catch((error: Error) => {
-      log.warn({ to: to.line.way.name, error: error.message }, 'failed sign-ins not copied');
+      log.warn({ to: to.line.way.name, error: error.message }, 'cannot replicate failed sign-ins');
       return mark;
     });
     failedMarks.set(pair, next);
@@ -158,7 +158,7 @@ interface CopiedUntil {
 /**
  * Carries what one webmail server has to another that has not: neither connects to anybody. Both keep rows that can be merged in any
  * order, so that a turn that breaks off, or is done by two gateways, harms nothing.
- * `holder`: names this gateway. Rejects with `LineFault`.
+ * `holder`: names this gateway. Rejects with `ServerError`.
  */
 async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopiedUntil> {
   const ask = () => from.ask('POST', '/copying', copyingSchema, { holder });
@@ -183,7 +183,7 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
 
 /**
  * Whoever guesses passwords is to have as many tries with two servers as with one. `mark`: what this gave the last time. Rejects with
- * `LineFault`.
+ * `ServerError`.
  */
 async function copyFailedSignIns(from: ServerClient, to: ServerClient, mark: string): Promise<string> {
   const path = `/failed-sign-ins?after=${encodeURIComponent(mark)}`;

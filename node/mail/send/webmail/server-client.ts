@@ -1,7 +1,7 @@
 /**
  * Questions to one webmail server, on connections that are kept: a quiet gateway has one.
  *
- * Errors: `LineFault`, whose kind says what an operator can do. Nothing that the server says is believed beyond its form.
+ * Errors: `ServerError`, whose kind says what an operator can do. Nothing that the server says is believed beyond its form.
  */
 
 import { Agent, type IncomingMessage, request } from 'node:http';
@@ -49,7 +49,7 @@ export interface Octets {
 
 export interface ServerClient {
   readonly way: WebmailRoute;
-  /** `told`: JSON. */
+  /** `body`: sent as JSON. */
   tell(method: Method, path: string, body?: object): Promise<void>;
   ask<T>(method: Method, path: string, form: ZodType<T>, body?: object): Promise<T>;
   /** To be read to its end, or destroyed. */
@@ -100,7 +100,7 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
     const { statusCode = 0 } = result;
     if (statusCode === 200 || statusCode === 204) return result;
     const text = (await textOf(result, JSON_BYTES_MAX)).trim().slice(0, FAULT_CHARS_MAX);
-    throw new ServerError(KINDS[statusCode] ?? 'other', text || `it says ${statusCode}`, statusCode);
+    throw new ServerError(KINDS[statusCode] ?? 'other', text || `HTTP status ${statusCode}`, statusCode);
   }
 
   const jsonOf = (body?: object): Buffer | null =>
@@ -116,7 +116,7 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
       try {
         return form.parse(JSON.parse(text));
       } catch {
-        throw new ServerError('other', 'its answer cannot be understood');
+        throw new ServerError('other', 'invalid response');
       }
     },
     async fetch(path) {
@@ -162,7 +162,7 @@ async function textOf(result: IncomingMessage, bytesMax: number): Promise<string
   try {
     for await (const piece of result as AsyncIterable<Buffer>) {
       bytes += piece.length;
-      if (bytes > bytesMax) throw new ServerError('other', 'its answer is too long');
+      if (bytes > bytesMax) throw new ServerError('other', 'the response is too long');
       pieces.push(piece);
     }
   } catch (error) {

@@ -23,15 +23,16 @@ export function securedSocket(socket: Socket, tls: WebmailTls, timeoutMs: number
       secured.destroy();
       reject(error);
     };
-    const timer = setTimeout(() => fail(new Error('no end of the TLS handshake in time')), timeoutMs);
+    const timer = setTimeout(() => fail(new Error('the TLS handshake did not finish in time')), timeoutMs);
     secured.once('error', fail);
-    secured.once('close', () => fail(new Error('closed in the TLS handshake')));
+    secured.once('close', () => fail(new Error('closed during the TLS handshake')));
     secured.once('secureConnect', () => {
       const { raw } = secured.getPeerCertificate();
       const found = createHash('sha256')
         .update(raw ?? Buffer.alloc(0))
         .digest('hex');
-      if (found !== tls.fingerprint) return fail(new WrongServerError('another server answers there'));
+      if (found !== tls.fingerprint)
+        return fail(new WrongServerError('a different server answers at this address'));
       clearTimeout(timer);
       secured.removeAllListeners('close');
       secured.off('error', fail);

@@ -27,7 +27,7 @@ export function textOf({ usage, selector, matching, data }: Tlsa): string {
   return `${usage} ${selector} ${matching} ${Buffer.from(data).toString('hex').toUpperCase()}`;
 }
 
-/** Can a certificate be told right or wrong by this record (RFC 7672 §2.2, RFC 6698 §4.1)? */
+/** Whether this record can verify a certificate (RFC 7672 §2.2, RFC 6698 §4.1)? */
 export function isUsable({ usage, selector, matching, data }: Tlsa): boolean {
   if (usage !== DANE_TA && usage !== DANE_EE) return false;
   if (selector !== CERTIFICATE && selector !== PUBLIC_KEY) return false;

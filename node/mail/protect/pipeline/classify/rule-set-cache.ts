@@ -24,7 +24,7 @@ export function ruleSetCache(ask: Ask): AskFacts<PolicySnapshot> {
     if (sent.size > 0) latest = withNewer(latest, sent);
     const policyAt = (position: string): PolicySnapshot => {
       const found = sent.get(position) ?? known.get(position);
-      if (!found) throw new Error('facts and rule book of two positions');
+      if (!found) throw new Error('facts and rule set are from different log positions');
       return found;
     };
     const positions = new Map(facts.recipients.map((r) => [r.address, r.ruleBook.position]));

@@ -35,7 +35,7 @@ import type { TimeStampRequest, TimeStampResponse } from '#node/pki/time-stamps/
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { FoundKeys, SentKey, SignerAnnouncement } from './discovered-keys.ts';
 
-/** Of an alert: told, told as the last one for now, or not told. */
+/** Whether an alert is sent, sent as the last one before a pause, or suppressed. */
 export type AlertQuota =
   | { readonly kind: 'tell' | 'silent' }
   | { readonly kind: 'pause'; readonly count: number; readonly untilMs: number };
@@ -203,7 +203,7 @@ export interface Requests {
   foundKeys: [FoundKeys, { possible: readonly SignMethod[] }];
   pdfPassword: [PdfPasswordRequest, PdfPasswordResponse];
   mailbox: [MailboxRequest, MailboxResponse];
-  /** Answered when the webmail servers will be told. */
+  /** Resolves once the recall is recorded for the webmail servers. */
   takeBack: [RecallRequest, boolean];
   /** Whether an alert is sent; `rules`: their names, as one text. */
   alertTurn: [{ to: string; rules: string }, AlertQuota];
@@ -249,14 +249,14 @@ export type MailboxResponse = { readonly senderLanguage: Language } & (
       /** Where the password from inside stands, for `keys`. */
       readonly stream: string;
       readonly password: number;
-      /** Made for this mail: its sender is told the password. */
+      /** Created for this message, so its sender gets the password. */
       readonly isNew: boolean;
       /** The partner had another one before. */
       readonly isRenewed: boolean;
       /** The partner has chosen a password since. */
       readonly isChosen: boolean;
       /** Who tells the partner a password that is not chosen yet; null: a messenger, or an operator has done it. */
-      readonly toldBy: string | null;
+      readonly sharedBy: string | null;
       readonly delivery: 'sender' | 'messenger';
       readonly partnerLanguage: Language;
       /** Where the partner signs in. */
@@ -316,7 +316,7 @@ export type PdfPasswordResponse = PdfLanguages &
         /** Version of the event that carries the password. */
         readonly version: number;
         readonly origin: PdfPasswordOrigin;
-        /** Made for this mail: its sender is told. */
+        /** Generated for this message, so its sender is notified. */
         readonly isNew: boolean;
         /** How a made password gets to the partner. */
         readonly delivery: 'sender' | 'messenger';

@@ -19,7 +19,7 @@ export interface PdfAccess {
   readonly mailbox?: PdfMailbox;
 }
 
-/** The answer about one recipient, and the password from inside where its sender is to be told. */
+/** The answer about one recipient, and the password from inside if the sender is to receive it. */
 export interface MailboxAccess {
   readonly answer: MailboxResponse;
   readonly password: string | null;

@@ -186,7 +186,7 @@ const isHidden = (outer: MimeEntity, inner: MimeEntity, layers: Verdict['layers'
   layers.some(({ kind }) => kind === 'encrypted') &&
   !subjectOf(outer.header).includes(subjectOf(inner.header));
 
-/** Another From inside (`''` = not exactly one) than outside is told, unless the signer is the inner one. */
+/** Another From inside (`''` = not exactly one) than outside is reported, unless the signer is the inner one. */
 function withFrom(verdict: Verdict, inner: string | null, signers: readonly string[]): Verdict {
   const bound = inner !== null && signers.some((signer) => addressKey(signer) === addressKey(inner));
   if (inner === null || (inner !== '' && bound)) return verdict;

@@ -114,7 +114,7 @@ const baseName = (name: string): string =>
  */
 export async function verifyPgpSigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const [content, signature] = mail.entity.children;
-  if (!content || !signature) throw new Error('two children were checked');
+  if (!content || !signature) throw new Error('multipart/signed must have two parts');
   const octets = windowOf(mail.octets, content.start, content.end);
   const verified = (pieces: Iterable<Uint8Array>): ReturnType<typeof verifyDetached> =>
     verifyDetached({
@@ -141,7 +141,7 @@ export async function openInlinePgp(mail: MailContent, context: OpenContext): Pr
   const found = await openInline({ ...request, text });
   if (!found) return null;
   const layers: LayerReport[] = [];
-  // An answer that quotes what somebody signed is no mail with a bad signature: as good as one without, and told quietly.
+  // An answer that quotes what somebody signed is no mail with a bad signature: as good as one without, and reported without a warning.
   const protectedPieces = found.pieces.filter((piece) => piece.kind !== 'text');
   if (!found.whole && protectedPieces.every(isOfUnknownSigner))
     return { layers, inside: null, unwraps: false, left: [{ what: 'signed', why: 'quoted' }] };

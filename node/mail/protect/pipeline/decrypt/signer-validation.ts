@@ -1,7 +1,7 @@
 /**
  * Verdicts on signers' certificates, kept for a moment per thread: the main thread, which judges, is asked once for a
  * partner that sends many mails, not once for each. A verdict counts for one state of knowledge only (facts.ts), so that
- * what an operator distrusts or revokes is seen with the next mail; what a stranger's CA says comes at most KEPT_MS later.
+ * what an operator distrusts or revokes is seen with the next mail; what a stranger's CA says comes at most CACHE_TTL_MS later.
  */
 
 import { createHash } from 'node:crypto';

@@ -37,7 +37,7 @@ export async function openCms(mail: MailContent, context: OpenContext): Promise<
     case 'compressed':
       return openCompressed(mail, cms, context);
     default:
-      return openEncrypted(mail, cms, context); // What is no CMS at all is told as an encryption that failed.
+      return openEncrypted(mail, cms, context); // Content that is not CMS is reported as a failed decryption.
   }
 }
 
@@ -111,7 +111,7 @@ async function openOpaque(mail: MailContent, cms: Source, context: OpenContext):
  */
 export async function verifyCmsSigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const [content, signature] = mail.entity.children;
-  if (!content || !signature) throw new Error('two children were checked');
+  if (!content || !signature) throw new Error('multipart/signed must have two parts');
   const octets = windowOf(mail.octets, content.start, content.end);
   const verified = (detached: Iterable<Uint8Array>): SignedReport =>
     readSigned({

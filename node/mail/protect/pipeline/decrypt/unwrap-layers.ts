@@ -1,6 +1,6 @@
 /**
  * Walks a mail from its outermost layer inwards: decrypts, verifies, unwraps, until nothing protected is left that may be
- * opened. What is left all the same is told. Nested and triple-wrapped mails are a few turns.
+ * opened. Whatever remains protected is reported. Nested and triple-wrapped mails are a few turns.
  */
 
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';

@@ -103,8 +103,8 @@ export async function enqueueMail(
     dropStaleHolds(layout, header.spoolId, all, kept);
   }
   // Of an adopted mail some copies have left already, from the gateway that is gone.
-  const outgoingOf = unsentCopies(copies, ports.left);
-  await ports.queue.write(await markCopies(outgoingOf, mail.cloud, ports.keys));
+  const unsent = unsentCopies(copies, ports.left);
+  await ports.queue.write(await markCopies(unsent, mail.cloud, ports.keys));
   const resultOf = recipientResults(mail);
   return {
     recipients: mail.plans.map((plan) =>
@@ -116,7 +116,7 @@ export async function enqueueMail(
 
 /**
  * One for each webmail server, each followed by the word to its owner, which leaves once. The mail of the first is the sender's:
- * when another server does not take its copy, an operator is told.
+ * when another server does not take its copy, an administrator is alerted.
  */
 function mailboxCopies(
   { header, pieces }: OutgoingCopy,
@@ -150,10 +150,10 @@ function writerOf({ from, facts: { author } }: ProtectedMail): OutgoingCopy['wri
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
-/** With what people are told now, so that they are not told it again when the mail goes on. */
+/** Records the notices sent now, so that they are not repeated when the message is released. */
 function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
-  const notified = new Set([...(header.told ?? []), ...notices.flatMap(({ tells }) => tells ?? [])]);
-  return notified.size === 0 ? header : { ...header, told: [...notified] };
+  const notified = new Set([...(header.told ?? []), ...notices.flatMap(({ tells }) => tells ?? [])]); // legacy name
+  return notified.size === 0 ? header : { ...header, told: [...notified] }; // legacy name
 }
 
 /** Those who wait for the same thing share one file: a large mail to many is not written once for each. */
@@ -250,12 +250,12 @@ function* allOf(held: readonly Uint8Array[], rest: Iterator<Uint8Array>): Genera
  */
 export function unsentCopies(copies: readonly OutgoingCopy[], left: ReadonlySet<string>): OutgoingCopy[] {
   if (left.size === 0) return [...copies];
-  const outgoingOf = new Map<string, OutgoingCopy>();
+  const unsent = new Map<string, OutgoingCopy>();
   for (const copy of copies) {
     const { followedBy, ...alone } = copy;
     const next = (followedBy ?? []).filter(({ header }) => !left.has(header.queueId));
-    if (left.has(copy.header.queueId)) for (const item of next) outgoingOf.set(item.header.queueId, item);
-    else outgoingOf.set(copy.header.queueId, next.length > 0 ? { ...alone, followedBy: next } : alone);
+    if (left.has(copy.header.queueId)) for (const item of next) unsent.set(item.header.queueId, item);
+    else unsent.set(copy.header.queueId, next.length > 0 ? { ...alone, followedBy: next } : alone);
   }
-  return [...outgoingOf.values()];
+  return [...unsent.values()];
 }

@@ -2,7 +2,7 @@
  * Returns a held mail to its sender, as an operator wants it (SpoolHeader.sendBack).
  *
  * Only its header is read: a mail that no stage survives can be returned, too. The report quotes nothing but id and date.
- * Who has no address, or wants no reports (RFC 3461 §4.1), cannot be told: such a mail is held again, not lost.
+ * Who has no address, or wants no reports (RFC 3461 §4.1), cannot be notified: such a mail is held again, not lost.
  */
 
 import { firstValue, HEADER_BYTES_MAX } from '#domain/formats/mime/header.ts';
@@ -98,5 +98,5 @@ function headerOf(octets: Octets): MimeEntity {
     const parsing = parseMime(octetsOf(bytes));
     if (parsing.kind === 'continue') return parsing.mail;
   }
-  throw new Error('an empty header cannot be read');
+  throw new Error('cannot parse an empty header');
 }

@@ -47,7 +47,7 @@ export async function keyMails(
     });
     const written = entityOf(octetsOf(gather(text)));
     const whole = written && entityOf(withFiles(written.octets, written.entity, files, newBoundary));
-    if (!whole) throw new Error('a mail with keys that cannot be read');
+    if (!whole) throw new Error('cannot parse the generated key message');
     const sign = mail.keyFiles.smime.length > 0 && keysApart?.includes('smime') ? 'smime' : 'openpgp';
     const version = { ...whole, verdict: NO_PROTECTION, opened: false };
     const copy = signedCopy(recipient, sign);

@@ -24,7 +24,7 @@ export async function ruleAlerts(
   facts: FactsResponse,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const { envelope, session, spoolId, told: notified = [] } = mail.header;
+  const { envelope, session, spoolId, told: notified = [] } = mail.header; // legacy name
   // A mail that was held may be decided by another rule now, whose people know nothing of it yet.
   const pending = mail.plans.filter((plan) => !notified.includes(noticeOf(plan)));
   const wanted = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));
@@ -37,8 +37,8 @@ export async function ruleAlerts(
     if (byProgram && (!isOurs || isFrom(mail, to))) continue;
     const about = pending.filter(({ asks }) => asks?.alertTo.includes(to));
     const tells = [...new Set(about.map(noticeOf))];
-    const pass = await ports.ask('alertTurn', { to, rules: tells.join('\n') });
-    if (pass.kind === 'silent') continue;
+    const quota = await ports.ask('alertTurn', { to, rules: tells.join('\n') });
+    if (quota.kind === 'silent') continue;
     const key = notified.length === 0 ? 'alert' : tells.join(' ');
     const { subject, text } = alertText({
       language,
@@ -47,7 +47,7 @@ export async function ruleAlerts(
       receivedAtMs: session.receivedAtMs,
       traceId: spoolId,
       own: own?.alert,
-      pause: pass.kind === 'pause' ? pass : null,
+      pause: quota.kind === 'pause' ? quota : null,
     });
     const messageId = noticeId(mail, key, to, ports);
     const pieces = buildNotice({

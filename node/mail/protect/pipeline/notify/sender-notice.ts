@@ -3,7 +3,7 @@
  * passwords above all.
  *
  * It goes to the author, who is inside, from the null sender. RFC 3834 §2: it never answers a program, a list or a bounce. Only a
- * password is told in any case: nobody else knows it.
+ * password is sent in any case: nobody else knows it.
  */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
@@ -46,12 +46,12 @@ export async function senderNotices(
   return [acknowledges ? { ...notice, tells: ['acknowledge'] } : notice];
 }
 
-/** Once; a mail that has waited is told of again when it goes on, since its sender believes that it does not. */
+/** Once, and again when a waiting message is released, because its sender still believes it is waiting. */
 function isAcknowledged({ header, facts, entity, plans, outgoing }: MailWithoutNotices): boolean {
   const { sender, recipients } = header.envelope;
   if (facts.author === null || !mayAutoReply(sender, entity.header)) return false;
   if (recipients.every(({ notify }) => notify?.includes('NEVER'))) return false;
-  if (header.told?.includes('acknowledge')) return outgoing.length > 0;
+  if (header.told?.includes('acknowledge')) return outgoing.length > 0; // legacy name
   return plans.some(({ asks }) => asks?.acknowledge);
 }
 
@@ -66,8 +66,8 @@ function noticeTo(
 ): OutgoingNotice {
   const answers = [...access.passwords.values()].map(({ answer }) => answer);
   const language = answers[0]?.senderLanguage ?? mail.senderLanguage ?? 'en';
-  // Not the notice that told that it waits: that one may still be on its way.
-  const { envelope, pdfWaited, told: notified } = mail.header;
+  // Distinct from the notice that the message was waiting, which may still be queued.
+  const { envelope, pdfWaited, told: notified } = mail.header; // legacy name
   const whose =
     (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
   const key = `pdf-notice${whose}`;

@@ -1,5 +1,5 @@
 /**
- * The sender of a letter takes it back by an answer to the notice that told how it left. The Message-ID of that notice names the
+ * The sender of a letter takes it back by an answer to the notice that reported its delivery. The Message-ID of that notice names the
  * letters, with a MAC over them and their sender: it counts from him alone, from inside, and from a person. Other mail from
  * inside to the gateway's own address is bounced with an explanation, so that nobody believes that it had an effect.
  */

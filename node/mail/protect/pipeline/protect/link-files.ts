@@ -38,7 +38,7 @@ export function linkFiles(mail: RewrittenMail, group: CopyGroup, ports: Pipeline
     link,
     untilMs: mail.header.session.receivedAtMs + answer.keepDays * DAY_MS,
     address: reader,
-    sender: answer.isChosen ? null : answer.toldBy,
+    sender: answer.isChosen ? null : answer.sharedBy,
   });
   const pieces = replaceFilesWithLink(
     version.octets,

@@ -36,13 +36,13 @@ export function openPgpProtector(mail: PlannedMail, ports: PipelinePorts): Prote
       const found = signers.get(protection.signAs) ?? findSigner(protection.signAs);
       signers.set(protection.signAs, found);
       signer = await found;
-      if (!signer) return { failure: 'sender-key-missing', detail: 'no OpenPGP key of the sender' };
+      if (!signer) return { failure: 'sender-key-missing', detail: 'the sender has no OpenPGP key' };
     }
     try {
       if (!protection.encrypt) return await signed(version, signer, atMs);
       const keys = recipients.map((r) => r.openPgpKey).filter((key) => key !== null);
       if (keys.length !== recipients.length) {
-        return { failure: 'recipient-key-missing', detail: 'a key was withdrawn meanwhile' };
+        return { failure: 'recipient-key-missing', detail: 'a key was withdrawn during processing' };
       }
       const inner = innerEntity(version, 'openpgp', true, protection.headers);
       const { message } = await encryptOpenPgp({
@@ -62,7 +62,7 @@ export function openPgpProtector(mail: PlannedMail, ports: PipelinePorts): Prote
 }
 
 async function signed(version: Version, signer: OpenPgpSigner | null, atMs: number): Promise<Protected> {
-  if (!signer) return { failure: 'sender-key-missing', detail: 'no OpenPGP key of the sender' };
+  if (!signer) return { failure: 'sender-key-missing', detail: 'the sender has no OpenPGP key' };
   const inner = innerEntity(version, 'openpgp', false, 'copied');
   const content = gather(inner.pieces());
   const { signature, micalg } = await signDetached(content, signer, atMs);

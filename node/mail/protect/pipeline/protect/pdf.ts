@@ -50,7 +50,7 @@ export function pdfProtector(
   async function protect(version: Version, group: CopyGroup): Promise<Protected> {
     const access = mail.passwords.get(group.encryptTo[0] ?? '');
     if (access?.answer.kind !== 'ready' || !access.password)
-      throw new Error('a PDF for whom there is no password');
+      throw new Error('no PDF password for the recipient');
     const read = pdfOnline(mail, { ...version, ...unpackedForPdf(version) }, group, access, sender, ports);
     const answer = read ? { ...access.answer, reply: read.button } : access.answer;
     const { carrier, note: traceNote } = await carry(version, group, answer, access.password);
@@ -103,7 +103,7 @@ export function pdfProtector(
     });
     const files = filesOfKinds(mail.keyFiles, group.copy.keys);
     const written = withAttached(entityOfPieces(carrier, ports.settings.layout.scratch), files);
-    if (!written) throw new Error('a carrier mail that cannot be read');
+    if (!written) throw new Error('cannot parse the generated carrier message');
     const note =
       result.notRendered === null ? {} : { note: `PDF by the built-in renderer: ${result.notRendered}` };
     return { carrier: { ...written, verdict: version.verdict, opened: false }, note };

@@ -139,7 +139,7 @@ async function protectCopies(
         outgoing.push({ ...outgoingOf(group), ...online, copy: inMailbox(group.copy), beside: true, zone });
       if (files) outgoing.push(await fileLetter(files.letter, protectors.webmail));
     } else if (group.copy.protectFor !== undefined) {
-      // The recipient's own copy is made already: it waits as well, or its sender would be told that it did not arrive.
+      // The recipient's own copy is made already: it waits as well, or its sender would get a bounce for it.
       const why = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${done.detail}`;
       const more = group.plannedFor.map((address) => [address, why] as const);
       return protectCopies(mail, protectors, keysOf, ports, new Map([...waits, ...more]));
@@ -166,7 +166,7 @@ const inMailbox = (copy: Copy): Copy => ({
 /** The mail itself tells of it. */
 async function fileLetter(letter: CopyGroup, protect: Protector): Promise<OutgoingMail> {
   const result = await protect(letter.version, letter, []);
-  if (!('mailbox' in result) || !result.mailbox) throw new Error('a letter without a mailbox');
+  if (!('mailbox' in result) || !result.mailbox) throw new Error('no mailbox for the webmail copy');
   return { ...outgoingOf(letter), copy: inMailbox(letter.copy), zone: 'outside', ...result };
 }
 
@@ -258,7 +258,10 @@ export function withCloudSizeLimit(protector: Protector, ways: CloudRouting | un
     const passesCloud = group.recipients.some(({ address }) => placeOf(address, ways) !== null);
     const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? GROWTH : 1);
     if (passesCloud && sizeBytes > CLOUD_SIZE_BYTES_MAX)
-      return { failure: 'message-too-large', detail: 'larger than the cloud takes it when it is encrypted' };
+      return {
+        failure: 'message-too-large',
+        detail: 'exceeds the size limit of the cloud provider once encrypted',
+      };
     return protector(version, group, recipients);
   };
 }

@@ -100,7 +100,7 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
     if (protection.sign) {
       const signer = await findSigner(protection.signAs, recipients);
       const scheme = signer && chooseScheme(signer.certificate, capabilitiesOf(recipients));
-      if (!scheme) return { failure: 'sender-key-missing', detail: 'no certificate of the sender' };
+      if (!scheme) return { failure: 'sender-key-missing', detail: 'the sender has no certificate' };
       const exact = recipients.find((item) => item.exactProfile)?.exactProfile;
       if (exact && scheme.scheme !== 'rsa-pss')
         return {
@@ -131,7 +131,7 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
       certificate ? [{ certificate: cachedCertificate(certificate), capabilities }] : [],
     );
     if (abilities.length !== recipients.length) {
-      return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn meanwhile' };
+      return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn during processing' };
     }
     try {
       const sending = chooseSending(abilities);

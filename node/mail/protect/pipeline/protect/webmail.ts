@@ -37,7 +37,7 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
   return async (version, { encryptTo, index, copy }) => {
     const [reader = ''] = encryptTo;
     const access = mail.mailboxes.get(reader);
-    if (access?.answer.kind !== 'ready') throw new Error('a mail for a mailbox that nobody knows');
+    if (access?.answer.kind !== 'ready') throw new Error('no mailbox for the recipient');
     const { record, servers, keepDays, announceAtMs } = access.answer;
     const { spoolPublicKey, scratch } = ports.settings.layout;
     const isLinkedInMail = copy.linksFiles === true; // See link-files.ts.
@@ -58,12 +58,12 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
   /** From the sender, since a partner knows nobody else here. */
   function announced(
     reader: string,
-    { url, partnerLanguage, isChosen, toldBy }: Ready,
+    { url, partnerLanguage, isChosen, sharedBy }: Ready,
     name: string,
   ): OutgoingNotice {
     const key = `webmail ${addressKey(reader)}`;
     const link = `${url.replace(/\/+$/, '')}/letters/${name}`;
-    const unknown = toldBy === null ? ('separately' as const) : { sharedBy: toldBy };
+    const unknown = sharedBy === null ? ('separately' as const) : { sharedBy };
     const facts = { sender: writer, link, address: reader, password: isChosen ? ('own' as const) : unknown };
     const pieces = buildNotice({
       from: writer,
@@ -133,7 +133,7 @@ function aboutLetter(
 function receiptFor(mail: RewrittenMail, writer: string, reader: string): MessageMetadata['receipt'] {
   const { header } = mail.entity;
   const recipient = withAddress(mail.header.envelope.recipients, reader);
-  // RFC 3834 §2: programs and lists are told nothing. RFC 3461 §4.1: NEVER.
+  // RFC 3834 §2: programs and lists get no receipts. RFC 3461 §4.1: NEVER.
   if (!mayAutoReply(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
   // RFC 8098 §2.1: to nobody but who wrote it.
   const requested = parseAddressList(firstValue(header, 'disposition-notification-to') ?? '');

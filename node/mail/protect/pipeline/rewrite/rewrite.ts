@@ -149,7 +149,7 @@ export async function rewriteGroups(
 
 type RewritePorts = Pick<PipelinePorts, 'ask'> & {
   readonly keys: Pick<PipelinePorts['keys'], 'mac'>;
-  /** Absent in a dry run, which no gateway has told anything. */
+  /** Absent in a dry run, where there is no upstream gateway. */
   readonly settings?: Pick<PipelinePorts['settings'], 'afterGateway'>;
 };
 
@@ -158,7 +158,7 @@ interface RewriteSettings {
   readonly commands: ReadonlySet<string>;
   /** The field of the author's key; null: none. */
   readonly autocrypt: Uint8Array | null;
-  /** Only where the status is told: its reader has to know. */
+  /** Only where a status is added: its reader has to know. */
   readonly detachKeys: boolean;
   /** The reader's mail program has a key of its own: what is closed for us is no problem there. */
   readonly isForOwnProgram?: boolean;

@@ -61,7 +61,7 @@ const MAILBOXES: RewrittenMail['mailboxes'] = new Map(
       password: null,
       answer: {
         ...{ kind: 'ready', senderLanguage: 'en', partnerLanguage: 'en', servers: ['dmz'], stream: '' },
-        ...{ password: 1, isNew: true, isRenewed: false, isChosen: false, toldBy: 'alice@example.org' },
+        ...{ password: 1, isNew: true, isRenewed: false, isChosen: false, sharedBy: 'alice@example.org' },
         ...{ delivery: 'sender', url: 'https://mail.example.org/', keepDays: 90, announceAtMs: null },
         record: {
           ...{

@@ -170,7 +170,7 @@ describe('a partner who is to choose a password', () => {
   it('is told one by the sender when nobody is invited any more', async () => {
     await setPolicy({});
     const answer = await ask('mia@client.example');
-    assert.ok(answer.kind === 'ready' && answer.isNew && answer.toldBy === alice);
+    assert.ok(answer.kind === 'ready' && answer.isNew && answer.sharedBy === alice);
   });
 });
 
@@ -182,7 +182,7 @@ describe('the messenger', () => {
     assert.ok(first.kind === 'waits' && first.why === 'messenger');
     messengerAnswers = true;
     const next = await ask('noah@client.example');
-    assert.ok(next.kind === 'ready' && next.toldBy === null);
+    assert.ok(next.kind === 'ready' && next.sharedBy === null);
     const before = orders.length;
     assert.equal((await ask('noah@client.example')).kind, 'ready');
     assert.equal(orders.length, before);

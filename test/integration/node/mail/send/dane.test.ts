@@ -148,7 +148,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
 
   it('waits while the server has another one, and says why; leaves when it is right again', async () => {
     const server = await toHop(`bob@own.${ZONE}`, { tls: tls(next) });
-    await waits(/certificate is not the one that the TLSA records .*DANE/);
+    await waits(/certificate does not match the TLSA records .*DANE/);
     server.script = { tls: tls(own) };
     send.clock.nowMs += HOUR_MS;
     assert.equal(await proof(), 'dane');
@@ -186,7 +186,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
       await hop?.close();
     }
     await toHop(`bob@authority.${ZONE}`, { tls: withCa('DNS:evil.example') });
-    await waits(/not the one that the TLSA records/);
+    await waits(/does not match the TLSA records/);
     await send.stop();
     send.remove();
     await hop?.close();
@@ -194,7 +194,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     await toHop(`bob@authority.${ZONE}`, {
       tls: createSecureContext({ key: own.key, cert: own.cert + ca.pem }),
     });
-    await waits(/not the one that the TLSA records/);
+    await waits(/does not match the TLSA records/);
   });
 
   it('knows the authority from the record where it is there as a whole', async () => {
@@ -216,12 +216,12 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
       await hop?.close();
     }
     await toHop(`bob@away.${ZONE}`, { tls: tls(next) });
-    await waits(/not the one that the TLSA records/);
+    await waits(/does not match the TLSA records/);
   });
 
   it('is protected without MX records, too', async () => {
     await toHop(`bob@implicit.${ZONE}`, { tls: tls(next) });
-    await waits(/not the one that the TLSA records/);
+    await waits(/does not match the TLSA records/);
   });
 
   it('goes by them, not by an MTA-STS policy beside them', async () => {
@@ -263,7 +263,7 @@ describe('Postfix with a certificate that its zone names', () => {
     server.set(`smtpd_tls_chain_files=${file('next')}`);
     await soon(() => {
       send.clock.nowMs += HOUR_MS / 4;
-      return /not the one/.test(listQueue(send.layout).deferred[0]?.lastAnswer ?? '');
+      return /does not match/.test(listQueue(send.layout).deferred[0]?.lastAnswer ?? '');
     }, 'Postfix has another certificate');
     assert.ok(attempts() > 1);
     server.set(`smtpd_tls_chain_files=${file('own')}`);

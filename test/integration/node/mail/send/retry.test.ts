@@ -163,7 +163,7 @@ describe('operators', () => {
 
 describe('the schedule', () => {
   const settings = { retryAfterMs: [10, 100], delayNoticeAfterMs: 1000 };
-  const mail = { queuedAtMs: 0, expiresAtMs: 500, attempts: 1, delayTold: false };
+  const mail = { queuedAtMs: 0, expiresAtMs: 500, attempts: 1, delayNotified: false };
 
   it('never waits beyond the end of the lifetime', () => {
     assert.equal(afterDeferral({ ...mail, attempts: 2 }, 450, 0, settings).nextAtMs, 500);

@@ -94,7 +94,7 @@ describe('connection rules', () => {
       /^0\.peers\.0: an IP address or a range/,
     );
     assert.match(problems([{ name: 'x', senders: { allowed: ['a b@'] } }]).join(), /^0\.senders\.allowed: /);
-    assert.match(problems([{ name: 'x' }, { name: 'x' }]).join(), /^1\.name: two rules are called 'x'/);
+    assert.match(problems([{ name: 'x' }, { name: 'x' }]).join(), /^1\.name: two rules are named 'x'/);
     assert.match(problems([{ name: 'x', connects: 'refuse' }]).join(), /unknown key 'connects'/);
     assert.match(problems([{ name: 'x', without: ['MAIL'] }]).join(), /'MAIL' is not one of AUTH/);
     assert.match(problems([{ name: 'x', received: { forbidden: '/(a+)+/' } }]).join(), /repetition/);
