@@ -2,7 +2,7 @@
 
 import { commandWord } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { isDelegateMark } from './deputy-mark.ts';
+import { isDelegateMark } from './delegate-mark.ts';
 import { statusTexts } from './status-texts.ts';
 
 const ENCRYPTION_PHRASES = ['encrypted', 'notOpened', 'partNotOpened'] as const;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { clusterClient } from '#node/cluster/administration/client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
-import { ensureInitialState } from '#node/mail/bootstrap/foundations.ts';
+import { ensureInitialState } from '#node/mail/bootstrap/initial-state.ts';
 import { cloudServersJob } from '#node/mail/protect/cloud/publish-cloud.ts';
 import { recordingArrivals } from '#node/mail/protect/cloud/record-arrival.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
@@ -67,7 +67,7 @@ import type { PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts
 import { type OutlineJob, serveQuarantine } from './quarantine/quarantine-server.ts';
 import { applyReleaseRequest, availableMethods, releaseJob } from './quarantine/release-watcher.ts';
 import { servePolicyLease } from './receive-config/policy-lease.ts';
-import { receiveConfigJob } from './receive-config/published-file.ts';
+import { receiveConfigJob } from './receive-config/publish-config.ts';
 import { challengeHandler } from './requests/acme-challenges.ts';
 import { useSmallPools } from './small-pools.ts';
 import { dispatcher, isSmallMail } from './spool/dispatcher.ts';

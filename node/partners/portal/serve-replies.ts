@@ -1,7 +1,7 @@
 /** Pages of someone who is signed in: the answer, what was answered before, another password, the way out. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { replySubject } from '#domain/mail/answer-subject.ts';
+import { replySubject } from '#domain/mail/reply-subject.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
 import { spoolFile } from '#node/partners/page-kit/message-upload.ts';
 import { readFields, receiveUpload } from '#node/partners/page-kit/upload.ts';

@@ -23,8 +23,8 @@ import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { classifyWithKeys, withAuthentication } from './classify/classify.ts';
 import { ruleSetCache } from './classify/rule-set-cache.ts';
-import { classifyWithKeys, withAuthentication } from './classify/stage.ts';
 import type {
   MakePdf,
   OutgoingQueue,

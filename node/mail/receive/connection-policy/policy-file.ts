@@ -1,5 +1,5 @@
 /**
- * The connection rules and the limits for all, as last published by `protect` (node/mail/protect/receive-config/published-file.ts).
+ * The connection rules and the limits for all, as last published by `protect` (node/mail/protect/receive-config/publish-config.ts).
  *
  * Without a file there are no rules, and the limits are those of `sealgate.yaml`.
  */

@@ -1,4 +1,4 @@
-/** Devices that prove that they are inside, as last published by `protect` (node/mail/protect/receive-config/published-file.ts). */
+/** Devices that prove that they are inside, as last published by `protect` (node/mail/protect/receive-config/publish-config.ts). */
 import { z } from 'zod';
 import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';

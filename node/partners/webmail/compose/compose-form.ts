@@ -1,7 +1,7 @@
 /** What a partner writes, as the form and a draft of it have it. Drafts are a storage format: a field is only ever added. */
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { forwardSubject, replySubject } from '#domain/mail/answer-subject.ts';
+import { forwardSubject, replySubject } from '#domain/mail/reply-subject.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { otherRecipients, replyRecipients } from './contacts.ts';
 

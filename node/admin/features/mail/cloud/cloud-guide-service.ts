@@ -1,11 +1,11 @@
 /** The guide to a mail server in the cloud, from what the log says of it and from the traces of all gateways. */
 
 import type { CloudKind, KnownCloudServer, WordUse } from '#domain/mail/cloud/cloud-server.ts';
+import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
 import { type ExchangeSetup, supportRequest, testWord } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
-import { defaultHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';

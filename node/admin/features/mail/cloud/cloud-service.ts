@@ -11,7 +11,7 @@ import {
   type WordUse,
 } from '#domain/mail/cloud/cloud-server.ts';
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
-import { hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
+import { hintOf } from '#domain/mail/cloud-setup/reply-hints.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
-import type { ReplyHint } from '#domain/mail/cloud-setup/answer-hints.ts';
+import type { ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';

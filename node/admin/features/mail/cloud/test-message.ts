@@ -1,7 +1,7 @@
 /**
  * What became of a mail that somebody sent to try the way between a cloud and the gateway, told from the trace. Pure.
  */
-import { hintOf, type ReplyHint } from '#domain/mail/cloud-setup/answer-hints.ts';
+import { hintOf, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 
 /** `out`: written by somebody whose mailbox is in the cloud. `in`: written to one. */

@@ -1,5 +1,5 @@
 /**
- * The dry run of one mail: as `receive` would have spooled it, through the stages that decide (node/mail/protect/pipeline/classify/classify.ts).
+ * The dry run of one mail: as `receive` would have spooled it, through the stages that decide (node/mail/protect/pipeline/classify/gather-facts.ts).
  */
 
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
@@ -16,7 +16,7 @@ import { effectiveFacts } from '#domain/policy/plan-commands.ts';
 import { wantsKeys } from '#domain/policy/plan-keys.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
-import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/classify.ts';
+import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';

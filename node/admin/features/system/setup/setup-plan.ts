@@ -11,7 +11,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { isWanted } from '#node/host/supervisor/process-table.ts';
-import { DEMO_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
+import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import { readAuthority } from '#node/pki/ca/own-authority.ts';
 import { mayRootBeReplaced } from '#node/pki/ca/replace-root.ts';

@@ -19,7 +19,7 @@ import {
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { DEMO_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
+import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';

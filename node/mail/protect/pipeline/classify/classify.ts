@@ -1,123 +1,55 @@
-/**
- * What is decided about a mail before anything is done with it: the stages parse, classify and plan. The mail line runs them,
- * and so does the dry run, so that it cannot say anything else. They change nothing anywhere.
- */
+/** Stage `classify`: gathers everything that the rules may ask about a message, its sender and its recipients. */
 
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { claimOf } from '#domain/mail/author-claim.ts';
-import { classifyMail } from '#domain/mail/classify.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
-import type { RuleSetFor } from '#domain/policy/decide.ts';
-import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
-import type { AttachmentFacts, SignMethod } from '#domain/policy/facts.ts';
-import { commandsInForce } from '#domain/policy/key-commands.ts';
-import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
-import { requiredKeys } from '#domain/policy/required-keys.ts';
-import { wellFormed } from '../content/content.ts';
-import { filesAndPackages, hasWinmail, unpacked } from '../content/winmail.ts';
-import type { AskFacts, PolicyContext } from '../contracts/requests.ts';
+import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
+import { storeTlsReport } from '../../tls-received/store-report.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import type { AskFacts, PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
+import { planMail } from '../plan/decide.ts';
+import { waitForDirectory, withFailedLookups } from '../plan/pending-lookups.ts';
+import { findKeys } from './find-keys.ts';
+import { classify, keysToFind } from './gather-facts.ts';
 
-/** Has directories asked about these people; what they say is in the next facts. */
-export type AskPeople = (addresses: readonly string[]) => Promise<unknown>;
-
-interface Classified<Book> extends PolicyContext<Book> {
+export interface Classification extends PolicyContext<PolicySnapshot> {
   readonly mail: ClassifiedMail;
 }
 
-export async function classify<Book extends { readonly book: CompiledRuleSet }>(
+/** Also searches for recipient keys that a rule needs and that are not known yet. */
+export async function classifyWithKeys(
   parsed: ParsedMail,
-  askFacts: AskFacts<Book>,
-  askPeople: AskPeople,
-): Promise<Classified<Book>> {
-  const { header, octets, entity } = parsed;
-  const repaired = header.session.zone === 'inside' ? wellFormed(parsed, true) : parsed;
-  // What Outlook has packed is judged as what it is.
-  const inspected = hasWinmail(repaired) ? { ...repaired, ...unpacked(repaired).mail } : repaired;
-  const request = {
-    sender: header.envelope.sender,
-    claim: claimOf(inspected.entity, header.envelope),
-    zone: header.session.zone,
-    listener: header.session.listener,
-    ...(header.session.cloud && { cloud: header.session.cloud }),
-    receivedAtMs: header.session.receivedAtMs,
-  };
-  const own = header.envelope.recipients.map((r) => r.address);
-  let others: readonly string[] = [];
-  const lookedUp = new Set<string>();
-  // Most mails are asked for once: again for people whom only their rules name, or only a directory knows.
-  for (;;) {
-    const known = await askFacts({ ...request, recipients: [...own, ...others] });
-    const commands = commandsInForce(known.policy.book.book.commands);
-    const classified = classifyMail(inspected, known.facts, commands);
-    const { recipientFacts } = classified;
-    const bookOf: RuleSetFor = (address) => known.policyOf(address).book;
-    const people = peopleIn(classified, bookOf).filter((address) => !lookedUp.has(address));
-    if (people.length > 0) {
-      for (const address of people) lookedUp.add(address);
-      await askPeople(people);
-      continue;
-    }
-    const named = namedBy(classified, bookOf);
-    const missing = named.filter((address) => !recipientFacts.has(address));
-    if (missing.length > 0) {
-      others = [...others, ...missing];
-      continue;
-    }
-    const files = inspected === repaired ? classified.facts.attachments : filesAndPackages(repaired);
-    const hidden = repaired === parsed ? [] : encodedMultiparts(entity);
-    const attachments = [...files, ...hidden];
-    const isCalendar = classified.facts.isCalendar && hidden.length === 0;
-    // What leaves untouched leaves as it came.
-    const mail = { ...classified, facts: { ...classified.facts, attachments, isCalendar }, octets, entity };
-    return { ...known, mail };
-  }
+  askFacts: AskFacts<PolicySnapshot>,
+  { ask, settings }: PipelinePorts,
+): Promise<Classification> {
+  const askPeople = (addresses: readonly string[]): Promise<null> => ask('people', { addresses });
+  const first = await classify(parsed, askFacts, askPeople);
+  const bookOf = (recipient: string): CompiledRuleSet => first.policyOf(recipient).book;
+  // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
+  if (hasUnknownUser(first.mail))
+    waitForDirectory(planMail(first.mail, bookOf), parsed.header.session.receivedAtMs, Date.now());
+  const wanted = keysToFind(first.mail, bookOf);
+  const messageId = firstValue(parsed.entity.header, 'message-id');
+  const name = { spoolId: parsed.header.spoolId, messageId };
+  const { mayHaveChanged, failed } = await findKeys(wanted, name, Date.now(), ask);
+  const known = mayHaveChanged ? await classify(parsed, askFacts, askPeople) : first;
+  const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';
+  return { ...known, mail: withFailedLookups(known.mail, failed, allowsUnencrypted) };
 }
 
-/** Mending turns these into text, but some clients decode them and show their files. */
-const encodedMultiparts = (root: MimeEntity): AttachmentFacts[] =>
-  [...entitiesOf(root)]
-    .filter(({ defects }) => defects.includes('encoded-composite') && defects.includes('no-parts'))
-    .map(({ contentType }) => ({ name: '', type: contentType.value, isOpaque: true }));
+const hasUnknownUser = ({ facts, recipientFacts }: ClassifiedMail): boolean =>
+  facts.senderPerson?.unknown !== undefined ||
+  [...recipientFacts.values()].some(({ person }) => person?.unknown !== undefined);
 
-/** Whom a directory has to be asked about, since a rule depends on it. */
-function peopleIn({ header, facts, recipientFacts }: ClassifiedMail, bookOf: RuleSetFor): string[] {
-  const recipients = header.portalCopy ? [] : header.envelope.recipients;
-  const people = recipients.flatMap(({ address }) => {
-    const recipient = recipientFacts.get(address);
-    return recipient
-      ? requiredDirectoryLookups(bookOf(address), facts, recipient, header.pastRules ?? [])
-      : [];
-  });
-  return [...new Set(people)];
-}
-
-/** Whom the rules of this mail name beside its recipients. */
-function namedBy(
-  { header, facts, recipientFacts }: ClassifiedMail,
-  bookOf: RuleSetFor,
-  words?: readonly ('forward' | 'alert')[],
-): string[] {
-  const recipients = header.portalCopy ? [] : header.envelope.recipients;
-  const named = recipients.flatMap(({ address }) => {
-    const recipient = recipientFacts.get(address);
-    return recipient
-      ? referencedAddresses(bookOf(address), facts, recipient, header.pastRules ?? [], words)
-      : [];
-  });
-  return [...new Set(named)];
-}
-
-/** Recipients whose keys would count for the decision and are not known: by which methods each. */
-export function keysToFind(mail: ClassifiedMail, bookOf: RuleSetFor): Map<string, readonly SignMethod[]> {
-  const { header, facts, recipientFacts } = mail;
-  const wanted = new Map<string, readonly SignMethod[]>();
-  const own = header.envelope.recipients.map(({ address }) => address);
-  for (const address of header.portalCopy ? [] : new Set([...own, ...namedBy(mail, bookOf, ['forward'])])) {
-    const recipient = recipientFacts.get(address);
-    if (!recipient) throw new Error('no facts for a recipient');
-    const methods = requiredKeys(bookOf(address), facts, recipient, header.pastRules ?? []);
-    if (methods.length > 0) wanted.set(address, methods);
-  }
-  return wanted;
+/** Adds the SPF, DKIM, DMARC and ARC results, if there are any. Stores the message's content if it is a TLS report. */
+export function withAuthentication(
+  mail: ClassifiedMail,
+  checked: CheckedMail | null,
+  { settings }: PipelinePorts,
+): ClassifiedMail {
+  const result = checked
+    ? { ...mail, checked, facts: { ...mail.facts, authentication: checked.words } }
+    : mail;
+  storeTlsReport(result, settings.layout, Date.now());
+  return result;
 }

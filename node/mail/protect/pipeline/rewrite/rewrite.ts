@@ -15,7 +15,7 @@ import { cleanLine, withoutCommands } from '#domain/formats/mime/subject.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { autocryptField } from '#domain/mail/autocrypt.ts';
-import { delegateMark } from '#domain/mail/deputy-mark.ts';
+import { delegateMark } from '#domain/mail/delegate-mark.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { type CopyGroup, groupCopies, type RecipientTraits } from '#domain/mail/groups.ts';
 import { applyEdits, deleteNamed, type HeaderEdit, replaceNamed } from '#domain/mail/rewrite.ts';

@@ -13,7 +13,7 @@ import { gather } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
-import { classify } from '#node/mail/protect/pipeline/classify/classify.ts';
+import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsRequest, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';

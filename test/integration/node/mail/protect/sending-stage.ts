@@ -24,7 +24,7 @@ import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { classify } from '#node/mail/protect/pipeline/classify/classify.ts';
+import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';

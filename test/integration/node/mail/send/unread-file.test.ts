@@ -26,7 +26,10 @@ it('a mail that the disk does not give for a moment waits; it is not held as dam
     await send.start();
     await soon(() => listQueue(send.layout).deferred.length === 1, 'the mail waits');
     const [state] = listQueue(send.layout).deferred;
-    assert.deepEqual([state?.held, state?.lastAnswer], [false, 'queued message cannot be read at the moment']);
+    assert.deepEqual(
+      [state?.held, state?.lastAnswer],
+      [false, 'queued message cannot be read at the moment'],
+    );
   } finally {
     for (const hop of hops) await hop.close();
     await send.stop();

@@ -159,7 +159,10 @@ describe('a mail for a mailbox', () => {
   });
 
   it('is given to no other server, and taken from no other gateway', async () => {
-    await assert.rejects(link({ ...way, fingerprint: '0'.repeat(64) }), /a different server answers at this address/);
+    await assert.rejects(
+      link({ ...way, fingerprint: '0'.repeat(64) }),
+      /a different server answers at this address/,
+    );
     const { certificate, key } = await makeTlsIdentity('stranger', Date.now());
     const mail = framed(deliveryOf('m.1'), Buffer.from('x'));
     const stranger = await link({ ...way, identity: { certificate, key } });

@@ -1,9 +1,9 @@
 /** Mail servers in clouds for the tests of the management: Exchange Online half set up, Google Workspace in use. */
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
+import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
 import { type ExchangeSetup, supportRequest } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
-import { defaultHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
 import type { CloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
 import type { CloudServerRow, CloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';
 import type { TestFinding } from '#node/admin/features/mail/cloud/test-message.ts';

@@ -1,7 +1,7 @@
 /** What the trace says of a test mail between a cloud and the gateway, in a word for which there is an explanation. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
+import { hintOf } from '#domain/mail/cloud-setup/reply-hints.ts';
 import { findingOf } from '#node/admin/features/mail/cloud/test-message.ts';
 import type {
   DeliveryAttempt,

@@ -71,7 +71,9 @@ describe('what follows a mail for a mailbox', () => {
     };
     const then = [{ header: { ...headerFor('one'), queueId: 'word' }, mail: '' }];
     const round = newAttempt({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
-    assert.ok(await queueFollowUps(ports, round, [resultOfReply('250 2.0.0 delivered to the mailbox', false)]));
+    assert.ok(
+      await queueFollowUps(ports, round, [resultOfReply('250 2.0.0 delivered to the mailbox', false)]),
+    );
     assert.deepEqual(
       queued.map(({ queueId, createdAtMs }) => [queueId, createdAtMs]),
       [['word', END_MS]],

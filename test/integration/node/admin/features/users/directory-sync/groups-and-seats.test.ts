@@ -17,7 +17,7 @@ import { usersService } from '#node/admin/features/users/users/users-service.ts'
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { lookUpUsers } from '#node/mail/protect/directory/ldap-lookup.ts';
 import type { FactsRequest, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { receiveConfigJob } from '#node/mail/protect/receive-config/published-file.ts';
+import { receiveConfigJob } from '#node/mail/protect/receive-config/publish-config.ts';
 import type { PolicyScope } from '#node/mail/protect/requests/policy-scope.ts';
 import { absenceOf } from '#node/mail/protect/requests/recipient-facts.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
