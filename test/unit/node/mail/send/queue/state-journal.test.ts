@@ -45,7 +45,7 @@ describe('the journal of waiting mails', () => {
         // biome-ignore lint/suspicious/noThenProperty: the name in the stored header.
         then: [{ header: header('announcement'), mail: '' }],
       });
-      const change = { nextAtMs: 0, held: false, delayTold: false };
+      const change = { nextAtMs: 0, held: false, delayNotified: false };
       await journal.put(stateAfter(newAttempt(waits, null, 1), change));
       const others = Array.from({ length: 100_100 }, (_, n) => `mail-${n}`);
       await Promise.all(['for-first', 'announcement', ...others].map((id) => journal.gone(id)));
