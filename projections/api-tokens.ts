@@ -1,4 +1,4 @@
-/** Tokens of the API for machines. Those of an operator end when the operator is disabled, and do not come back. */
+/** REST API tokens. Disabling an operator permanently invalidates their tokens. */
 
 import { type ApiToken, apiTokenDecider } from '#domain/admin/api-tokens/api-token.ts';
 import { evolve, TableProjection } from './folds.ts';

@@ -1,6 +1,4 @@
-/**
- * Requests for a second person's consent, with who decided and why, and the acts that need it.
- */
+/** Four-eyes approval requests with their decisions, and the actions that require approval. */
 
 import {
   type Approval,
@@ -15,9 +13,9 @@ import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export type KnownApproval = Exclude<Approval, { status: 'absent' }> & {
-  /** Why it was asked for. */
+  /** The requester's reason. */
   readonly reason: string;
-  /** Who approved or declined it last. */
+  /** The latest approval or rejection. */
   readonly decision: { readonly by: string; readonly atMs: number; readonly reason: string } | null;
 };
 
@@ -59,17 +57,17 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
     this.demandedFor = saved.demandedFor;
   }
 
-  /** The end of consent needs consent while anything does. */
+  /** Lifting a requirement needs approval whenever any action does. */
   isDemandedFor(act: GuardedAct): boolean {
     return act === 'end-consent' ? this.demandedFor.length > 0 : this.demandedFor.includes(act);
   }
 
-  /** Something can still come of them. */
+  /** The requests that can still be approved or used. */
   open(atMs: number): KnownApproval[] {
     return [...this.#all.values()].filter((approval) => isOpen(approval, atMs));
   }
 
-  /** In the order they were asked for. */
+  /** Oldest first. */
   all(): Iterable<KnownApproval> {
     return this.#all.values();
   }

@@ -1,6 +1,4 @@
-/**
- * Trust anchors, and our own certification authority with its latest CRL.
- */
+/** Trust anchors, and our own CAs with their latest CRLs. */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type Authority, authorityDecider } from '#domain/pki/certificates/authority.ts';
@@ -14,7 +12,7 @@ export type KnownAnchor = Exclude<TrustAnchor, { status: 'absent' }>;
 type RevokedList = ActiveAuthority['revoked'];
 type RevokedLine = NonNullable<RevokedList>['line'];
 
-/** The revoked lines are an array here: a list of thousands of links is too deep to be written down as it is. */
+/** Revocations are saved as an array, because a linked list of thousands is too deep to serialise. */
 interface SavedAuthorities {
   readonly authorities: readonly {
     readonly id: string;
@@ -28,7 +26,7 @@ interface SavedAuthorities {
 export class AuthoritiesProjection implements Projection<SavedAuthorities> {
   readonly #authorities = new CategoryProjection('authority', authorityDecider);
   readonly #anchors = new CategoryProjection('anchor', trustAnchorDecider);
-  /** Grows with every change, so that what was derived from anchors and CRLs can be thrown away. */
+  /** Increases with every change, to invalidate data derived from anchors and CRLs. */
   revision = 0;
 
   apply(event: RecordedEvent): void {
@@ -57,7 +55,7 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
     for (const a of this.#authorities.byId.values()) if (a.status === 'active') yield a;
   }
 
-  /** Anchors in force: the ones that operators trust, and our own authorities. */
+  /** The active anchors: those that operators trust, and our own CAs. */
   *anchors(): Iterable<KnownAnchor> {
     for (const a of this.#anchors.byId.values()) if (a.status === 'trusted') yield a;
   }
@@ -68,7 +66,7 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
   }
 }
 
-/** The latest first, as in the list. */
+/** Newest first, like the linked list. */
 function linesOf(list: RevokedList): RevokedLine[] {
   const lines: RevokedLine[] = [];
   for (let rest = list; rest; rest = rest.before) lines.push(rest.line);
@@ -79,12 +77,12 @@ function listOf(lines: readonly RevokedLine[]): RevokedList {
   return lines.reduceRight<RevokedList>((before, line) => ({ line, before }), null);
 }
 
-// What somebody has to see to about our own authorities before it is too late: a list that ends, one that lacks revocations
-// because the key is in a safe, an authority that ends.
+// Warnings about our own CAs: a CRL that expires soon, a CRL that lacks revocations because the key is offline, and a
+// CA that expires soon.
 
-const SAFE_NOTICE_MS = 30 * DAY_MS; // Somebody has to fetch the key from a safe.
-const LIST_NOTICE_MS = 2 * DAY_MS; // Renewed four days before the end: then something is wrong.
-const AUTHORITY_NOTICE_MS = 365 * DAY_MS; // Its certificates have been getting shorter for a year.
+const SAFE_NOTICE_MS = 30 * DAY_MS; // Time to fetch the offline key.
+const LIST_NOTICE_MS = 2 * DAY_MS; // CRLs are renewed four days before expiry, so something is wrong.
+const AUTHORITY_NOTICE_MS = 365 * DAY_MS; // By then, the certificates that it issues have been cut short for a year.
 
 export interface AuthorityConcern {
   readonly code: 'authority-list-ending' | 'authority-list-incomplete' | 'authority-ending';

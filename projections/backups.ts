@@ -1,4 +1,4 @@
-/** The plan for backups, and the last backups of each gateway. */
+/** The backup plan, and each gateway's recent backups. */
 
 import {
   BACKUP_PLAN_STREAM,
@@ -9,7 +9,7 @@ import { BACKUP_STREAMS, type BackupRun, backupDecider, hasPassed } from '#domai
 import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 
-const RUNS_KEPT = 60; // Of one gateway: two months of daily backups. The log has all.
+const RUNS_KEPT = 60; // Per gateway: two months of daily backups. The log has them all.
 
 export interface NamedRun extends BackupRun {
   readonly name: string;
@@ -47,7 +47,7 @@ export class BackupsProjection implements Projection<Saved> {
     return this.#state.planned;
   }
 
-  /** Of all gateways, newest first. */
+  /** The runs of all gateways, newest first. */
   get runs(): readonly NamedRun[] {
     return this.#state.runs;
   }
@@ -56,7 +56,7 @@ export class BackupsProjection implements Projection<Saved> {
     return this.#state.runs.filter((run) => run.gateway === gateway);
   }
 
-  /** The newest one that a restore has worked with. */
+  /** The newest backup that has been restored successfully. */
   lastTested(gateway: string): NamedRun | null {
     return this.of(gateway).find(hasPassed) ?? null;
   }

@@ -1,6 +1,6 @@
 /**
- * Certificates in a few blocks of memory: some 300 octets each, where objects take a thousand, and a snapshot that is written
- * and read at once. A row becomes an object when somebody asks for it.
+ * Stores certificates in a few blocks of memory, at about 300 bytes each instead of 1,000 as objects, so that a
+ * snapshot is written and read in bulk. Rows become objects on demand.
  */
 
 import { Buffer } from 'node:buffer';
@@ -8,22 +8,22 @@ import type { Certificate, CertificateFacts } from '#domain/pki/certificates/cer
 import type { TextStore } from './text-store.ts';
 import { StoredCertificate } from './text-store.ts';
 
-// Rows of short texts in one block of memory: no text has a head of its own, fingerprints take half, and a snapshot writes and
-// reads all at once.
+// Rows of short strings are packed into one buffer: there is no per-string overhead, and hex fingerprints take half the
+// space.
 
 const BYTES_MIN = 64 * 1024;
-const NUMBER_BYTES = 3; // Enough for any text of an event.
+const NUMBER_BYTES = 3; // Enough for the length of any string in an event.
 const HEX = /^(?:[0-9a-f]{2})*$/;
 
 /**
- * Of a row: how many texts, how many octets the fingerprints take (doubled, and one more when they stand there as hex), how many
- * the others; then the length of each text, then the fingerprints and the others without anything in between.
+ * Row layout: the number of strings; the fingerprints' size in bytes (doubled, plus one if they are hex-decoded); the
+ * other strings' size; each string's length; then the fingerprints and the other strings, concatenated.
  */
 class PackedTexts {
   #bytes = Buffer.alloc(BYTES_MIN);
   #used = 0;
 
-  /** Gives their place. */
+  /** Returns the row's offset. */
   add(fingerprints: readonly string[], others: readonly string[]): number {
     const [first, second] = [fingerprints.join(''), others.join('')];
     const isHex = fingerprints.every((item) => HEX.test(item));
@@ -45,7 +45,7 @@ class PackedTexts {
     return place;
   }
 
-  /** Fingerprints and others. */
+  /** The row's fingerprints, followed by its other strings. */
   at(place: number): string[] {
     const count = this.#number(place, 0);
     const first = this.#number(place, 1);
@@ -84,13 +84,13 @@ export type CertificateRow = Exclude<Certificate, { status: 'absent' }> & {
   readonly importedBy: string;
 };
 
-/** What is the same for thousands: it stands in memory once. */
+/** The fields that thousands of rows share, stored once. */
 type Kind = Pick<CertificateRow, 'status' | 'origin' | 'authorityId' | 'trust' | 'importedBy'> &
   Pick<CertificateFacts, 'issuer' | 'usages'>;
 
-/** What few have. */
+/** The fields that few rows have. */
 interface Rare extends Pick<CertificateRow, 'revocation'>, Pick<CertificateFacts, 'keyId'> {
-  /** Of a CA: each path looks at all of them. */
+  /** Kept in memory for CAs, because path building reads them all. */
   readonly der: string | null;
 }
 
@@ -104,7 +104,7 @@ export interface SavedTable {
 }
 
 const ROWS_MIN = 256;
-/** Where each number of a row stands. */
+/** The offset of each number within a row. */
 const AT = {
   firstPosition: 0,
   trustSince: 1,
@@ -118,7 +118,7 @@ const NUMBERS = 7;
 
 export class CertificateTable {
   readonly #texts: TextStore;
-  /** Of each row: fingerprint, that of the public key, serial number, subject, addresses. */
+  /** Per row: fingerprint, public key digest, serial number, subject, addresses. */
   readonly #names = new PackedTexts();
   #numbers = new Float64Array(NUMBERS * ROWS_MIN);
   #kinds: Kind[] = [];
@@ -134,7 +134,7 @@ export class CertificateTable {
     return this.#size;
   }
 
-  /** Gives its row. */
+  /** Returns the new row's index. */
   add(known: CertificateRow): number {
     const { sha256, publicKeySha256, serial, subject, addresses, usages, keyId, der } = known.facts;
     const row = this.#size++;
@@ -154,7 +154,7 @@ export class CertificateTable {
     return row;
   }
 
-  /** After an event about it; what is in the certificate never changes. */
+  /** Updates a row's state. The certificate's contents never change. */
   change(row: number, known: CertificateRow): void {
     this.#set(row, 'firstPosition', Number(known.firstPosition));
     this.#set(row, 'trustSince', known.trustSince);
@@ -190,7 +190,7 @@ export class CertificateTable {
     };
   }
 
-  /** Without the certificates themselves. */
+  /** Excludes the certificates' DER, which is in the text store. */
   save(): SavedTable {
     const numbers = this.#numbers.subarray(0, this.#size * NUMBERS);
     return { names: this.#names.save(), numbers, kinds: this.#kinds, rare: this.#rare };

@@ -23,7 +23,7 @@ interface SavedCertificates {
   readonly erased: ReadonlySet<number>;
 }
 
-/** `address`: in lower case. */
+/** `address` must be in lower case. */
 const names = ({ facts }: KnownCertificate, address: string): boolean =>
   facts.addresses.some((item) => item.toLowerCase() === address);
 
@@ -34,13 +34,13 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   readonly #byAddress = new RowIndex();
   readonly #indexes = [this.#byFingerprint, this.#byKey, this.#byAddress];
   #authorities = new Set<number>();
-  /** Addresses in lower case. All certificates of any other address have the same key. */
+  /** The lower-case addresses that have certificates with different keys. */
   #contested = new Set<string>();
-  /** Rows that no list and no search shows. */
+  /** Rows hidden from every list and search. */
   #erased = new Set<number>();
-  /** Grows with every event about a CA certificate: what was derived from paths may not hold any more. */
+  /** Increases with every event about a CA certificate, to invalidate data derived from paths. */
   authoritiesRevision = 0;
-  /** Each mail looks at all of them: rows are made into objects after a change only. */
+  /** Cached until a change, because every message reads all CAs. */
   #madeAuthorities: readonly KnownCertificate[] | null = null;
 
   constructor(texts: TextStore) {
@@ -65,7 +65,8 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     }
     const came = { firstPosition: event.position, importedBy: event.actor };
     if (row !== null && before) {
-      // What is in a certificate never changes. One that only a directory had stands behind those that came until now.
+      // A certificate's contents never change. One previously known only from a directory ranks after those already
+      // received.
       const isAgain = change.type === 'CertificateImported' && isOnlyInDirectory(before);
       const { firstPosition, importedBy } = isAgain ? came : before;
       this.#all.change(row, { ...after, facts: before.facts, firstPosition, importedBy });
@@ -83,7 +84,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     return this.#byFingerprint.findLast(sha256, matches);
   }
 
-  /** From now on. */
+  /** Adds a row to the indexes. */
   #find(row: number, { facts }: KnownCertificate): void {
     const { sha256, publicKeySha256, usages, addresses } = facts;
     this.#byFingerprint.add(sha256, row);
@@ -123,18 +124,18 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     return row === null ? null : this.#all.at(row);
   }
 
-  /** All that bind this address, in the order they became known; none that `isOnlyInDirectory`. */
+  /** The certificates for this address, in the order they became known, excluding those that are `isOnlyInDirectory`. */
   ofAddress(address: string): KnownCertificate[] {
     return this.naming(address).filter((known) => !isOnlyInDirectory(known));
   }
 
-  /** Those, too. */
+  /** Like `ofAddress`, but including those that are only in a directory. */
   naming(address: string): KnownCertificate[] {
     const lower = address.toLowerCase();
     return this.#known(this.#byAddress.of(lower)).filter((known) => names(known, lower));
   }
 
-  /** All of one public key (hex SHA-256 of its SubjectPublicKeyInfo); none that `isOnlyInDirectory`. */
+  /** The certificates for a public key (hex SHA-256 of its SubjectPublicKeyInfo), excluding those that are `isOnlyInDirectory`. */
   ofKey(publicKeySha256: string): KnownCertificate[] {
     const known = this.#known(this.#byKey.of(publicKeySha256));
     return known.filter((item) => item.facts.publicKeySha256 === publicKeySha256 && !isOnlyInDirectory(item));
@@ -146,7 +147,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     return this.#madeAuthorities;
   }
 
-  /** In lower case: those for which several public keys have become known. */
+  /** The lower-case addresses for which several public keys are known. */
   contestedAddresses(): ReadonlySet<string> {
     return this.#contested;
   }

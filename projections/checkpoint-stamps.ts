@@ -1,4 +1,4 @@
-/** Time stamps of the log: how often, the last one, and whether anything has happened that none covers. */
+/** Time stamps of the event log: the interval, the latest stamp, and whether any events are not yet covered. */
 
 import {
   type CheckpointStampsChosen,

@@ -1,4 +1,4 @@
-/** Which certificates the connected directories have for the mail programs of our people. */
+/** The mail client certificates that the connected directories hold for our users. */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type ClientCertificatesRead, clientCertificatesDecider } from '#domain/users/client-certificates.ts';
@@ -13,7 +13,7 @@ import type { DirectoryProjection } from './directory.ts';
 import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
-/** Main address → hex SHA-256 of certificates. */
+/** Primary address → hex SHA-256 digests of certificates. */
 type Holders = Map<string, readonly string[]>;
 
 const NOBODY: Holders = new Map();
@@ -22,7 +22,7 @@ export class ClientCertificatesProjection extends TableProjection<Holders> {
   apply(event: RecordedEvent): void {
     if (event.stream === DIRECTORIES_STREAM) {
       const change = decodeEvent<DirectoriesEvent>(directoriesDecider, event);
-      // Nobody would tell any more when one of them is taken back.
+      // Without the directory, we would never learn that a certificate was withdrawn.
       if (change.type === 'DirectoryRemoved') this.rows.delete(directoryKey(change.name));
       return;
     }
@@ -38,17 +38,17 @@ export class ClientCertificatesProjection extends TableProjection<Holders> {
     else this.rows.delete(directory);
   }
 
-  /** By the key of the directory. */
+  /** Keyed by directory key. */
   all(): Iterable<[string, ReadonlyMap<string, readonly string[]>]> {
     return this.rows;
   }
 
-  /** `directory`: its key. */
+  /** `directory` is the directory's key. */
   holders(directory: string): ReadonlyMap<string, readonly string[]> {
     return this.rows.get(directory) ?? NOBODY;
   }
 
-  /** Of the one person whom `lists` know by this address; an address that several share has none. */
+  /** The certificates of the user whom `lists` identify by this address. An address shared by several users has none. */
   of(address: string, lists: Pick<DirectoryProjection, 'personOf'>): string[] {
     if (this.rows.size === 0) return [];
     const main = lists.personOf(address) ?? entryKey(address);

@@ -1,4 +1,4 @@
-/** The mail servers in clouds. */
+/** The cloud mail servers. */
 
 import {
   type CloudServer,
@@ -36,17 +36,17 @@ export class CloudServersProjection extends CategoryProjection<CloudServer> {
     return server?.status === 'here' ? { ...server, name } : null;
   }
 
-  /** By name. */
+  /** Sorted by name. */
   all(): NamedCloudServer[] {
     return [...this.rows.keys()].sort().flatMap((name) => this.get(name) ?? []);
   }
 
-  /** Mail is given back to one of them at least. */
+  /** Whether mail is returned to at least one server. */
   get takesMail(): boolean {
     return this.#mailboxes.size > 0;
   }
 
-  /** The server that has the mailbox of this address, where mail is given back to it. */
+  /** The server that hosts this address's mailbox, if mail is returned to it. */
   mailboxesOf(address: string): string | null {
     return this.#mailboxes.get(address.slice(address.lastIndexOf('@') + 1).toLowerCase()) ?? null;
   }

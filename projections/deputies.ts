@@ -1,4 +1,4 @@
-/** Deputies by whom they stand in for, also those whose time is over. */
+/** Delegations by absent user, including expired ones. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type Delegation, type DeputyState, deputyDecider } from '#domain/users/deputy.ts';
@@ -21,7 +21,7 @@ export class DeputiesProjection extends TableProjection<Row> {
     return this.rows.get(addressKey(address))?.state ?? null;
   }
 
-  /** When an operator said what `of` gives. */
+  /** When the delegation was last changed. */
   namedAtMs(address: string): number {
     return this.rows.get(addressKey(address))?.atMs ?? 0;
   }

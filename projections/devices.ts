@@ -1,4 +1,4 @@
-/** Devices, applications and mail servers that prove that they are inside. */
+/** The devices, applications and mail servers that authenticate as internal senders. */
 
 import { type Device, deviceDecider, type KnownDevice } from '#domain/mail/devices/device.ts';
 import { CategoryProjection } from './folds.ts';
@@ -17,7 +17,7 @@ export class DevicesProjection extends CategoryProjection<Device> {
     return device?.status === 'here' ? { ...device, name } : null;
   }
 
-  /** By name. */
+  /** Sorted by name. */
   all(): NamedDevice[] {
     return [...this.rows.keys()].sort().flatMap((name) => this.get(name) ?? []);
   }

@@ -1,4 +1,4 @@
-/** The directory of people: what all imported lists say of an address together. */
+/** The user directory: the merged contents of all imported lists. */
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
@@ -8,18 +8,18 @@ import { type GroupWay, groupCycles, groupPaths, withGroupsAbove } from '#domain
 import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
-// Who had an address last in a connected directory, also when no entry names it any more.
+// The last holder of an address in a connected directory, even if no entry has the address any more.
 
 export interface Holder {
-  /** Each an `idKey`; several where entries share their main address. */
+  /** `idKey` values. There are several if entries share their primary address. */
   readonly ids: readonly string[];
-  /** When the address came from somebody else; 0: never. */
+  /** When the address was taken over from someone else, or 0. */
   readonly takenAtMs: number;
 }
 
 const addressesIn = ({ name, also }: ListEntry): string[] => [name, ...also].filter(isAddress).map(entryKey);
 
-/** `holders`: by `entryKey` of the address. `before`: the entry that this one replaces. */
+/** `holders` is keyed by the address's `entryKey`. `before` is the entry being replaced. */
 function noteHolder(
   holders: Map<string, Holder>,
   entry: ListEntry,
@@ -33,12 +33,12 @@ function noteHolder(
   for (const address of addressesIn(entry)) {
     const known = holders.get(address);
     if (!known || isSame(known.ids)) holders.set(address, { ids, takenAtMs: known?.takenAtMs ?? 0 });
-    // One that several people have does not change hands each time that one of them changes.
+    // An address shared by several users does not change hands whenever one of them is updated.
     else if (!kept.includes(address)) holders.set(address, { ids, takenAtMs: atMs });
   }
 }
 
-/** Id → the addresses that this account alone had last. */
+/** Id → the addresses whose last and only holder was that account. */
 function addressesById(all: readonly ReadonlyMap<string, Holder>[]): Map<string, string[]> {
   const found = new Map<string, string[]>();
   for (const holders of all) {
@@ -53,24 +53,24 @@ function addressesById(all: readonly ReadonlyMap<string, Holder>[]): Map<string,
 export interface ImportedList {
   readonly name: string;
   readonly state: PeopleList;
-  /** By `entryKey` of their names. */
+  /** Keyed by the `entryKey` of their names. */
   readonly entries: Map<string, ListEntry>;
-  /** Of all addresses that a connected directory has ever brought, by their `entryKey`. */
+  /** The holder of every address that a connected directory has ever supplied, keyed by `entryKey`. */
   readonly holders: Map<string, Holder>;
-  /** Of the last import. */
+  /** The time of the last import. */
   readonly atMs: number;
   readonly by: string;
-  /** Key of the connected directory that it was read from; null: a file. */
+  /** The key of the source directory, or null for a file. */
   readonly directory: string | null;
 }
 
-/** Made of all lists when it is first asked for after a change. */
+/** An index over all lists, rebuilt on first use after a change. */
 interface Index {
-  /** Other addresses, distinguished names and accounts → keys of the entries that name them. */
+  /** Alias (address, distinguished name or account) → keys of the entries that have it. */
   readonly also: ReadonlyMap<string, readonly string[]>;
-  /** Key → name as it is written. */
+  /** Key → the name as written. */
   readonly groups: ReadonlyMap<string, string>;
-  /** `idKey` → addresses of today and of earlier days. */
+  /** `idKey` → current and former addresses. */
   readonly held: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -119,7 +119,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     this.#names = null;
   }
 
-  /** Also one that was removed: its next import goes on behind it. */
+  /** Also returns a removed list, since its next import continues the same stream. */
   list(name: string): ImportedList | null {
     return this.#lists.get(name.toLowerCase()) ?? null;
   }
@@ -128,7 +128,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     return [...this.#lists.values()].filter(({ state }) => state.kind !== null);
   }
 
-  /** `addresses`: all that lead to this person. */
+  /** `addresses` are all the addresses of one user. */
   about(addresses: readonly string[]): PersonFacts {
     if (this.#lists.size === 0) return UNLISTED;
     const { entries, groups } = this.#found(addresses);
@@ -136,12 +136,12 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     return { attributes: gathered(entries), groups: withGroupsAbove(groups, this.#groupsOf) };
   }
 
-  /** The groups of `about`, each with how the person comes into it. */
+  /** The groups of `about`, each with its membership path. */
   groupPaths(addresses: readonly string[]): GroupWay[] {
     return groupPaths(this.#found(addresses).groups, this.#groupsOf);
   }
 
-  /** Lists that have something about this person, each with what it has. */
+  /** The lists that have data about this user, each with that data. */
   listsWith(addresses: readonly string[]): { readonly list: ImportedList; readonly person: PersonFacts }[] {
     const { keys } = this.#found(addresses);
     return this.lists().flatMap((list) => {
@@ -163,12 +163,15 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
       .flatMap((key) => [key, ...(also.get(key) ?? []), ...this.#renamedFrom(key)]);
     const keys = [...new Set([...named, ...named.flatMap((key) => this.#formerNames(key))])];
     const entries = keys.flatMap((key) => this.#entriesOf(key));
-    // A group with an address of its own is written to like a person.
+    // A group with its own address can be a recipient, like a user.
     const own = keys.flatMap((key) => groups.get(key) ?? []);
     return { keys, entries, groups: [...own, ...entries.flatMap((entry) => entry.groups)] };
   }
 
-  /** The entry of who had this address, until a directory gives it to another one. A file may just not know of the change. */
+  /**
+   * The entry of this address's former holder, until a directory reassigns it. Files are ignored, since they may be out
+   * of date.
+   */
   #renamedFrom(address: string): readonly string[] {
     const ids = this.#holdersOf(address).flatMap((holder) => holder.ids);
     if (ids.length === 0 || this.#isGiven(address, ({ directory }) => directory !== null)) return [];
@@ -179,7 +182,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     return [...this.#lists.values()].flatMap(({ holders }) => holders.get(address) ?? []);
   }
 
-  /** Whether a person or a group has the address in one of the lists that count. */
+  /** Whether a user or group has the address in any list that `counts`. */
   #isGiven(address: string, counts: (list: ImportedList) => boolean): boolean {
     const keys = [address, ...this.peopleNamed(address)];
     return this.lists()
@@ -193,7 +196,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
       );
   }
 
-  /** Other addresses of this person that lists of groups have: each was the main one when its list was imported. */
+  /** This user's other addresses that appear in group lists, each of which was the primary one when its list was imported. */
   #formerNames(key: string): string[] {
     const others = this.#entriesOf(key).flatMap(({ also }) => also.filter(isAddress));
     return others
@@ -204,7 +207,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
       );
   }
 
-  /** The entry that an address leads to; null: none, or several. */
+  /** The name of the entry for an address, or null if there is none or several. */
   nameOf(written: string): string | null {
     const key = entryKey(written);
     const direct = this.#entriesOf(key).find((entry) => !isGroupAddress(entry))?.name;
@@ -215,12 +218,12 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     );
   }
 
-  /** Main addresses of all who have this among their other names. */
+  /** The primary addresses of all users who have this alias. */
   peopleNamed(key: string): readonly string[] {
     return this.#indexed().also.get(entryKey(key)) ?? [];
   }
 
-  /** The main address of the one person who has this address. Lists of groups have no say: they may still have a former one. */
+  /** The primary address of the one user who has this address. Group lists are ignored, since they may still have a former one. */
   personOf(address: string): string | null {
     const key = entryKey(address);
     for (const { state, entries } of this.#lists.values())
@@ -229,14 +232,17 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     return another === undefined ? only : null;
   }
 
-  /** All mail addresses of whom this one leads to; itself alone where that is nobody, or several. */
+  /** All email addresses of the user with this address, or just the address if it identifies no single user. */
   addressesOf(address: string): string[] {
     const name = this.nameOf(address);
     const also = name === null ? [] : this.#entriesOf(entryKey(name)).flatMap((entry) => entry.also);
     return [address, ...(name === null ? [] : [name]), ...also].filter(isAddress);
   }
 
-  /** Addresses of the same account, whether it is still there or not; of former ones those that nobody else has or had since. */
+  /**
+   * The addresses of the same account, even a deleted one. Former addresses are included only if nobody else has had
+   * them since.
+   */
   addressesOfAccount(address: string): { readonly present: string[]; readonly former: string[] } {
     const key = entryKey(address);
     const isFormer = (item: string): boolean =>
@@ -251,7 +257,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     };
   }
 
-  /** When a directory gave this address to another account than before; 0: never, or several people share it. */
+  /** When a directory reassigned this address to another account. 0 if it never did, or if several users share it. */
   takenAtMs(address: string): number {
     const key = entryKey(address);
     if (this.peopleNamed(key).length > 1) return 0;
@@ -275,7 +281,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     return this.#names;
   }
 
-  /** Groups that are in themselves. */
+  /** The membership cycles among groups. */
   circles(): string[][] {
     return groupCycles(this.#indexed().groups.values(), this.#groupsOf);
   }

@@ -1,4 +1,4 @@
-/** Keys by which our mail domains sign, and what is checked of mail from outside. */
+/** The DKIM keys of our mail domains, and the authentication checks for incoming mail. */
 
 import { type DkimKeys, type DomainDkim, dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
 import { MAIL_CHECKS_STREAM, type MailChecks, mailChecksDecider } from '#domain/mail/dkim/mail-checks.ts';
@@ -26,7 +26,7 @@ export class DkimProjection implements Projection<SavedDkim> {
     return this.#checks;
   }
 
-  /** Grows with every change. */
+  /** Increases with every change. */
   get version(): number {
     return this.#version;
   }
@@ -39,7 +39,7 @@ export class DkimProjection implements Projection<SavedDkim> {
     return this.#domains.byId;
   }
 
-  /** Null: the domain does not sign. */
+  /** Returns null if the domain does not sign. */
   signingOf(domain: string): DkimKeys | null {
     return this.of(domain).find(({ status }) => status === 'signing') ?? null;
   }

@@ -1,4 +1,4 @@
-/** Erasures: those that are under way, and where the statements of the others stand in the log. */
+/** Erasures in progress, and the log positions of the statements of completed ones. */
 
 import { type ErasureInProgress, erasureDecider } from '#domain/users/erasure/erasure.ts';
 import { evolve, TableProjection } from './folds.ts';
@@ -6,12 +6,12 @@ import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 export interface ErasureRecord {
   readonly address: string;
-  /** Of the statement; of its last event while it is under way. */
+  /** The position of the statement, or of the latest event while in progress. */
   readonly position: bigint;
   readonly atMs: number;
   readonly actor: string;
   readonly reason: string;
-  /** Null: it has ended. */
+  /** Null once the erasure is complete. */
   readonly underWay: ErasureInProgress | null;
 }
 
@@ -27,7 +27,7 @@ export class ErasuresProjection extends TableProjection<readonly ErasureRecord[]
     this.rows.set(address, [...ended, { address, position, atMs, actor, reason, underWay }]);
   }
 
-  /** `address`: its `addressKey`. Null: it was never erased. */
+  /** `address` must be an `addressKey`. Returns null if it was never erased. */
   lastOf(address: string): ErasureRecord | null {
     return this.rows.get(address)?.at(-1) ?? null;
   }

@@ -1,4 +1,4 @@
-/** Which issuers of others there are, and what our people have asked them for. */
+/** The external issuers, and our users' certificate requests to them. */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
@@ -35,7 +35,7 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     else this.#requests.set(address, externalRequestDecider.evolve(this.requestOf(address), change));
   }
 
-  /** `address`: canonical, in lower case. */
+  /** `address` must be canonical and in lower case. */
   requestOf(address: string): ExternalRequest {
     return this.#requests.get(address) ?? externalRequestDecider.zero;
   }

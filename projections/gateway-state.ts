@@ -1,6 +1,6 @@
 /**
- * The gateway at one position of the log as an auditor asks for it: everything that decides about mail, as rows for
- * JSON. No secret and no password hash is in it.
+ * The gateway's state at one log position, for auditors: everything that affects mail, as JSON rows. It contains no
+ * secrets or password hashes.
  */
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ReadModels } from './read-models.ts';
@@ -12,9 +12,9 @@ export type StateSection = keyof typeof SECTION_ROWS;
 export const STATE_SECTIONS = Object.keys(SECTION_ROWS) as readonly StateSection[];
 
 export interface GatewayState extends Readonly<Record<StateSection, readonly StateRow[]>> {
-  /** Decimal; of the last event that counts. */
+  /** The position of the last event applied, in decimal. */
   readonly position: string;
-  /** The common one; those of organisations are among `rules`. */
+  /** The common rule set. Those of organisations are in `rules`. */
   readonly ruleBook: {
     readonly position: string;
     readonly atMs: number;
@@ -41,13 +41,13 @@ export function gatewayState(models: ReadModels, settings = new SettingStreams()
   };
 }
 
-// What differs between two states of the gateway: rows that came, went or changed, and in what.
+// A row that was added, removed or changed between two states.
 
 export interface RowDifference {
   readonly section: StateSection;
   readonly id: string;
   readonly kind: 'added' | 'removed' | 'changed';
-  /** Of a changed row: the fields that differ. */
+  /** For a changed row, the fields that differ. */
   readonly fields: readonly { readonly name: string; readonly before: unknown; readonly after: unknown }[];
 }
 

@@ -1,6 +1,4 @@
-/**
- * The members of the cluster, and from where to where in the log the signature of each one counts.
- */
+/** The cluster's members, and the range of log positions in which each one's signature is valid. */
 import {
   CLUSTER_STREAM,
   type Cluster,
@@ -17,13 +15,13 @@ export interface SignerSpan {
   readonly node: string;
   /** Raw Ed25519, base64url. */
   readonly publicKey: string;
-  /** Position of its admission; its own events come after it. 0 for the founder, who signed what was before. */
+  /** The position of its admission, which precedes its own events. 0 for the founder, who signed everything before. */
   readonly from: bigint;
-  /** Position of its removal, which may be its own event; null while it is a member. */
+  /** The position of its removal, which it may have signed itself. Null while it is a member. */
   readonly to: bigint | null;
 }
 
-/** A history of another generation that a gateway has brought back. */
+/** A diverged history from another generation, brought back by a returning gateway. */
 export interface Divergence {
   readonly node: string;
   readonly generation: number;
@@ -109,7 +107,7 @@ export class GatewaysProjection implements Projection<SavedGateways> {
     return this.#removedKeyIsKnown;
   }
 
-  /** The raw key that an event of `node` at `position` must be signed with; null when none of its may stand there. */
+  /** The raw key that must sign an event of `node` at `position`, or null if that node may not write there. */
   signerAt(node: string, position: bigint): string | null {
     const span = this.#spans.find(
       (s) => s.node === node && position > s.from && (s.to === null || position <= s.to),
@@ -117,7 +115,7 @@ export class GatewaysProjection implements Projection<SavedGateways> {
     return span?.publicKey ?? null;
   }
 
-  /** Every key that was ever admitted: for what is signed but has no place in the log. */
+  /** Every key that was ever admitted, for signed data that has no log position. */
   get signers(): readonly SignerSpan[] {
     return this.#spans;
   }

@@ -1,13 +1,13 @@
 /**
- * Ids of things by what people look for: an address, a public key. Most have one only, which costs no list of its own: with
- * 100,000 partners that is what counts.
+ * A multimap from a key (an address, a public key) to ids. Most keys have one id, which is stored without an array;
+ * that matters with 100,000 external users.
  */
-const COPIED_MAX = 16; // A list that grows in place keeps room for as many more.
+const COPIED_MAX = 16; // Shorter arrays are copied, because one that grows in place reserves this many spare slots.
 
 export class IdIndex {
   readonly #ids = new Map<string, string | string[]>();
 
-  /** Behind those that are there; `id` is none of them. */
+  /** Appends `id`, which must not be present yet. */
   add(key: string, id: string): void {
     const present = this.#ids.get(key);
     if (Array.isArray(present) && present.length >= COPIED_MAX) present.push(id);

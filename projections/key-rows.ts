@@ -1,4 +1,4 @@
-/** The sections of the gateway's state about certificates, keys and authorities. */
+/** The sections of the gateway's state for certificates, keys and CAs. */
 import type { Capability } from '#domain/pki/partners/partner.ts';
 import type { ReadModels } from './read-models.ts';
 import { markOf, type StateRow } from './state-row.ts';

@@ -1,4 +1,4 @@
-/** The words of notices that mail domains have of their own. */
+/** The mail domains' custom notice texts. */
 
 import {
   ALL_DOMAINS,
@@ -14,8 +14,8 @@ export class NoticesProjection extends CategoryProjection<NoticeTemplate | null>
   }
 
   /**
-   * Of the domain of this address; else that of all domains; undefined: everything is built in. What is written for all domains
-   * speaks for the first organisation: no other has it.
+   * The template of this address's domain, else the default for all domains, else undefined for the built-in texts. The
+   * default speaks for the first organisation, so no other uses it.
    */
   templateFor(address: string, organisation: string | null): NoticeTemplate | undefined {
     const domain = address.slice(address.lastIndexOf('@') + 1);
@@ -23,7 +23,7 @@ export class NoticesProjection extends CategoryProjection<NoticeTemplate | null>
     return this.rows.get(domain) ?? (isFirst ? this.rows.get(ALL_DOMAINS) : undefined);
   }
 
-  /** By domain, `*` for all others. */
+  /** Keyed by domain, with `*` for the default. */
   templates(): Iterable<[string, NoticeTemplate]> {
     return this.rows;
   }

@@ -1,6 +1,4 @@
-/**
- * Operators with their roles and password hashes; only the sign-in reads the latter.
- */
+/** Operators with their roles and password hashes. Only sign-in reads the hashes. */
 
 import { type Operator, operatorDecider } from '#domain/admin/operators/operator.ts';
 import { ownRoleDecider } from '#domain/admin/operators/role.ts';
@@ -28,7 +26,7 @@ export class OperatorsProjection extends TableProjection<KnownOperator> {
   }
 }
 
-// The roles that the company has made itself, with their permissions.
+// Custom roles and their permissions.
 
 type Roles = ReadonlyMap<string, readonly string[]>;
 
@@ -41,7 +39,7 @@ export class OwnRolesProjection extends CategoryProjection<readonly string[] | n
     return this.rows;
   }
 
-  /** Of all these roles together. */
+  /** The union of these roles' permissions. */
   permissionsOf(names: readonly string[]): string[] {
     return [...new Set(names.flatMap((name) => this.rows.get(name) ?? []))];
   }

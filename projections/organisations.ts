@@ -8,7 +8,7 @@ export class OrganisationsProjection extends CategoryProjection<Organisation> {
     super('organisation', organisationDecider);
   }
 
-  /** The first one, which is always there, and the others by name. */
+  /** The first organisation, which always exists, followed by the others in name order. */
   names(): string[] {
     const others = [...this.rows].filter(([, { status }]) => status === 'here').map(([name]) => name);
     return [FIRST_ORGANISATION, ...others.sort()];

@@ -1,6 +1,4 @@
-/**
- * Our private keys by id, by owner and by fingerprint; public facts only.
- */
+/** Our private keys by id, owner and fingerprint. Holds only their public data. */
 
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { type KeyRecord, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
@@ -61,7 +59,7 @@ export class OwnKeysProjection implements Projection<SavedOwnKeys> {
     this.#companyKeyId = saved.companyKeyId;
   }
 
-  /** The one that certifies others; null before it is made. */
+  /** The key that certifies the others, or null until it is created. */
   companyKey(): OwnKey | null {
     return this.#companyKeyId === null ? null : this.get(this.#companyKeyId);
   }
@@ -71,23 +69,20 @@ export class OwnKeysProjection implements Projection<SavedOwnKeys> {
   }
 
   /**
-   * In the order they became known; retired and revoked ones too, they still read old mail. Not a record of an OpenPGP key
-   * from before it was renewed: the next one has all its secrets.
+   * In the order they became known, including retired and revoked keys, which still decrypt old mail. The superseded
+   * record of a renewed OpenPGP key is omitted, since its successor has all its secrets.
    */
   ofAddress(address: string): OwnKey[] {
     const all = this.#byAddress.of(address.toLowerCase()).map((id) => this.#all.get(id)!);
     return all.filter(({ facts, status }) => facts.technology !== 'openpgp' || status !== 'retired');
   }
 
-  /**
-   * OpenPGP, by the primary key: a key that serves several people has a record for each of them, and each time that it is
-   * renewed another one.
-   */
+  /** All records for an OpenPGP primary key: one per owner and per renewal. */
   allOfFingerprint(fingerprint: string): OwnKey[] {
     return this.#byFingerprint.of(fingerprint).map((id) => this.#all.get(id)!);
   }
 
-  /** What the key is now. */
+  /** The key's current record. */
   ofFingerprint(fingerprint: string): OwnKey | null {
     const all = this.allOfFingerprint(fingerprint);
     return all.findLast(({ status }) => status !== 'retired') ?? all.at(-1) ?? null;

@@ -1,6 +1,4 @@
-/**
- * Partners' OpenPGP keys by fingerprint and by address.
- */
+/** External users' OpenPGP keys by fingerprint and by address. */
 
 import { type PartnerKey, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { evolve } from './folds.ts';
@@ -18,7 +16,7 @@ export type KnownPartnerKey = Exclude<PartnerKey, { status: 'absent' }> & {
 type KeptPartnerKey = KnownPartnerKey & { readonly facts: StoredPartnerKey };
 
 interface SavedPartnerKeys {
-  /** Without the keys themselves. */
+  /** Excludes the key material, which is in the text store. */
   readonly all: ReadonlyMap<string, KeptPartnerKey>;
 }
 
@@ -93,7 +91,7 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
     return keys.sort((a, b) => Number(a.firstPosition - b.firstPosition));
   }
 
-  /** Those that nobody trusts or distrusts. */
+  /** The keys that are neither trusted nor distrusted. */
   untrusted(): KnownPartnerKey[] {
     return [...this.#untrusted].map((id) => this.#all.get(id)!);
   }

@@ -1,6 +1,4 @@
-/**
- * Partners by address: what they announced and what an operator chose for them.
- */
+/** External users by address: their announced capabilities and any profile that an operator chose. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
@@ -17,12 +15,12 @@ export class PartnersProjection extends TableProjection<Partner> {
     else this.rows.set(key, partnerDecider.evolve(this.rows.get(key) ?? partnerDecider.zero, change));
   }
 
-  /** The state of its stream, also when nothing was recorded yet. */
+  /** The initial state if nothing has been recorded. */
   ofAddress(address: string): Partner {
     return this.rows.get(addressKey(address)) ?? partnerDecider.zero;
   }
 
-  /** With what was chosen for the whole domain. */
+  /** Includes the settings chosen for the whole domain. */
   inForce(address: string): Partner {
     return withDomain(this.ofAddress(address), this.ofAddress(address.slice(address.lastIndexOf('@') + 1)));
   }

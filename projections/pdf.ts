@@ -1,5 +1,6 @@
 /**
- * PDF mail: passwords of pairs (never a secret), invitations, lock-outs, policy and templates.
+ * PDF mail: password metadata for sender and recipient pairs (never the secrets), invitations, lockouts, the policy and
+ * templates.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -62,7 +63,7 @@ export class PdfProjection implements Projection<SavedPdf> {
     this.policy = saved.policy;
   }
 
-  /** Whose password a mail of this sender is made with: the sender's own, or that of all senders, by policy. */
+  /** The sender half of the password's pair: this sender or, if the policy says so, all senders. */
   senderOfPair(sender: string, organisation: string | null): string {
     return this.policy.passwordPer === 'recipient' ? anySenderOf(organisation ?? FIRST_ORGANISATION) : sender;
   }
@@ -71,7 +72,7 @@ export class PdfProjection implements Projection<SavedPdf> {
     return this.#pairs.stateOf(idOf(sender, recipient));
   }
 
-  /** Not those whose passwords were erased. */
+  /** Excludes pairs whose passwords were erased. */
   *pairs(): Iterable<PdfPair> {
     for (const pair of this.#pairs.byId.values()) if (pair.passwords.length > 0) yield pair;
   }
@@ -85,7 +86,7 @@ export class PdfProjection implements Projection<SavedPdf> {
       if (invitation.status === 'open') yield invitation;
   }
 
-  /** By the part of the stream's name behind its kind. */
+  /** Keyed by stream id. */
   accesses(): Iterable<[string, PdfAccess]> {
     return this.#accesses.byId;
   }
@@ -95,15 +96,15 @@ export class PdfProjection implements Projection<SavedPdf> {
   }
 
   /**
-   * Of a mail domain of ours; that of all domains, or the built-in one, where it has none. That of all domains names the first
-   * organisation: no other has it.
+   * A mail domain's template, else the default for all domains, else the built-in one. The default names the first
+   * organisation, so no other uses it.
    */
   templateOf(domain: string, organisation: string | null): TemplateRecord {
     const shared = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION ? DEFAULT_TEMPLATE : domain;
     return this.#templates.byId.get(domain) ?? this.#templates.byId.get(shared) ?? EMPTY_TEMPLATE;
   }
 
-  /** By domain, `*` for all others. */
+  /** Keyed by domain, with `*` for the default. */
   templates(): Iterable<[string, TemplateRecord]> {
     return this.#templates.byId;
   }

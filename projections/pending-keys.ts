@@ -1,6 +1,6 @@
 /**
- * Certificates and OpenPGP keys that came with mail and wait for an operator: OpenPGP keys that nobody trusts or distrusts,
- * and certificates of partners who have another one in use, which is never replaced without a word.
+ * Keys that arrived by mail and await an operator's decision: OpenPGP keys that are neither trusted nor distrusted, and
+ * certificates that conflict with one in use, which is never replaced silently.
  */
 import type { KnownCertificate } from './certificates.ts';
 import { perAddress } from './per-address.ts';
@@ -10,7 +10,7 @@ export interface UndecidedKey {
   /** `smime/<sha256>` or `openpgp/<fingerprint>`. */
   readonly id: string;
   readonly address: string;
-  /** Id of what is used for the address until then; null: nothing is. */
+  /** The id of the key used for the address meanwhile, or null. */
   readonly inUse: string | null;
 }
 
@@ -44,14 +44,17 @@ export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: n
   return found;
 }
 
-/** Another key that is in use since before this one came. A later word of an operator has decided about both. */
+/** Whether `other` is a different key that was in use before `item` arrived. An operator's later decision settles both. */
 const standsBefore = (other: KnownCertificate, item: KnownCertificate): boolean =>
   !isSameKey(other, item) && other.trustSince < item.trustSince;
 
 const isSameKey = (a: KnownCertificate, b: KnownCertificate): boolean =>
   a.facts.publicKeySha256 === b.facts.publicKeySha256;
 
-/** Those that can be the first to stand before any: not one behind an older one of its key, or behind older ones of two keys. */
+/**
+ * The certificates that could be the first to precede any other: not those after an older one with the same key, or
+ * after older ones with two different keys.
+ */
 function foremost(all: readonly KnownCertificate[]): KnownCertificate[] {
   const kept: KnownCertificate[] = [];
   for (const item of all) {

@@ -1,6 +1,4 @@
-/**
- * Our mail domains and the people in them who hold a seat.
- */
+/** Our mail domains, and their users who hold a seat. */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
@@ -24,7 +22,7 @@ interface PersonRow {
 
 export type EnrolledPerson = Extract<Person, { status: 'enrolled' }> & {
   readonly sinceMs: number;
-  /** Not by a mail, and not by a directory. */
+  /** Enrolled by an operator, not by a message or a directory. */
   readonly byOperator: boolean;
 };
 export interface OurDomain {
@@ -32,7 +30,7 @@ export interface OurDomain {
   readonly settings: MailDomainSettings;
   readonly organisation: string;
   readonly recipientCheck: RecipientCheck;
-  /** Strangers may have the public keys of its people. */
+  /** Whether its users' public keys may be published. */
   readonly published: boolean;
   readonly sinceMs: number;
 }
@@ -96,9 +94,9 @@ export class PeopleProjection implements Projection<SavedPeople> {
     return this.#domains.get(address.slice(address.lastIndexOf('@') + 1).toLowerCase());
   }
 
-  /** Of an address of ours; null: it is a stranger's. */
+  /** Returns null for an address outside our domains. */
   organisationOf(address: string): string | null {
-    const state = this.#rowOf(address)?.state; // Asked ten times for a mail: no row is made for it.
+    const state = this.#rowOf(address)?.state; // Called ten times per message, so avoid building a row.
     return state?.status === 'ours' ? (state.organisation ?? FIRST_ORGANISATION) : null;
   }
 
@@ -107,19 +105,19 @@ export class PeopleProjection implements Projection<SavedPeople> {
     return row ? enrolledPerson(row) : null;
   }
 
-  /** Of whoever had a seat, too. */
+  /** Includes users who no longer hold a seat. */
   stateOf(address: string): Person {
     return this.#people.get(address.toLowerCase())?.state ?? personDecider.zero;
   }
 
-  /** Addresses that somebody has had before the one of today: mail still comes to them. */
+  /** Former addresses of current users, which still receive mail. */
   *formerAddresses(): Iterable<string> {
     for (const { state } of this.#people.values())
       if (state.status === 'removed' && state.retired?.now && this.person(state.retired.now))
         yield state.retired.address;
   }
 
-  /** Who has a seat, or gets one by the first mail that needs it: nobody from whom it was taken. */
+  /** Whether the address has a seat or would get one on demand. A removed user never does. */
   mayHaveSeat(address: string): boolean {
     const status = this.#people.get(address.toLowerCase())?.state.status;
     if (status === 'enrolled') return true;

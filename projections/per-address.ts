@@ -1,4 +1,4 @@
-/** For a walk over all certificates or keys: what depends on all of one address is worked out once, not once for each of them. */
+/** Memoises a function by lower-case address, so that a scan of all certificates or keys computes it once per address. */
 export function perAddress<T>(find: (address: string) => T): (address: string) => T {
   const found = new Map<string, T>();
   return (written) => {

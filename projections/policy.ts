@@ -1,6 +1,6 @@
 /**
- * The rule books: the one that all organisations have in common, and those of their own. Of each the published one and the
- * draft beside it, with who, when and why.
+ * The rule sets: the common one and those of individual organisations. Each has a published version and a draft, with
+ * author, time and reason.
  */
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
@@ -9,7 +9,7 @@ import { type Projection, type RecordedEvent, refill, streamId } from './recorde
 
 export interface PublishedRuleBook {
   readonly book: RuleSet;
-  /** Log position of its publication: names the policy that a decision was made under. */
+  /** The log position of its publication, which identifies the policy behind a decision. */
   readonly position: bigint;
   readonly atMs: number;
   readonly by: string;
@@ -20,7 +20,7 @@ interface RuleBookDraft {
   readonly book: RuleSet;
   readonly savedAtMs: number;
   readonly by: string;
-  /** Absent or null: it waits for an operator. */
+  /** Absent or null if the draft waits for an operator to publish it. */
   readonly schedule?: Schedule | null;
 }
 
@@ -31,7 +31,7 @@ interface Schedule {
 }
 
 export interface SavedRuleBook {
-  /** Where the book before the published one stands in the log; null: there was none. */
+  /** The log position of the previously published rule set, or null. */
   readonly before: bigint | null;
   readonly published: PublishedRuleBook | null;
   readonly draft: RuleBookDraft | null;
@@ -39,7 +39,7 @@ export interface SavedRuleBook {
   readonly version: number;
 }
 
-/** The common book among the others: no organisation has this name. */
+/** The key of the common rule set. No organisation has this name. */
 const COMMON = '';
 const NONE: SavedRuleBook = { before: null, published: null, draft: null, version: 0 };
 
@@ -88,7 +88,7 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
     refill(this.#books, saved);
   }
 
-  /** The common book. */
+  /** The common rule set. */
   get published(): PublishedRuleBook | null {
     return this.of(null).published;
   }
@@ -101,12 +101,12 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
     return this.of(null).version;
   }
 
-  /** The own book of an organisation, whether or not it has one; null: the common one. */
+  /** An organisation's own rule set, which may be empty. Null selects the common one. */
   of(organisation: string | null): SavedRuleBook {
     return this.#books.get(organisation ?? COMMON) ?? NONE;
   }
 
-  /** The book that decides for an organisation: its own, else the common one. `owner`: null for the common one. */
+  /** The rule set that applies to an organisation: its own, else the common one, for which `owner` is null. */
   inForce(organisation: string): (PublishedRuleBook & { readonly owner: string | null }) | null {
     const own = this.of(organisation).published;
     const published = own ?? this.published;
@@ -117,14 +117,14 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
     for (const { draft } of this.#books.values()) if (draft) yield draft.book;
   }
 
-  /** Drafts that wait for their time. `owner`: null for the common book. */
+  /** Drafts scheduled for publication. `owner` is null for the common rule set. */
   *scheduled(): Iterable<{ owner: string | null; schedule: Schedule; version: number }> {
     for (const [owner, { draft, version }] of this.#books)
       if (draft?.schedule)
         yield { owner: owner === COMMON ? null : owner, schedule: draft.schedule, version };
   }
 
-  /** Every book that decides about mail. */
+  /** Every published rule set. */
   *allInForce(): Iterable<PublishedRuleBook> {
     for (const { published } of this.#books.values()) if (published) yield published;
   }

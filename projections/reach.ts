@@ -1,6 +1,4 @@
-/**
- * What operators said of addresses and domains: keys assigned to them, and tags in their addresses.
- */
+/** Operators' settings for addresses and domains: assigned keys and subaddress separators. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type Reach, reachDecider, withoutTag } from '#domain/pki/partners/key-assignments.ts';
@@ -9,7 +7,7 @@ import { CategoryProjection } from './folds.ts';
 export interface AssignedKey {
   /** `smime/<sha256>` or `openpgp/<fingerprint>`. */
   readonly key: string;
-  /** When it was said; 0 for a word about the whole domain, which stands behind any about the address. */
+  /** When the key was assigned. 0 for a domain's assignment, so that it ranks below those of the address. */
   readonly since: number;
 }
 
@@ -20,18 +18,18 @@ export class ReachProjection extends CategoryProjection<Reach> {
     super('reach', reachDecider);
   }
 
-  /** The state of its stream, also when nothing was recorded yet. */
+  /** The initial state if nothing has been recorded. */
   of(target: string): Reach {
     return this.stateOf(addressKey(target));
   }
 
-  /** Of the address, and of its domain where that is asked for. */
+  /** The keys assigned to the address and, with `withDomain`, to its domain. */
   keysFor(address: string, withDomain: boolean): AssignedKey[] {
     const ofDomain = withDomain ? this.of(domainOf(address)).keys : [];
     return [...this.of(address).keys, ...ofDomain.map(({ key }) => ({ key, since: 0 }))];
   }
 
-  /** The address, and behind it the one without its tag where the domain has tags. */
+  /** The address, followed by the address without its tag if the domain uses subaddressing. */
   namesOf(address: string): string[] {
     const base = withoutTag(address, this.of(domainOf(address)).mark);
     return base === null ? [address] : [address, base];

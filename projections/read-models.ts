@@ -1,6 +1,4 @@
-/**
- * All read models of one process, fed together, so that every answer is of one log position.
- */
+/** All read models of a process, updated together so that they always reflect one log position. */
 
 import { ApiTokensProjection } from './api-tokens.ts';
 import { ApprovalsProjection } from './approvals.ts';
@@ -40,14 +38,14 @@ import { type TextStore, textsInMemory } from './text-store.ts';
 import { UpgradeProjection } from './upgrade.ts';
 import { WebmailProjection } from './webmail.ts';
 
-/** Of what `save` gives: raised with every change of a projection's rows or of a state of domain/ that they hold. */
+/** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */
 export const READ_MODELS_FORMAT = 33;
 
 interface SavedModels {
   readonly position: bigint;
   /** One for each projection. */
   readonly parts: readonly unknown[];
-  /** Where the texts are that they name. */
+  /** The saved state of the text store. */
   readonly texts: unknown;
 }
 
@@ -106,7 +104,7 @@ export class ReadModels implements Projection<SavedModels> {
     return projection;
   }
 
-  /** Throws when events do not come one after the other: a fold with a hole would serve a wrong policy. */
+  /** Throws on a gap in the positions, since an incomplete fold would serve the wrong policy. */
   apply(event: RecordedEvent): void {
     if (event.position !== this.position + 1n) {
       throw new Error(`event ${event.position} after ${this.position}`);

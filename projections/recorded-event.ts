@@ -1,6 +1,4 @@
-/**
- * An event as projections see it: what was recorded, without the chain, which was checked before it came here.
- */
+/** An event as projections see it, without the hash chain, which has already been verified. */
 export interface RecordedEvent {
   readonly position: bigint;
   readonly stream: string;
@@ -14,11 +12,11 @@ export interface RecordedEvent {
 }
 
 /**
- * A fold of events into rows. `apply` gets every event once, in order; what is not its business it ignores.
+ * Folds events into rows. `apply` gets every event once, in order, and ignores those that do not concern it.
  *
- * `save` gives the whole state as plain objects, arrays and Maps, still shared with the projection: it is for writing
- * down at once. `restore` takes what `save` of the same program gave; the state is then as if all events had been
- * applied.
+ * `save` returns the whole state as plain objects, arrays and Maps that are still shared with the projection, so
+ * serialise it immediately. `restore` takes the result of `save` from the same version, and leaves the state as if all
+ * events had been applied.
  */
 export interface Projection<Saved = unknown> {
   apply(event: RecordedEvent): void;
@@ -26,13 +24,13 @@ export interface Projection<Saved = unknown> {
   restore(saved: Saved): void;
 }
 
-/** Puts rows into an empty index. */
+/** Replaces a map's contents with these rows. */
 export function refill<K, V>(index: Map<K, V>, rows: ReadonlyMap<K, V>): void {
   index.clear();
   for (const [key, value] of rows) index.set(key, value);
 }
 
-/** The part of a stream's name behind `prefix/`, or null when it is another kind of stream. */
+/** The part of the stream's name after `prefix/`, or null for another category. */
 export function streamId(event: RecordedEvent, prefix: string): string | null {
   return event.stream.startsWith(`${prefix}/`) ? event.stream.slice(prefix.length + 1) : null;
 }

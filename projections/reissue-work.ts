@@ -1,4 +1,4 @@
-/** Whose certificates are still to be issued anew, and which old ones are still to be revoked, by the certificates themselves. */
+/** Derives the remaining work of a bulk reissue from the certificates: users to reissue for, and old certificates to revoke. */
 
 import type { Instant } from '#domain/kernel/decider.ts';
 import type { ReissueScope } from '#domain/pki/certificates/reissue.ts';
@@ -10,7 +10,7 @@ type Models = Pick<ReadModels, 'people' | 'certificates'>;
 /** When a certificate was issued. */
 export type IssuedAt = (facts: KnownCertificate['facts']) => Instant;
 
-/** Enrolled people in the scope whose present certificate was issued before. */
+/** The enrolled users in scope whose current certificate was issued before `before`. */
 export function* peopleToReissue(
   { people, certificates }: Models,
   scope: ReissueScope,
@@ -28,7 +28,7 @@ export function* peopleToReissue(
   }
 }
 
-/** Good certificates of our own authorities for people in the scope, issued before. */
+/** The valid certificates from our own CAs, for users in scope, that were issued before `before`. */
 export function* certificatesToRevoke(
   { certificates }: Models,
   scope: ReissueScope,

@@ -1,10 +1,10 @@
 /**
- * Rows of a table by a text in them. It holds hashes only, 16 octets a row, so that whoever asks compares the rows that it gives.
- * Adding a row costs the same however many have its text.
+ * A hash index from a string to table rows. It stores only hashes, at 16 bytes per row, so callers must check the rows
+ * that it returns. Adding a row takes constant time however many share its key.
  */
 
-const ENTRIES_MIN = 512; // A power of two, as all that follow.
-/** Where each number of an entry stands. `before`: the entry that came into its bucket before it. */
+const ENTRIES_MIN = 512; // Must be a power of two, as are all later sizes.
+/** The offset of each number within an entry. `before` links to the previous entry in the bucket. */
 const AT = { hash: 0, row: 1, before: 2 } as const;
 const NUMBERS = 3;
 const NONE = -1;
@@ -17,7 +17,7 @@ export interface SavedIndex {
 
 export class RowIndex {
   #entries = new Int32Array(ENTRIES_MIN * NUMBERS);
-  /** Of each bucket, where its newest entry begins. */
+  /** The offset of each bucket's newest entry. */
   #newest = new Int32Array(ENTRIES_MIN).fill(NONE);
   #size = 0;
 
@@ -29,7 +29,7 @@ export class RowIndex {
     this.#link(entry);
   }
 
-  /** Those that may have this key, in the order they were added. */
+  /** The rows that may have this key, in insertion order. */
   of(key: string): number[] {
     const found: number[] = [];
     this.findLast(key, (row) => {
@@ -39,7 +39,7 @@ export class RowIndex {
     return found.reverse();
   }
 
-  /** Looks at those that may have this key, the newest first, until one is it. */
+  /** The newest row that may have this key and satisfies `matches`. */
   findLast(key: string, matches: (row: number) => boolean): number | null {
     const hash = hashOf(key);
     const entries = this.#entries;
@@ -75,7 +75,7 @@ export class RowIndex {
   }
 }
 
-/** 32 bits of a text (FNV-1a): fast, and no protection against whoever chooses the text. */
+/** 32-bit FNV-1a: fast, but not collision-resistant. */
 export function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);

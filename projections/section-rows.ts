@@ -1,4 +1,4 @@
-/** The sections of the gateway's state, each as rows for JSON: one table. No secret and no password hash is in it. */
+/** The sections of the gateway's state, each as JSON rows. They contain no secrets or password hashes. */
 import type { Credentials } from '#domain/admin/operators/credentials.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { KEY_ROWS } from './key-rows.ts';
@@ -6,13 +6,16 @@ import type { ReadModels } from './read-models.ts';
 import type { SettingStreams } from './setting-streams.ts';
 import { markOf, type StateRow } from './state-row.ts';
 
-/** Rows are asked for after every event, and a book may have thousands of rules. */
+/** Cached, because rows are requested after every event and a rule set may have thousands of rules. */
 const KNOWN = new WeakMap<RuleSet, readonly StateRow[]>();
 
 const booksOf = (models: ReadModels) =>
   [null, ...models.organisations.names()].map((owner) => ({ owner, ...models.policy.of(owner) }));
 
-/** A rule of an organisation's own book is `town: Board`. `follows` changes only for the neighbours of a rule that moves. */
+/**
+ * A rule in an organisation's own rule set has an id like `town: Board`. `follows` changes only for the neighbours of a
+ * moved rule.
+ */
 function ruleRows(models: ReadModels): StateRow[] {
   return booksOf(models).flatMap(({ owner, published }) => {
     if (!published) return [];
@@ -29,7 +32,7 @@ function ruleRows(models: ReadModels): StateRow[] {
   });
 }
 
-/** What a book has beside its rules: lists, commands, switches, and whether a draft waits. The common one is `*`. */
+/** Everything in a rule set except its rules: lists, commands, switches, and any pending draft. The common one is `*`. */
 function bookRows(models: ReadModels): StateRow[] {
   return booksOf(models).flatMap(({ owner, published, draft }) => {
     if (!published && !draft) return [];
@@ -45,7 +48,7 @@ function bookRows(models: ReadModels): StateRow[] {
   });
 }
 
-// The sections of the gateway's state about partners without keys: PDF mail and webmail.
+// The sections for external users without keys: PDF mail and webmail.
 
 const PDF_AND_WEBMAIL_ROWS = {
   pdfPairs: (models) =>
@@ -81,7 +84,7 @@ const PDF_AND_WEBMAIL_ROWS = {
       };
     }),
   ],
-  // Neither the lock nor its salt: whoever has them can try passwords.
+  // Omits the lock and its salt, which would allow offline password guessing.
   webmailAccounts: (models) =>
     [...models.webmail.accounts()]
       .filter(({ opened }) => opened > 0)

@@ -1,4 +1,4 @@
-/** Settings that no read model holds, because whoever needs one reads its stream: folded here for the state of a past moment. */
+/** Settings that have no read model because their users read the stream directly. They are folded here to show past states. */
 
 import {
   STAMP_POLICY_STREAM,
@@ -26,13 +26,13 @@ import { markOf, type StateRow } from './state-row.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 interface Setting {
-  /** Also those below it: `certificate-profile/example.org`. */
+  /** A stream name, or a prefix such as `certificate-profile/`. */
   readonly stream: string;
   readonly decider: Fold<unknown>;
   fieldsOf(state: unknown): Fields | null;
 }
 
-/** `fieldsOf` picks what an auditor sees, never a secret; null: there is no such setting now. */
+/** `fieldsOf` selects what an auditor sees, never a secret, and returns null if the setting does not exist. */
 function setting<State>(
   stream: string,
   decider: Fold<State>,
@@ -122,7 +122,7 @@ export class SettingStreams {
     this.#all.set(event.stream, { setting: found, state: evolve(found.decider, state, event) });
   }
 
-  /** Each is named by its stream. */
+  /** Each row's id is its stream name. */
   rows(): StateRow[] {
     return [...this.#all].flatMap(([id, { setting: of, state }]) => {
       const fields = of.fieldsOf(state);

@@ -1,4 +1,4 @@
-/** What the sign-in of operators asks: its settings, each operator's credentials, and the sessions of the last hours. */
+/** The state for operator sign-in: the settings, each operator's credentials, and recent sessions. */
 
 import { type Credentials, credentialsDecider } from '#domain/admin/operators/credentials.ts';
 import {
@@ -30,7 +30,7 @@ interface Rows {
   readonly credentials: Map<string, Credentials>;
   /** How often each operator was disabled. */
   readonly disabled: Map<string, number>;
-  /** Those of the break-glass account stay until they are acknowledged. */
+  /** Break-glass sessions are kept until they are acknowledged. */
   readonly sessions: Map<string, Session>;
 }
 
@@ -83,7 +83,7 @@ export class SignInProjection implements Projection<Rows> {
     return this.#rows.settings;
   }
 
-  /** False in a log that an older version can still open: a mere sign-in must not close the way back to it. */
+  /** False while an older version can still open the log, since a mere sign-in must not prevent a downgrade. */
   get takesSessions(): boolean {
     return this.#rows.logFormat >= SESSIONS_FORMAT;
   }
@@ -100,12 +100,12 @@ export class SignInProjection implements Projection<Rows> {
     return this.#rows.disabled.get(operator) ?? 0;
   }
 
-  /** The operator whose credentials fit; null: nobody. */
+  /** The operator whose credentials match, or null. */
   whoHas(fits: (credentials: Credentials) => boolean): string | null {
     return [...this.#rows.credentials].find(([, credentials]) => fits(credentials))?.[0] ?? null;
   }
 
-  /** Who the operator is at the provider that is set now; null: they sign in here. */
+  /** The operator's subject at the current identity provider, or null if they sign in locally. */
   subjectOf(operator: string): string | null {
     const { identity } = this.credentialsOf(operator);
     return identity !== null && identity.issuer === this.settings.provider?.issuer ? identity.subject : null;

@@ -1,4 +1,4 @@
-/** Where keys of partners are looked for. */
+/** Where external users' keys are looked up. */
 
 import {
   ALARM_CHANNELS_STREAM,
@@ -34,7 +34,7 @@ export class KeySearchProjection extends StreamProjection<KeySearch> {
   }
 }
 
-/** The authorities that stamp our signatures with the time. */
+/** The time-stamping authorities for our signatures. */
 export class TimeStampsProjection extends StreamProjection<TimeStampServers> {
   constructor() {
     super(TIME_STAMP_STREAM, timeStampDecider);
@@ -44,13 +44,13 @@ export class TimeStampsProjection extends StreamProjection<TimeStampServers> {
     return this.state.servers;
   }
 
-  /** Grows with every change. */
+  /** Increases with every change. */
   get version(): number {
     return this.state.version;
   }
 }
 
-/** The channels of alarms. A read model, because they are needed most while the log does not answer. */
+/** The alert channels. They have a read model because they are needed most when the log is unavailable. */
 export class AlarmChannelsProjection extends StreamProjection<AlarmChannels> {
   constructor() {
     super(ALARM_CHANNELS_STREAM, alarmChannelsDecider);
@@ -61,7 +61,7 @@ export class AlarmChannelsProjection extends StreamProjection<AlarmChannels> {
   }
 }
 
-/** Directories of the company that the gateway reads by itself, and how each of them is. */
+/** The connected company directories and their conditions. */
 export class DirectoriesProjection extends StreamProjection<ReadonlyMap<string, Directory>> {
   constructor() {
     super(DIRECTORIES_STREAM, directoriesDecider);
@@ -76,7 +76,7 @@ export class DirectoriesProjection extends StreamProjection<ReadonlyMap<string, 
   }
 }
 
-/** Who may connect and what they may say: connection rules, and limits for all connections. */
+/** The connection rules, and the limits for all connections. */
 export class ConnectionPolicyProjection extends StreamProjection<ConnectionPolicy> {
   constructor() {
     super(CONNECTION_POLICY_STREAM, connectionPolicyDecider);
@@ -90,7 +90,7 @@ export class ConnectionPolicyProjection extends StreamProjection<ConnectionPolic
     return this.state.limits;
   }
 
-  /** Grows with every change of the rules. */
+  /** Increases with every change to the rules. */
   get version(): number {
     return this.state.version;
   }

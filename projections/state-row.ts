@@ -1,15 +1,15 @@
-/** A row of the gateway's state, for JSON. No secret and no password hash is in it. */
+/** A JSON row of the gateway's state. It contains no secrets or password hashes. */
 import { hashOf } from './row-index.ts';
 
-/** Every row has an `id` that names the same thing in every state. */
+/** A row's `id` identifies the same item in every state. */
 export interface StateRow {
   readonly id: string;
   readonly [field: string]: unknown;
 }
 
 /**
- * Stands for what is too long to show, or sealed, so that a difference tells that it was replaced. Never give it a secret in clear:
- * only a sealed one, or a hash with a random salt or of random text, against which nobody can try a guess.
+ * A short digest of a long or sealed value, so that a diff shows that it was replaced. Never pass a plaintext secret:
+ * only a sealed one, or a hash that is salted or of random text, which cannot be guessed.
  */
 export const markOf = (text: string | null | undefined): string | null =>
   text ? (hashOf(text) >>> 0).toString(16).padStart(8, '0') : null;

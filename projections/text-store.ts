@@ -1,17 +1,17 @@
 /**
- * Where the long texts of read models lie: whole certificates and keys, which are wanted one at a time. A house with 100,000
- * partners has 150 MB of them.
+ * Storage for the read models' large values: whole certificates and keys, which are needed one at a time. 100,000
+ * external users take 150 MB.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import type { CertificateFacts, CertificateUsage } from '#domain/pki/certificates/certificate.ts';
 import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
 export interface TextStore {
-  /** Base64url text without padding. Gives its place. */
+  /** Stores unpadded base64url text and returns its handle. */
   put(text: string): number;
   get(place: number): string;
-  /** What a later store has to know to give the same texts at the same places. Throws when they cannot be kept. */
+  /** The state from which a later store can serve the same handles. Throws if the texts cannot be persisted. */
   save(): unknown;
-  /** In place of all that is here; null: nothing. Throws when those texts are not there any more. */
+  /** Replaces the contents with a saved state, or empties the store for null. Throws if the saved texts are gone. */
   restore(saved: unknown): void;
 }
 
@@ -27,7 +27,7 @@ export function textsInMemory(): TextStore {
   };
 }
 
-/** Facts whose long text lies in a store; they look like all others, and a copy by `...` leaves that text out. */
+/** Facts whose large value is read from a store on demand. Note that spreading (`...`) omits that value. */
 export class StoredCertificate implements CertificateFacts {
   readonly sha256: string;
   readonly addresses: readonly string[];

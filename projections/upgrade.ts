@@ -1,4 +1,4 @@
-/** The last upgrade of the gateways, and who has asked for it. */
+/** The most recent upgrade of the gateways, and who requested it. */
 import { UPGRADE_STREAM, type Upgrade, type UpgradeEvent, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';

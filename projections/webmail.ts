@@ -1,4 +1,4 @@
-/** Webmail: the accounts of partners (never a secret), the servers, the policy. */
+/** Webmail: external users' accounts (never their secrets), the servers and the policy. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type WebmailAccount, webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
@@ -33,7 +33,7 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   readonly #names = new Map<string, string>();
   readonly #servers = new CategoryProjection('webmail-server', webmailServerDecider);
   policy: WebmailPolicy = webmailPolicyDecider.zero;
-  /** Grows with every change of servers and policy. */
+  /** Increases with every change to the servers or the policy. */
   version = 0;
 
   apply(event: RecordedEvent): void {
@@ -67,7 +67,7 @@ export class WebmailProjection implements Projection<SavedWebmail> {
     return this.#accounts.get(addressKey(address)) ?? webmailAccountDecider.zero;
   }
 
-  /** By what the webmail servers call it; null: there is none. */
+  /** Looks up an account by its name on the webmail servers. */
   accountNamed(name: string): WebmailAccount | null {
     const address = this.#names.get(name);
     return address === undefined ? null : (this.#accounts.get(address) ?? null);
@@ -82,7 +82,7 @@ export class WebmailProjection implements Projection<SavedWebmail> {
     return false;
   }
 
-  /** By name. */
+  /** Sorted by name. */
   servers(): NamedWebmailServer[] {
     return [...this.#servers.byId]
       .flatMap(([name, item]) =>

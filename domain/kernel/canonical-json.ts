@@ -1,8 +1,9 @@
 /**
- * Canonical JSON: one byte sequence for one value, since payloads are hashed and signed (RFC 8785 §3.2).
+ * Canonical JSON (RFC 8785 §3.2): each value has exactly one encoding, because payloads are hashed and signed.
  *
- * Keys sorted by UTF-16 code units, no white space, UTF-8. A property that is `undefined` is left out. Octets go in as
- * base64url text (`toBase64Url`). What JSON cannot carry exactly is a bug of the caller and throws.
+ * Keys are sorted by UTF-16 code units, there is no white space, and the output is UTF-8. `undefined` properties are
+ * omitted. Binary data must be passed as base64url (`toBase64Url`). Throws for values that JSON cannot represent
+ * exactly.
  */
 import { Buffer } from 'node:buffer';
 
@@ -10,7 +11,7 @@ export function canonicalJson(value: unknown): Uint8Array {
   return Buffer.from(canonicalText(value), 'utf8');
 }
 
-/** The reverse; throws SyntaxError. Does not insist on canonical form: old events stay as they were written. */
+/** Throws SyntaxError for invalid JSON. Does not require canonical form, since old events are never rewritten. */
 export function parseCanonicalJson(octets: Uint8Array): unknown {
   return JSON.parse(Buffer.from(octets.buffer, octets.byteOffset, octets.byteLength).toString('utf8'));
 }
@@ -46,10 +47,10 @@ function canonicalObject(value: object): string {
 }
 
 function byCodeUnits([a]: [string, unknown], [b]: [string, unknown]): number {
-  return a < b ? -1 : 1; // Names in one object are never equal.
+  return a < b ? -1 : 1; // Keys of one object are never equal.
 }
 
-/** Octets as text inside an event. */
+/** Binary data inside an event. */
 export type Base64Url = string;
 
 export function toBase64Url(octets: Uint8Array): Base64Url {

@@ -1,8 +1,9 @@
 /**
- * The decider: how every change of the gateway's state is decided. Pure; time and ids arrive inside the command.
+ * The decider pattern, through which every state change passes. Deciders are pure: the time and any ids are part of the
+ * command.
  *
- * `decide(command, state)` gives the events to record, none when nothing changes (asked twice, recorded once), or a
- * refusal, which is returned to the caller as a value. `evolve(state, event)` folds what was recorded.
+ * `decide(command, state)` returns the events to record (none if nothing changes, which makes commands idempotent) or a
+ * refusal as a value. `evolve(state, event)` applies a recorded event.
  */
 import { canonicalJson, parseCanonicalJson } from './canonical-json.ts';
 
@@ -10,7 +11,7 @@ export type Decision<Event, Refusal extends string> =
   | { readonly kind: 'accepted'; readonly events: readonly Event[] }
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
-/** Wall clock of the command, milliseconds since 1970. */
+/** Wall-clock time in milliseconds since the Unix epoch. */
 export type Instant = number;
 
 export interface Decider<Command, Event extends { readonly type: string }, State, Refusal extends string> {
@@ -18,9 +19,9 @@ export interface Decider<Command, Event extends { readonly type: string }, State
   readonly zero: State;
   decide(command: Command, state: State): Decision<Event, Refusal>;
   evolve(state: State, event: Event): State;
-  /** The event's storage format: the schema version that is written for each kind. */
+  /** The schema version that is written for each event type. */
   readonly schemas: Readonly<Record<Event['type'], number>>;
-  /** The oldest schema that holds this very event, where that may be an older one: older gateways of a cluster read it then. */
+  /** The oldest schema version that can represent this particular event, so that older gateways in a cluster can read it. */
   schemaOf?(event: Event): number;
 }
 
@@ -39,7 +40,7 @@ export interface EncodedEvent {
   readonly payload: Uint8Array;
 }
 
-/** A recorded event that this version of the program cannot read; `code: unknown-event`. */
+/** Thrown for a recorded event that this version cannot read. */
 export class EventFormatError extends Error {
   readonly code = 'unknown-event';
 }
@@ -56,7 +57,7 @@ export function encodeEvent<Event extends { readonly type: string }>(
   return { kind: type, schema, payload: canonicalJson(fields) };
 }
 
-/** The reverse. Throws EventFormatError for a kind or a schema version from a newer program. */
+/** Throws EventFormatError for a kind or schema version written by a newer release. */
 export function decodeEvent<Event extends { readonly type: string }>(
   decider: { readonly schemas: Readonly<Record<Event['type'], number>> },
   stored: EncodedEvent,
@@ -66,7 +67,7 @@ export function decodeEvent<Event extends { readonly type: string }>(
   if (known === undefined || stored.schema > known) {
     throw new EventFormatError(`event ${stored.kind}, schema ${stored.schema}, is not known here`);
   }
-  // The log is our own: chained and signed. Its payloads were typed when they were written.
+  // The cast is safe: the log is chained and signed, and its payloads were typed when written.
   return { type: stored.kind, ...(parseCanonicalJson(stored.payload) as object) } as unknown as Event;
 }
 

@@ -1,10 +1,10 @@
 /**
- * The format of the log: which forms of events (kind and schema) a version of the program reads. Gateways of one cluster
- * may run different versions while they are upgraded: nobody writes a form that the oldest of them does not read.
+ * Log formats: the event forms (kind and schema) that each release can read. During an upgrade a cluster runs mixed
+ * versions, so no gateway may write a form that the oldest one cannot read.
  *
- * A new kind, or a new schema of one, is added to the newest format when that was never released, else to a next one
- * (`test/unit/domain/log-format.test.ts` finds those that were forgotten). Once a form of a format is written, the log says so
- * with LogFormatRaised: a version that reads less must not go on with it.
+ * Add a new kind or schema to the newest format if that format is unreleased, otherwise to a new one
+ * (`test/unit/domain/log-format.test.ts` finds omissions). The first use of a format is recorded as LogFormatRaised,
+ * after which a version that cannot read it must stop using the log.
  */
 import { accept, type Decider, type Instant } from './decider.ts';
 
@@ -14,9 +14,9 @@ export const LOG_FORMAT_STREAM = 'log-format';
 const forms = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
 /**
- * [0]: release 0.1.0, and what a cluster itself consists of: a gateway that lacks it was never a member of one.
- * [1]: PDF mail with its portal, the external engine, replacements that every gateway can go on with, CAs of a cluster that
- * are renewed. Commit 33c3f97 reads up to here.
+ * [0]: release 0.1.0, plus the cluster's own events (a version without them was never a cluster member).
+ * [1]: PDF mail and its portal, external etcd, replacements that any gateway can resume, renewal of cluster CAs. Commit
+ * 33c3f97 reads up to here.
  * [2]: the events added after that commit.
  * [3]: rule sets with commands in square brackets, or for misspellings.
  */
@@ -84,10 +84,10 @@ const FORMATS: readonly ReadonlySet<string>[] = [
   forms('RuleBookDraftSaved:4 RuleBookPublished:4'),
 ];
 
-/** The newest one; this version reads all up to it. */
+/** The newest format. This version reads it and all earlier ones. */
 export const LOG_FORMAT = FORMATS.length;
 
-/** The format that a form came with; null for a form that no format names. */
+/** The format that introduced a form, or null if no format lists it. */
 export function formatOf({
   kind,
   schema,
@@ -108,12 +108,12 @@ export interface RaiseLogFormat {
 
 export interface LogFormatRaised {
   readonly type: 'LogFormatRaised';
-  /** Forms up to this format may stand in the log from here on. */
+  /** From here on, the log may contain forms up to this format. */
   readonly format: number;
   readonly at: Instant;
 }
 
-/** State: the format that the log has reached; it never goes back. */
+/** The state is the log's current format, which never decreases. */
 export const logFormatDecider: Decider<RaiseLogFormat, LogFormatRaised, number, never> = {
   zero: 1,
   decide: ({ format, at }, reached) =>

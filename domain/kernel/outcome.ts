@@ -1,8 +1,8 @@
 /**
- * How a stage ends: it continues with the next type, or it fails in an expected way.
+ * The result of a pipeline stage: the input for the next stage, or an expected failure.
  *
- * A `Failure` is a value, never an exception; an exception is a bug and costs the worker its life.
- * The code goes to strangers as an enhanced status code (RFC 3463); `detail` goes to the trace and to operators only.
+ * A `Failure` is returned, never thrown; an exception is a bug and terminates the worker. Outsiders see only the
+ * enhanced status code (RFC 3463). `detail` is for the message trace and operators.
  */
 interface FailureClass {
   readonly permanent: boolean;
@@ -13,7 +13,7 @@ interface FailureClass {
 const permanent = (code: string): FailureClass => ({ permanent: true, code });
 const transient = (code: string): FailureClass => ({ permanent: false, code });
 
-/** One row, one truth: reply code and enhanced code are both derived from it. */
+/** The single source of both the SMTP reply code and the enhanced status code. */
 export const FAILURES = {
   'recipient-key-missing': permanent('7.3'),
   'sender-key-missing': permanent('7.3'),
@@ -53,7 +53,7 @@ export type Outcome<T> = { readonly kind: 'continue'; readonly mail: T } | Failu
 export const proceed = <T>(mail: T): Outcome<T> => ({ kind: 'continue', mail });
 export const failed = (name: FailureName, detail: string): Failure => ({ kind: 'failed', name, detail });
 
-/** `5.7.3` */
+/** For example `5.7.3`. */
 export function enhancedCode(name: FailureName): string {
   const row = FAILURES[name];
   return `${row.permanent ? 5 : 4}.${row.code}`;

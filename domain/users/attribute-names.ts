@@ -1,10 +1,10 @@
 /**
- * Names of attributes of people: one for each, whatever a spreadsheet, a directory or a rule calls it. Pure.
+ * Canonical names for user attributes, whatever a spreadsheet, directory or rule calls them. Pure.
  *
- * `department`, `Abteilung` and `afdeling` are the same attribute. Any other name stays as it is written.
+ * `department`, `Abteilung` and `afdeling` are the same attribute. Unknown names are left unchanged.
  */
 
-/** Each with the titles that Excel sheets in English, German and Dutch, Active Directory and Exchange give it. */
+/** Each attribute's column headings in English, German and Dutch spreadsheets, Active Directory and Exchange. */
 const KNOWN: Readonly<Record<string, readonly string[]>> = {
   department: ['department', 'dept', 'departmentname', 'abteilung', 'afdeling'],
   title: [
@@ -27,7 +27,7 @@ const KNOWN: Readonly<Record<string, readonly string[]>> = {
   costCenter: ['costcenter', 'costcentre', 'kostenstelle', 'kostenplaats'],
 };
 
-/** What is read of people in a directory, as Active Directory and Exchange call it; each is a usual one. */
+/** The user attributes read from a directory, by their Active Directory and Exchange names. All are standard attributes. */
 export const DIRECTORY_ATTRIBUTES: readonly string[] = [
   ...['department', 'title', 'employeeType', 'company', 'division', 'physicalDeliveryOfficeName', 'l', 'co'],
   ...Array.from({ length: 15 }, (_, i) => `extensionAttribute${i + 1}`),
@@ -37,10 +37,10 @@ const BY_TITLE = new Map(
   Object.entries(KNOWN).flatMap(([name, titles]) => titles.map((title) => [title, name] as const)),
 );
 
-/** Of a column or of a name in a rule; null: it is none of the usual ones. */
+/** The standard attribute for a column heading or a name in a rule, or null if there is none. */
 export function standardAttribute(written: string): string | null {
   const plain = written.toLowerCase().replace(/[\s._-]+/g, '');
-  // Fields of Active Directory and Exchange that each company uses as it likes.
+  // The custom attributes of Active Directory and Exchange.
   const own = /^(?:extension|custom)attribute(\d{1,2})$/.exec(plain);
   return own ? `extensionAttribute${own[1]}` : (BY_TITLE.get(plain) ?? null);
 }

@@ -1,14 +1,14 @@
-/** What stands in one cell: several values, names of a directory, addresses in any spelling. */
+/** Parses the contents of a cell: multiple values, distinguished names, and addresses in any notation. */
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
 import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
 
-const VALUE_CHARS_MAX = 200; // A department or a group; longer texts are descriptions that no rule asks about.
+const VALUE_CHARS_MAX = 200; // Enough for a department or group. Longer texts are descriptions, which rules do not use.
 
 /** PowerShell writes this instead of the values when a property holds several (`Export-Csv`). */
 export const isTypeName = (cell: string): boolean =>
   /^(?:System\.[\w.]+(?:\[\]|`1\[.*\])|Microsoft\.[\w.]+Collection)$/.test(cell.trim());
 
-/** csvde writes letters beyond ASCII as octets: `X'4dc3bc'`. */
+/** csvde writes non-ASCII text as hex: `X'4dc3bc'`. */
 function readable(cell: string): string {
   const octets = /^X'((?:[0-9a-f]{2})+)'$/i.exec(cell.trim())?.[1];
   return octets === undefined ? cell : Buffer.from(octets, 'hex').toString('utf8');
@@ -20,7 +20,7 @@ export const oneLine = (text: string): string =>
     .replace(/[\p{Cc}\u2028\u2029\ufffd]+/gu, ' ')
     .trim();
 
-/** Separated by semicolons, bars or line breaks. A comma is a part of the text. */
+/** Values are separated by semicolons, vertical bars or line breaks, but not commas. */
 export const valuesIn = (cell: string): string[] => short(cell.split(/[;|\n]/));
 
 const short = (values: readonly string[]): string[] => [
@@ -36,8 +36,8 @@ export const isDistinguishedName = (text: string): boolean =>
   /^[a-z][\w-]*=.*,\s*(?:DC|OU|O|CN|C|L|ST)=/i.test(text);
 
 /**
- * One spelling for a name of a directory (RFC 4514): no spaces around its parts, `\,` for `\2C`, letters for their octets, and
- * without the number that `uniqueMember` may have behind it (RFC 4517 §3.3.21). Any other text stays.
+ * Normalises a distinguished name (RFC 4514): removes spaces around components, writes `\,` for `\2C`, decodes hex
+ * escapes, and drops the optional UID suffix of `uniqueMember` (RFC 4517 §3.3.21). Other text is returned unchanged.
  */
 export function normaliseDn(name: string): string {
   if (!/[\\#]|\s[,=]|[,=]\s/.test(name) || !isDistinguishedName(name)) return name;
@@ -51,17 +51,18 @@ export function normaliseDn(name: string): string {
 const textOfOctets = (run: string): string => Buffer.from(run.replaceAll('\\', ''), 'hex').toString('utf8');
 
 /**
- * A semicolon or a bar may also be a part of a name (`CN=R&D | Berlin\\; Bonn,OU=…`): it ends one behind its last part, or where the
- * next one begins. A list that PowerShell has joined by commas goes on behind the last DC of a name.
+ * A semicolon or bar can be part of a name (`CN=R&D | Berlin\\; Bonn,OU=…`), so it separates only after a name's last
+ * component or before the next name's first. In a list that PowerShell joined with commas, the next name starts after
+ * the last DC.
  */
 const BETWEEN_NAMES =
   /\n|(?<!\\)[;|]\s*(?=[a-z][\w-]*=)|(?<=(?:^|[,;|\n]\s*)(?:DC|O|C)=[^,;|\n]*)[;|]|(?<=DC=[^,;|\n]*),\s*(?!(?:DC|O|C|L|ST)=)(?=[a-z][\w-]*=)/i;
 
-/** Also one that has a single part. */
+/** Also accepts a name with a single component. */
 export const isOfDirectory = (name: string): boolean =>
   /^(?:CN|OU|uid)=/i.test(name) || isDistinguishedName(name);
 
-/** Names of a directory, or plain ones, or both; plain ones alone may also be separated by commas. */
+/** Splits distinguished names, plain names or a mix. A list of only plain names may also be comma-separated. */
 export function namesIn(cell: string): string[] {
   const text = readable(cell);
   const names = text.includes('=') ? text.split(BETWEEN_NAMES).map(oneLine) : [];
@@ -70,7 +71,7 @@ export function namesIn(cell: string): string[] {
   return short(/[;|\n]/.test(text) ? text.split(/[;|\n]/) : text.split(','));
 }
 
-/** `CN=Board\, EMEA,OU=Groups,DC=example,DC=org` → `Board, EMEA` (RFC 4514 §2.4); any other text stays. */
+/** `CN=Board\, EMEA,OU=Groups,DC=example,DC=org` → `Board, EMEA` (RFC 4514 §2.4). Other text is returned unchanged. */
 export function commonName(name: string): string {
   if (!isDistinguishedName(name)) return name;
   const first = /^[\w-]+=((?:\\.|[^,\\])*)/s.exec(name)?.[1] ?? name;
@@ -81,14 +82,14 @@ export function commonName(name: string): string {
 export interface FoundAddresses {
   /** Canonical, in lower case. */
   readonly addresses: readonly string[];
-  /** What is none. */
+  /** Values that are not valid addresses. */
   readonly wrong: readonly string[];
 }
 
 /** `X400:C=DE;A= ;P=Example;S=Doe;`: each part ends with a semicolon. */
 const X400 = /(?<![^\s;|])X400:(?:\s*[\w.:]+=[^;|\n]*;?)*/gi;
 
-/** `SMTP:jo@example.org` of Exchange stands first, since it is the main one; X400 and others are no mail addresses. */
+/** Exchange's primary address (`SMTP:jo@example.org`) comes first. X400 and other address types are ignored. */
 export function addressesIn(cell: string): FoundAddresses {
   const written = readable(cell)
     .replace(X400, '')

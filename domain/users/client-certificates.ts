@@ -1,22 +1,22 @@
 /**
- * Certificates that a directory of the company has for our own people, and whose private keys are in their mail programs. Pure.
+ * Our users' certificates from a company directory, whose private keys are in their own mail clients. Pure.
  *
- * Stream `client-certificates/<directory>`; recorded is only what changed. The certificates themselves are in their own streams. The
- * directory's word counts for mail to that person alone, and only as long as the directory is connected.
+ * Stream `client-certificates/<directory>`, which records only changes. The certificates themselves have their own
+ * streams. They are trusted only for mail to that user, and only while the directory is connected.
  */
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
 export const clientCertificatesStream = (directory: string): string => `client-certificates/${directory}`;
 
-/** Of one event: some 600 KB at most. */
+/** Per event: at most about 600 KB. */
 export const HOLDERS_MAX = 1000;
-/** Of one person: an old and a new one, on two devices. Whoever fills an entry with more does not fill the log. */
+/** Per user: an old and a new certificate on each of two devices. Stops an overfilled entry from filling the log. */
 export const CERTIFICATES_MAX = 4;
 
 export interface Holder {
-  /** The main address, as `entryKey` has it. */
+  /** The primary address, normalised by `entryKey`. */
   readonly address: string;
-  /** Hex SHA-256 of all that count from now on. */
+  /** Hex SHA-256 digests of all the user's current certificates. */
   readonly certificates: readonly string[];
 }
 
@@ -33,7 +33,7 @@ export interface ClientCertificatesRead {
   readonly at: Instant;
 }
 
-/** Each holder replaces what was said of that address: nothing that came before decides anything. */
+/** Stateless: each holder replaces everything recorded earlier for that address. */
 export const clientCertificatesDecider: Decider<
   RecordClientCertificates,
   ClientCertificatesRead,

@@ -1,8 +1,9 @@
 /**
- * Who reads the mail of an absent colleague, and for how long. The last word counts: a person has one deputy at a time.
+ * The delegate who reads an absent user's mail, and for how long. A user has one delegate at a time; the latest
+ * appointment wins.
  *
- * Stream `deputy/<address>` of the absent one, canonical and in lower case. Who appointed the deputy, and why, stands in the
- * event's envelope.
+ * Stream `deputy/<address>`, with the absent user's canonical address in lower case. The event envelope holds the actor
+ * and the reason.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -11,19 +12,19 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 export const deputyStream = (address: string): string => `deputy/${addressKey(address)}`;
 
-/** Longer than any leave that ends by itself; what lasts for ever is a matter of the mail server. */
+/** Longer than any temporary leave. Permanent forwarding belongs on the mail server. */
 const LASTS_MS_MAX = 400 * DAY_MS;
 
 export interface Delegation {
-  /** Of the absent one. */
+  /** The absent user. */
   readonly address: string;
   readonly deputy: string;
   readonly from: Instant;
   /** Exclusive. */
   readonly until: Instant;
-  /** The absent one gets the mail, too. */
+  /** The absent user also receives the mail. */
   readonly keepsMail: boolean;
-  /** Also mail that its sender marked as personal or private. */
+  /** Includes messages that the sender marked as personal or private. */
   readonly withPrivate: boolean;
 }
 
@@ -37,7 +38,7 @@ export type DeputyEvent =
 
 export type DeputyRefusal = 'no-deputy' | 'own-deputy' | 'no-such-time';
 
-/** Also one whose time is over, or has not come. */
+/** May be a past or future delegation. */
 export type DeputyState = Delegation | null;
 
 export const deputyDecider: Decider<DeputyCommand, DeputyEvent, DeputyState, DeputyRefusal> = {
@@ -72,8 +73,8 @@ export interface Reader {
 }
 
 /**
- * Who reads the mail of an address at a time: the deputy, and the deputy's own where that one is away, too. Nobody twice, so
- * that a circle ends where it began. `alone`: the absent one does not get it.
+ * The delegates who read an address's mail at a given time: its delegate, that user's delegate if they are away too,
+ * and so on, stopping at a cycle. `alone` means that the absent user does not receive the mail.
  */
 export function readersFor(
   address: string,
@@ -97,7 +98,7 @@ export function readersFor(
   return { readers, alone };
 }
 
-/** Whether the mail of `address` would come back to it by way of this deputy, while all on the way are away. */
+/** Whether this delegation would route the mail of `address` back to it while everyone in the chain is away. */
 export function formsCycle(wanted: Delegation, deputyOf: (address: string) => DeputyState): boolean {
   const passed = new Set<string>();
   let { from, until } = wanted;

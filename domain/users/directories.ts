@@ -1,21 +1,21 @@
 /**
- * Directories of the company (Active Directory, LDAP) that the gateway reads by itself: what it takes from each, who gets a seat by it,
- * and how each of them is now.
+ * The company directories (Active Directory, LDAP) that the gateway synchronises with: what it reads from each, who
+ * gets a seat, and each directory's condition.
  *
- * Stream `directories`. Recorded is what an operator sets, and when a directory begins or ends to be silent or to need an operator;
- * never that it was read.
+ * Stream `directories`. It records the settings and changes of condition (unreachable, halted, healthy), but not
+ * individual reads.
  */
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
-// A directory that is asked when a mail needs it: about whom, how long an answer counts, and what becomes of a mail while the
-// directory is silent. Pure.
+// Live lookups: which addresses are looked up, how long results are cached, and what happens to a message while the
+// directory is unreachable. Pure.
 
 const PARTNERS_MAX = 200;
 
 export const directoryLookupSchema = z.strictObject({
-  /** Partners whom it knows, besides people of our own mail domains; nobody else is ever asked about. */
+  /** External addresses and domains to look up, in addition to our own mail domains. No others are ever looked up. */
   partners: z
     .array(
       z
@@ -29,19 +29,19 @@ export const directoryLookupSchema = z.strictObject({
     )
     .max(PARTNERS_MAX)
     .default([]),
-  /** An answer counts for so long, also that it knows nobody. */
+  /** How long results are cached, including negative ones. */
   answerMinutes: z.number().int().min(1).max(1440).default(15),
-  /** While it is silent, what it said last counts for so long. */
+  /** How long the last result stays valid while the directory is unreachable. */
   lastKnownHours: z.number().int().min(0).max(720).default(24),
-  /** After that, a mail whose rule depends on it waits for so long. */
+  /** After that, how long a message waits if its rule depends on the lookup. */
   waitMinutes: z.number().int().min(0).max(120).default(10),
-  /** And is held then, or goes by the strictest of the rules that may be meant. */
+  /** The message is then quarantined, or handled by the strictest rule that might match. */
   otherwise: z.enum(['hold', 'strictest']).default('hold'),
 });
 
 export type DirectoryLookup = z.infer<typeof directoryLookupSchema>;
 
-/** A domain stands for everybody in it, and for nobody in its subdomains. */
+/** A domain matches all its addresses, but not those of its subdomains. */
 export function isPartnerOf({ partners }: DirectoryLookup, address: string): boolean {
   const key = addressKey(address);
   const domain = key.slice(key.lastIndexOf('@') + 1);
@@ -56,7 +56,7 @@ const DIRECTORIES_MAX = 50;
 const SERVERS_MAX = 10;
 const GROUPS_MAX = 200;
 const FOLLOWED_MAX = 50;
-const REASONS_MAX = 20; // An operator reads some; the preview has all.
+const REASONS_MAX = 20; // Enough for an operator to read; the preview shows them all.
 
 const text = (charactersMax: number) =>
   z
@@ -70,7 +70,7 @@ const listName = (usual: string) =>
     .regex(/^[^/]*$/, 'a name without a slash')
     .default(usual);
 
-/** `host` or `host:port` of servers that are asked where a directory refers to them; they get the same sign-in. */
+/** The servers (`host` or `host:port`) to which referrals are followed, with the same credentials. */
 export const followedServersSchema = z
   .array(
     z
@@ -87,7 +87,7 @@ export const followedServersSchema = z
 
 export const directorySchema = z.strictObject({
   name: text(60).min(1),
-  /** Domain controllers with the same entries; the first one that answers is read. */
+  /** Domain controllers with the same entries. The first that responds is used. */
   servers: z
     .array(
       z
@@ -98,54 +98,54 @@ export const directorySchema = z.strictObject({
     .min(1)
     .max(SERVERS_MAX),
   follow: followedServersSchema,
-  /** TLS on the usual port, with `ldap://`. */
+  /** Use STARTTLS on an `ldap://` connection. */
   startTls: z.boolean().default(false),
-  /** PEM; whom the server's certificate must be from. Null: a public authority. */
+  /** The CAs (PEM) to trust for the server's certificate, or null for the public CAs. */
   authority: z.string().max(100_000).nullable().default(null),
-  /** Null: anonymous. `password` is a token that only `keys` opens. */
+  /** Null for an anonymous bind. `password` is a sealed token that only the `keys` process can decrypt. */
   user: z
     .strictObject({ dn: text(500).min(1), password: z.string().max(2000) })
     .nullable()
     .default(null),
-  /** Empty: where the directory says that its entries are. */
+  /** The search base. If empty, the server's naming contexts are used. */
   base: text(500).default(''),
-  /** RFC 4515; empty: everybody with a mail address. */
+  /** An RFC 4515 filter. If empty, every entry with an email address. */
   peopleFilter: text(1000).default(''),
-  /** The same for groups; empty: all. */
+  /** The filter for groups. If empty, all groups. */
   groupsFilter: text(1000).default(''),
-  /** Attributes that are taken besides the usual ones. */
+  /** Attributes to read in addition to the standard ones. */
   columns: z.array(text(100).min(1)).max(100).default([]),
-  /** Lists that rules ask; those of an import that the directory goes on with. */
+  /** The lists that rules refer to. The directory takes over imported lists of the same names. */
   peopleList: listName('people'),
   groupsList: listName('groups'),
   everyMinutes: z.number().int().min(5).max(10_080).default(60),
-  /** Null: it gives nobody a seat and takes none. */
+  /** If null, the directory neither grants nor removes seats. */
   seats: z
     .strictObject({
-      /** Who is in one of them, also by way of other groups; empty: everybody who is read. */
+      /** Direct and indirect members of these groups get a seat. If empty, every user read does. */
       groups: z.array(text(200).min(1)).max(GROUPS_MAX).default([]),
-      /** Also those that operators have added until then: they leave with the directory, too. */
+      /** Also manage the users that operators added earlier, who then lose their seat when they leave the directory. */
       takesOver: z.boolean().default(false),
     })
     .nullable()
     .default(null),
-  /** Certificates in people's entries count as those of their own mail programs (`client-certificates.ts`). */
+  /** Treat certificates in users' entries as those of their own mail clients (`client-certificates.ts`). */
   readsCertificates: z.boolean().default(false),
-  /** The gateway's certificates are written to `userCertificate`; `outlook`: to `userSMIMECertificate`, too. */
+  /** Write the gateway's certificates to `userCertificate`, and with `outlook` also to `userSMIMECertificate`. */
   publishes: z.enum(['no', 'yes', 'outlook']).default('no'),
-  /** Asked when a mail needs it, about those whom no list has that follows it; null: never. */
+  /** Live lookups for addresses that are not in the lists synchronised from this directory. Null disables them. */
   lookup: directoryLookupSchema.nullable().default(null),
-  /** If more than this share of the people, of the seats or of a group would vanish, an operator is asked. */
+  /** Synchronisation halts for an operator if more than this share of the users, the seats or a group would disappear. */
   vanishPercentMax: z.number().int().min(0).max(100).default(10),
-  /** Silent for longer: what is known is old enough for an alarm. */
+  /** An alert is raised when the directory has been unreachable for this long. */
   patienceHours: z.number().int().min(1).max(8760).default(72), // legacy name
 });
 
 export type DirectorySettings = z.infer<typeof directorySchema>;
 
-/** Why nothing is changed before an operator has seen it. */
+/** Why synchronisation is halted until an operator reviews it. */
 export interface HaltReason {
-  /** `rule`: nobody would meet it any more; `name` says which, and why. */
+  /** `rule`: a rule would no longer match anyone; `name` says which and why. */
   readonly what: 'people' | 'seats' | 'certificates' | 'group' | 'rule';
   readonly name: string;
   readonly before: number;
@@ -155,15 +155,18 @@ export interface HaltReason {
 export const endsRule = (halts: readonly HaltReason[]): boolean => halts.some(({ what }) => what === 'rule');
 
 export type DirectoryCondition =
-  /** `unwritten`: why certificates could not be published, although it was read. `doubts`: members of groups that are in doubt. */
+  /**
+   * `unwritten`: why certificates could not be published although reading succeeded. `doubts`: the number of group
+   * members in doubt.
+   */
   | { readonly kind: 'well'; readonly unwritten?: string; readonly doubts?: number }
-  /** `since`: when it was last read. */
+  /** `since` is the time of the last successful read. */
   | { readonly kind: 'silent'; readonly since: Instant; readonly why: string }
   | { readonly kind: 'halted'; readonly reasons: readonly HaltReason[] };
 
 export interface Directory {
   readonly settings: DirectorySettings;
-  /** An operator has seen what it changes, and let it. */
+  /** An operator has previewed the changes and applied them. */
   readonly isStarted: boolean;
   readonly condition: DirectoryCondition;
 }
@@ -192,10 +195,10 @@ export type DirectoriesEvent =
 
 export type DirectoriesRefusal = 'malformed' | 'no-such-directory' | 'list-of-another-directory' | 'too-many';
 
-/** By their names in lower case. */
+/** Keyed by lower-case name. */
 export type Directories = ReadonlyMap<string, Directory>;
 
-/** What people's seats name it by. */
+/** The key by which seats refer to a directory. */
 export const directoryKey = (name: string): string => name.toLowerCase();
 
 export const directoryNamed = (directories: Directories, name: string): Directory | null =>
@@ -244,7 +247,7 @@ function decideSettings(
     .map(([, item]) => item.settings);
   const lists = [settings.peopleList, settings.groupsList].map(directoryKey);
   if (lists[0] === lists[1]) return refuse('malformed');
-  // Each would take away what the other one has brought.
+  // Two directories that shared a list would remove each other's entries.
   if (
     others.some(
       (item) =>
@@ -261,7 +264,7 @@ function decideSettings(
 function evolve(before: Directories, event: DirectoriesEvent): Directories {
   const after = new Map(before);
   if (event.type === 'DirectorySet') {
-    // Read through the schema: what an earlier version recorded gets what was added since.
+    // Parsing fills in defaults for fields added since the event was recorded.
     const settings = directorySchema.parse(event.settings);
     const known = directoryNamed(before, settings.name);
     const isStarted = known?.isStarted === true && hasSameScope(known.settings, settings);
@@ -284,7 +287,7 @@ function evolve(before: Directories, event: DirectoriesEvent): Directories {
   return after;
 }
 
-/** Whoever changes what is taken, or who gets a seat, looks at the difference again before it counts. */
+/** A change to what is read, or to who gets a seat, must be previewed again before it takes effect. */
 function hasSameScope(before: DirectorySettings, after: DirectorySettings): boolean {
   const taken = (item: DirectorySettings): string => {
     const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats } = item;
@@ -294,7 +297,7 @@ function hasSameScope(before: DirectorySettings, after: DirectorySettings): bool
   return taken(before) === taken(after);
 }
 
-/** A rule is the last to be left out: the advice depends on it. */
+/** Truncates the reasons, keeping those about rules first because the advice depends on them. */
 function shortened(condition: DirectoryCondition): DirectoryCondition {
   if (condition.kind !== 'halted' || condition.reasons.length <= REASONS_MAX) return condition;
   const reasons = condition.reasons.toSorted((a, b) => Number(b.what === 'rule') - Number(a.what === 'rule'));

@@ -1,5 +1,6 @@
 /**
- * What the gateway has written of certificates into a directory of the company, where mail programs look for them. Pure.
+ * Records the certificates that the gateway has published to a company directory, where mail clients look for them.
+ * Pure.
  *
  * Stream `directory-certificates`.
  */
@@ -7,10 +8,10 @@ import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
 export const DIRECTORY_CERTIFICATES_STREAM = 'directory-certificates';
 
-const ENTRIES_MAX = 2000; // Of one event: some 300 KB.
+const ENTRIES_MAX = 2000; // Per event: about 300 KB.
 
 interface WrittenEntry {
-  /** A person's address, or the name of an entry that is nobody's any more. */
+  /** A user's address, or the name of an entry that no longer belongs to a user. */
   readonly name: string;
   /** Hex SHA-256 of certificates. */
   readonly added: readonly string[];
@@ -31,7 +32,7 @@ export interface DirectoryCertificatesWritten {
   readonly at: Instant;
 }
 
-/** Nothing follows from it: it is there to be read. */
+/** Stateless: the events are for the audit log only. */
 export const directoryCertificatesDecider: Decider<
   RecordWrittenCertificates,
   DirectoryCertificatesWritten,

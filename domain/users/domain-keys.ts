@@ -1,16 +1,16 @@
 /**
- * The names that the keys of a whole mail domain have: those of a gateway that signs for everybody there, and opens mail for
- * everybody (RFC 3183, "domain signing authority" and "domain confidentiality authority"). No person has them.
+ * The reserved addresses for domain keys, with which a gateway signs and decrypts for a whole mail domain (RFC 3183,
+ * "domain signing authority" and "domain confidentiality authority"). No user has them.
  */
 const OPENS = 'domain-confidentiality-authority';
 const SIGNS = 'domain-signing-authority';
 
-/** Under which the keys are recorded. `domain`: canonical. */
+/** The address under which a domain's keys are recorded. `domain` must be canonical. */
 export const domainKeysAddress = (domain: string): string => `${OPENS}@${domain}`;
 
 export const domainSignerAddress = (domain: string): string => `${SIGNS}@${domain}`;
 
-/** The domain that a name of these stands for; null: a person's address. `address`: canonical. */
+/** The domain for one of these reserved addresses, or null for a user's address. `address` must be canonical. */
 export function domainOfKeys(address: string): string | null {
   const at = address.lastIndexOf('@');
   const local = address.slice(0, at).toLowerCase();

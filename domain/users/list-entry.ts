@@ -1,26 +1,26 @@
-/** An entry of an imported list: a person or a group, with what the list says of it; and what a new file changes. Pure. */
+/** An entry (user or group) of an imported list, and the changes that a new file makes. Pure. */
 export interface ListEntry {
-  /** The canonical address of a person, or the name of a group. */
+  /** A user's canonical address, or a group's name. */
   readonly name: string;
-  /** Other addresses, distinguished names and accounts of the same person. */
+  /** Aliases: other addresses, distinguished names and account names. */
   readonly also: readonly string[];
   readonly attributes: Readonly<Record<string, readonly string[]>>;
-  /** Those that it is in itself. */
+  /** Direct group memberships. */
   readonly groups: readonly string[];
 }
 
-/** What names are compared by: people write groups in any case. */
+/** The key for comparing names, which are case-insensitive. */
 export const entryKey = (name: string): string => name.normalize('NFC').trim().toLowerCase();
 
 export interface ListChange {
   readonly added: readonly ListEntry[];
   readonly changed: readonly ListEntry[];
   readonly gone: readonly string[];
-  /** Names of those that are gone, or lose a group or an attribute and get none instead. */
+  /** The entries that are removed, or that lose a group or an attribute without a replacement. */
   readonly losing: readonly string[];
 }
 
-/** `before` by `entryKey`. `isPartial`: who is not in the file stays as he is. */
+/** `before` is keyed by `entryKey`. With `isPartial`, entries missing from the file are kept. */
 export function listChange(
   before: ReadonlyMap<string, ListEntry>,
   after: readonly ListEntry[],
@@ -44,7 +44,7 @@ export function listChange(
   return { added, changed, gone, losing: [...gone, ...losing] };
 }
 
-/** `HR` instead of `Sales` is a move. What a missing column or half a file does takes away, and gives nothing. */
+/** `HR` replacing `Sales` is a move, not a loss. A missing column or a truncated file only removes data. */
 const losesSomething = (before: ListEntry, after: ListEntry): boolean =>
   onlyLess(before.groups, after.groups) ||
   Object.keys(before.attributes).some((name) => !Object.hasOwn(after.attributes, name));
@@ -54,7 +54,7 @@ function onlyLess(before: readonly string[], after: readonly string[]): boolean 
   return had.size > has.size && [...has].every((group) => had.has(group));
 }
 
-/** Whatever the order. */
+/** Ignores order. */
 const isSame = (a: ListEntry, b: ListEntry): boolean => plain(a) === plain(b);
 
 const plain = ({ name, also, attributes, groups }: ListEntry): string =>
@@ -67,7 +67,7 @@ const plain = ({ name, also, attributes, groups }: ListEntry): string =>
       .sort(([a = ''], [b = '']) => (a < b ? -1 : 1)),
   ]);
 
-// Entries of a list as events hold them: each text of attributes and groups once, since thousands of people share a few
+// List entries as stored in events. Attribute and group strings are interned, since thousands of users share a few
 // departments. Pure.
 
 export interface PackedEntries {
@@ -78,14 +78,14 @@ export interface PackedEntries {
 interface PackedEntry {
   readonly name: string;
   readonly also?: readonly string[];
-  /** Pairs of places in `texts`: name, value, name, value. */
+  /** Pairs of indexes into `texts`: name, value, name, value. */
   readonly attributes?: readonly number[];
   readonly groups?: readonly number[];
 }
 
 const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value)) + 1;
 
-/** In parts of at most `bytesMax` octets of JSON, give or take an entry. */
+/** Packs the entries into chunks of at most `bytesMax` bytes of JSON, give or take one entry. */
 export function packed(entries: readonly ListEntry[], bytesMax: number): PackedEntries[] {
   const parts: PackedEntries[] = [];
   let places = new Map<string, number>();
@@ -127,7 +127,7 @@ export function unpacked({ texts, entries }: PackedEntries): ListEntry[] {
     return found;
   };
   return entries.map(({ name, also = [], attributes: pairs = [], groups = [] }) => {
-    // A Map: a column may be called `constructor`.
+    // A Map, because a column may be called `constructor`.
     const attributes = new Map<string, string[]>();
     for (let at = 0; at < pairs.length; at += 2) {
       const attribute = textAt(pairs[at]!);

@@ -1,7 +1,7 @@
 /**
- * A mail domain of ours: added, its settings changed, removed. Only people of these domains are ever enrolled.
+ * The life cycle of one of our mail domains: added, changed, removed. Only users in these domains can be enrolled.
  *
- * Stream `mail-domain/<domain>`; the domain is in its canonical form, lower-case A-labels.
+ * Stream `mail-domain/<domain>`, with the domain in canonical form (lower-case A-labels).
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
@@ -10,17 +10,17 @@ import { FIRST_ORGANISATION } from './organisation.ts';
 export const mailDomainStream = (domain: string): string => `mail-domain/${domain}`;
 
 export interface MailDomainSettings {
-  /** People of the domain are enrolled at their first need, without an operator. */
+  /** Enrol the domain's users on demand, without an operator. */
   readonly enrolAtFirstNeed: boolean;
-  /** Two: one for signatures, one for encryption. */
+  /** `two`: separate certificates for signing and encryption. */
   readonly certificatesPerPerson: 'one' | 'two';
-  /** Of notices, until a person has another. */
+  /** The default language for notices. */
   readonly language: Language;
 }
 
 /**
- * How a stranger's recipient in the domain is judged before his mail is taken: the domain's mail server is asked, or only
- * people who are known here get mail, or everybody does.
+ * How recipients of incoming mail are verified before it is accepted: by asking the domain's mail server, against the
+ * known users, or not at all.
  */
 export const RECIPIENT_CHECKS = ['mail-server', 'people', 'none'] as const;
 export type RecipientCheck = (typeof RECIPIENT_CHECKS)[number];
@@ -31,7 +31,7 @@ export type MailDomainCommand =
       readonly type: 'AddMailDomain';
       readonly domain: string;
       readonly settings: MailDomainSettings;
-      /** Whose it is; absent: the first organisation's. */
+      /** Defaults to the first organisation. */
       readonly organisation?: string;
       readonly at: Instant;
     }
@@ -62,11 +62,11 @@ export type MailDomain =
       readonly status: 'ours';
       readonly domain: string;
       readonly settings: MailDomainSettings;
-      /** Absent: the first one. */
+      /** Absent for the first organisation. */
       readonly organisation?: string;
-      /** Absent: never chosen. */
+      /** Absent if never set. */
       readonly recipientCheck?: RecipientCheck;
-      /** A key server may give the public keys of its people to strangers. Absent: never chosen, so it may. */
+      /** Whether a key server may publish its users' public keys. Defaults to true. */
       readonly published?: boolean;
     };
 
@@ -95,7 +95,7 @@ function decide(command: MailDomainCommand, state: MailDomain): Decision<MailDom
     const settings = settingsOf(command.settings);
     const { domain, organisation = FIRST_ORGANISATION, at } = command;
     const events: MailDomainEvent[] = [{ type: 'MailDomainAdded', domain, settings, at }];
-    // In one step: no mail for it is decided by the rules of another organisation meanwhile.
+    // Set atomically, so that another organisation's rules never apply to the domain's mail.
     if (organisation !== FIRST_ORGANISATION) events.push({ type: 'OrganisationChosen', organisation, at });
     return accept(...events);
   }

@@ -1,10 +1,10 @@
-/** Groups that are in groups. Pure. */
+/** Resolves nested groups. Pure. */
 import { entryKey } from './list-entry.ts';
 
-/** The groups that a group, by its `entryKey`, is in itself. */
+/** The direct parents of a group, given its `entryKey`. */
 export type GroupsOf = (key: string) => readonly string[];
 
-/** These groups and all above them, each once: a circle ends where it began. */
+/** These groups and all their ancestors, each once. Cycles are tolerated. */
 export function withGroupsAbove(groups: Iterable<string>, groupsOf: GroupsOf): string[] {
   const found = new Map<string, string>();
   const waiting = [...groups];
@@ -19,11 +19,11 @@ export function withGroupsAbove(groups: Iterable<string>, groupsOf: GroupsOf): s
 
 export interface GroupWay {
   readonly name: string;
-  /** The group in which it is, by which somebody is in this one; null: he is in it himself. */
+  /** The subgroup through which the membership is inherited, or null for a direct membership. */
   readonly through: string | null;
 }
 
-/** As `withGroupsAbove`, each with the shortest way to it. */
+/** Like `withGroupsAbove`, with the shortest path to each group. */
 export function groupPaths(groups: Iterable<string>, groupsOf: GroupsOf): GroupWay[] {
   const found = new Map<string, GroupWay>();
   let level: GroupWay[] = [...groups].map((name) => ({ name, through: null }));
@@ -37,12 +37,12 @@ export function groupPaths(groups: Iterable<string>, groupsOf: GroupsOf): GroupW
   return [...found.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Groups that are in themselves by way of others, each circle once: `['A', 'B']` is A in B in A. */
+/** The membership cycles, each once. `['A', 'B']` means that A is in B and B is in A. */
 export function groupCycles(groups: Iterable<string>, groupsOf: GroupsOf): string[][] {
   const circles: string[][] = [];
   const done = new Set<string>();
   for (const start of groups) {
-    // A path of its own instead of recursion: nobody knows how deep a file nests.
+    // An explicit stack instead of recursion, because a file can nest groups to any depth.
     const path: { readonly name: string; readonly key: string; readonly above: string[] }[] = [];
     const enter = (name: string): void => {
       const key = entryKey(name);

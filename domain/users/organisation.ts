@@ -1,19 +1,19 @@
 /**
- * An organisation on this cluster: a company with mail domains, rules and operators of its own. None sees another.
+ * An organisation (tenant) with its own mail domains, rules and operators, isolated from the others in the cluster.
  *
- * Stream `organisation/<name>`. The first one is always there and has no stream: it has every mail domain that was given to
- * no other. Which organisation a domain belongs to, the domain's own stream says.
+ * Stream `organisation/<name>`. The first organisation always exists, has no stream, and owns every mail domain that is
+ * not assigned to another. Assignments are recorded in the domain's stream.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const organisationStream = (name: string): string => `organisation/${name}`;
 
-/** Stands for the organisation that has no name of its own. */
+/** The placeholder name of the first organisation. */
 export const FIRST_ORGANISATION = 'first';
 
-/** What commands say instead of a name. */
+/** Words that have a special meaning in commands. */
 const RESERVED: readonly string[] = [FIRST_ORGANISATION, 'all'];
-/** A name is written in commands, and is part of the names of streams. */
+/** Names are used in commands and in stream names. */
 const NAME = /^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/;
 
 export type OrganisationCommand =
@@ -53,7 +53,7 @@ function decide(
       : refuse('no-such-organisation');
   const { name, at } = command;
   if (state.status === 'here') return refuse('organisation-known');
-  // Rules, traces and the log name an organisation: another company never gets a name that was one's.
+  // Names are never reused, because rules, traces and the log refer to them.
   if (state.status === 'removed' || RESERVED.includes(name) || !NAME.test(name))
     return refuse('not-an-organisation-name');
   return accept({ type: 'OrganisationAdded', name, at });

@@ -1,8 +1,8 @@
 /**
- * Lists of people and groups that operators import: attributes and groups that rules ask about. Each import replaces the whole
- * list; recorded is only what changed, as one batch.
+ * Imported lists of users and groups, which supply the attributes and groups that rules test. An import replaces the
+ * whole list, but only the changes are recorded, in one batch.
  *
- * Stream `people-list/<name>`, the name in lower case. A list does not give anybody a seat, and takes none.
+ * Stream `people-list/<name>`, with the name in lower case. Lists neither grant nor remove seats.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { ListEntry } from './list-entry.ts';
@@ -10,34 +10,33 @@ import { type PackedEntries, packed } from './list-entry.ts';
 
 export const peopleListStream = (list: string): string => `people-list/${list.toLowerCase()}`;
 
-/** `groups`: each entry is a member, a person or a group, with the groups that it is in. */
+/** In a `groups` list, each entry is a member (user or group) with the groups it belongs to. */
 export const LIST_KINDS = ['people', 'groups'] as const;
 export type ListKind = (typeof LIST_KINDS)[number];
 
-/** An import that takes more away, from more than one in ten of the list, needs a second word. */
+/** An import that removes data from more than this share of the entries must be confirmed. */
 const TAKES_SHARE_MAX = 0.1;
 
-/** Of all events of an import; the log takes them together or not at all (BATCH_BYTES_MAX of consensus/event-log.ts). */
+/** For all events of an import, which are appended atomically (BATCH_BYTES_MAX in consensus/event-log.ts). */
 const IMPORT_BYTES_MAX = 7.5 * 1024 * 1024;
-const PART_BYTES_MAX = 500 * 1024; // Half of what an event may have.
+const PART_BYTES_MAX = 500 * 1024; // Half the maximum event size.
 
 export type PeopleListCommand =
   | {
       readonly type: 'ImportPeopleList';
       readonly list: string;
       readonly kind: ListKind;
-      /** Events of the list that the change was made for. */
+      /** The stream version against which the change was computed. */
       readonly version: number;
       /** New and changed entries. */
       readonly set: readonly ListEntry[];
       readonly gone: readonly string[];
-      /** How many entries the whole list has afterwards. */
+      /** The number of entries after the import. */
       readonly size: number;
-      /** How many lose something by it: those that are gone, and who loses a group or an attribute. */
+      /** The number of entries that are removed or lose a group or an attribute. */
       readonly losing: number;
-      /** An operator has seen how many lose something. */
+      /** An operator has confirmed the losses. */
       readonly confirmed: boolean;
-      /** As in the event. */
       readonly directory?: string;
       readonly at: Instant;
     }
@@ -50,7 +49,7 @@ export type PeopleListEvent =
       readonly kind: ListKind;
       readonly gone: readonly string[];
       readonly size: number;
-      /** Key of the connected directory that it was read from; absent: a file. */
+      /** The key of the source directory. Absent for a file import. */
       readonly directory?: string;
       readonly at: Instant;
     } & PackedEntries)
@@ -59,7 +58,7 @@ export type PeopleListEvent =
 export type PeopleListRefusal = 'list-changed' | 'list-of-other-kind' | 'takes-many' | 'list-too-large';
 
 export interface PeopleList {
-  /** Null: there is no such list. */
+  /** Null if the list does not exist. */
   readonly kind: ListKind | null;
   readonly size: number;
   readonly version: number;

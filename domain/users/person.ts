@@ -1,19 +1,19 @@
 /**
- * Life of one person of ours: enrolled (holds a seat), equipped with keys and certificates, changed, removed. A directory of the
- * company may answer for the seat: then the person is retired when the directory says so, and comes back with the same keys.
+ * The life cycle of one of our users: enrolled (holding a seat), provisioned with keys and certificates, changed,
+ * removed. If a directory manages the seat, it can retire the user and later restore them with the same keys.
  *
- * Stream `person/<address>`, the canonical address in lower case. All that gives a person keys is appended with an expectation on
- * this stream, so two gateways never provision keys for the same user at the same time.
+ * Stream `person/<address>`, with the canonical address in lower case. Provisioning always appends with an expected
+ * version of this stream, so two gateways never provision keys for the same user at the same time.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 
-/** One stream for all spellings that reach the same person. */
+/** All spellings of an address share one stream. */
 export const personStream = (address: string): string => `person/${addressKey(address)}`;
 
-/** A key of ours with the certificate for it. */
+/** One of our keys and its certificate. */
 export interface CertifiedKey {
   readonly keyId: string;
   /** Hex SHA-256 of the certificate. */
@@ -24,9 +24,9 @@ export interface SmimeKeys {
   readonly signature: CertifiedKey;
   /** The same as `signature` where one certificate serves both. */
   readonly encryption: CertifiedKey;
-  /** Beside these, for partners who read them (ML-KEM, ML-DSA); absent: none. */
+  /** Additional ML-KEM and ML-DSA keys, for recipients who support them. */
   readonly postQuantum?: readonly CertifiedKey[];
-  /** End of the first of them. */
+  /** The earliest expiry among the certificates. */
   readonly notAfter: Instant;
 }
 
@@ -40,11 +40,11 @@ export interface OpenPgpKeyRef {
   readonly keyId: string;
   /** Hex, lower case. */
   readonly fingerprint: string;
-  /** Null = never. */
+  /** Null if it never expires. */
   readonly notAfter: Instant | null;
 }
 
-/** Where the company keeps the person; the id stays when name and address change. */
+/** The user's directory entry. The id survives changes of name and address. */
 export interface DirectoryLink {
   readonly directory: string;
   readonly id: string;
@@ -56,9 +56,9 @@ export type PersonCommand =
       readonly address: string;
       readonly name: string;
       readonly language: Language;
-      /** By a mail, not by an operator: whoever was removed is not enrolled again that way. */
+      /** Triggered by a message, not by an operator. Never re-enrols a removed user. */
       readonly atFirstNeed?: boolean;
-      /** By a directory: whoever an operator removed is not enrolled again that way either. */
+      /** Set when a directory enrols the user. Never re-enrols a user whom an operator removed. */
       readonly link?: DirectoryLink;
       readonly at: Instant;
     }
@@ -70,12 +70,12 @@ export type PersonCommand =
     }
   | { readonly type: 'EquipWithSmime'; readonly smime: SmimeKeys; readonly at: Instant }
   | { readonly type: 'EquipWithOpenPgp'; readonly openPgp: OpenPgpKeyRef; readonly at: Instant }
-  /** Null: an operator answers for the seat, whatever directories say. */
+  /** A null link means that operators manage the seat, regardless of any directory. */
   | { readonly type: 'LinkPerson'; readonly link: DirectoryLink | null; readonly at: Instant }
   | {
       readonly type: 'RetirePerson';
       readonly directory: string;
-      /** The same person's address from now on; null: the person has left. */
+      /** The user's new address, or null if they have left. */
       readonly now: string | null;
       readonly at: Instant;
     }
@@ -117,20 +117,20 @@ interface Equipment {
 interface RetiredPerson extends Equipment {
   readonly address: string;
   readonly link: DirectoryLink;
-  /** The same person's address from then on; null: the person has left. */
+  /** The user's new address, or null if they have left. */
   readonly now: string | null;
 }
 
 export type Person =
   | { readonly status: 'absent' }
-  /** `retired`: by a directory, which may bring the same person back, with the keys. */
+  /** `retired` is set if a directory removed the user; it may restore them with their keys. */
   | { readonly status: 'removed'; readonly retired?: RetiredPerson }
   | ({
       readonly status: 'enrolled';
       readonly address: string;
       readonly name: string;
       readonly language: Language;
-      /** Null: an operator has said to answer for the seat; absent: nobody has said anything yet. */
+      /** Null if an operator has taken over the seat; absent if undecided. */
       readonly link?: DirectoryLink | null;
     } & Equipment);
 
@@ -153,7 +153,7 @@ export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRe
   },
 };
 
-const NAME_CHARACTERS_MAX = 64; // ub-common-name of RFC 5280 appendix A.1: the name goes into certificates.
+const NAME_CHARACTERS_MAX = 64; // The name goes into certificates (ub-common-name, RFC 5280 appendix A.1).
 
 function decide(command: PersonCommand, person: Person): Decision<PersonEvent, PersonRefusal> {
   if (command.type === 'EnrolPerson') {
@@ -161,7 +161,7 @@ function decide(command: PersonCommand, person: Person): Decision<PersonEvent, P
     if (person.status === 'enrolled') return accept();
     if (person.status === 'removed' && (command.atFirstNeed || (link && !person.retired)))
       return refuse('withdrawn');
-    // The strict address parser has been at work before; this only keeps what was never parsed out of the log.
+    // Callers use the strict address parser. This check only keeps unparsed input out of the log.
     if (!/^[^\s@]+@[^\s@]+$/.test(address)) return refuse('malformed-address');
     if (!isDisplayName(name)) return refuse('malformed-name');
     return accept({ type: 'PersonEnrolled', address, name, language, ...(link && { link }), at });
@@ -169,7 +169,7 @@ function decide(command: PersonCommand, person: Person): Decision<PersonEvent, P
   if (person.status !== 'enrolled') {
     const { type } = command;
     const isOver = person.status === 'removed' && (type === 'RetirePerson' || type === 'RemovePerson');
-    // An operator's word goes further: the directory does not bring the person back then.
+    // Removal by an operator overrides retirement, so the directory can no longer restore the user.
     if (type === 'RemovePerson' && isOver && person.retired)
       return accept({ type: 'PersonRemoved', at: command.at });
     return isOver ? accept() : refuse('not-enrolled');
@@ -198,7 +198,7 @@ function decide(command: PersonCommand, person: Person): Decision<PersonEvent, P
   }
 }
 
-/** No control characters and not too long; empty = no name. */
+/** Rejects control characters and overlong names. An empty name is allowed. */
 function isDisplayName(name: string): boolean {
   return !/[\x00-\x1f\x7f-\x9f\u2028\u2029]/.test(name) && [...name].length <= NAME_CHARACTERS_MAX;
 }
@@ -209,7 +209,7 @@ function evolve(person: Person, event: PersonEvent): Person {
   if (event.type === 'PersonEnrolled') {
     const { address, name, language, link } = event;
     const retired = person.status === 'removed' ? person.retired : undefined;
-    // An address may be given to somebody else later.
+    // The address may since have been assigned to someone else.
     const isSame = link !== undefined && retired?.link.id === link.id;
     const { smime, openPgp } = isSame ? retired : NOTHING;
     return { status: 'enrolled', address, name, language, smime, openPgp, ...(link && { link }) };

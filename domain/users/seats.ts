@@ -1,6 +1,6 @@
 /**
- * How many people may have a seat: a number that operators agreed on with whoever sells or pays the gateway. It only warns. No
- * mail is ever dropped, delayed or returned for it, and nobody is refused a seat.
+ * The seat limit agreed with the vendor or with whoever pays for the gateway. It only causes warnings: no message is
+ * dropped, delayed or bounced because of it, and no user is denied a seat.
  *
  * Stream `seats`.
  */
@@ -13,7 +13,7 @@ const NEARLY = 0.9;
 
 export interface ChooseSeatLimit {
   readonly type: 'ChooseSeatLimit';
-  /** Null: none. */
+  /** Null for no limit. */
   readonly limit: number | null;
   readonly at: Instant;
 }
@@ -23,7 +23,7 @@ export interface SeatLimitChosen {
   readonly at: Instant;
 }
 
-/** State: the limit. */
+/** The state is the limit. */
 export const seatsDecider: Decider<ChooseSeatLimit, SeatLimitChosen, number | null, 'malformed'> = {
   zero: null,
   decide({ limit, at }, before) {
@@ -36,12 +36,12 @@ export const seatsDecider: Decider<ChooseSeatLimit, SeatLimitChosen, number | nu
 };
 
 export interface Seats {
-  /** People with a seat now. */
+  /** The number of users who hold a seat. */
   readonly taken: number;
   readonly limit: number | null;
 }
 
-/** `nearly`: nine of ten are taken, or all. */
+/** `nearly` means that 90% to 100% of the seats are taken. */
 export function seatsConcern({ taken, limit }: Seats): 'nearly' | 'exceeded' | null {
   if (limit === null) return null;
   if (taken > limit) return 'exceeded';

@@ -1,6 +1,6 @@
 /**
- * One change that a machine asks for under an idempotency key: begun, and ended. The stream's version decides which of two
- * gateways does it (docs/development/adr/0015-idempotency-keys.md).
+ * One REST API change request made under an idempotency key. The stream version decides which of two gateways executes
+ * it (docs/development/adr/0015-idempotency-keys.md).
  *
  * Stream `api-request/<digest of token and key>`.
  */
@@ -8,12 +8,12 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 
 export const apiRequestStream = (digest: string): string => `api-request/${digest}`;
 
-/** `refused`: the gateway said no. `interrupted`: it failed, and may have done a part. */
+/** `refused`: the gateway rejected the request. `interrupted`: it failed, possibly after partial changes. */
 export type RequestOutcome = 'done' | 'refused' | 'interrupted';
 
 interface Beginning {
   readonly procedure: string;
-  /** Of procedure and input, keyed with the token: an input may hold a password. */
+  /** Digest of the procedure and its input, keyed with the token because the input may contain a password. */
   readonly digest: string;
   /** Head of the log before this attempt, in decimal digits. */
   readonly position: string;
@@ -22,7 +22,7 @@ interface Beginning {
 
 interface Ending {
   readonly outcome: RequestOutcome;
-  /** Sealed to token and key; null: not kept. */
+  /** The response, sealed with the token and key, or null if it is not stored. */
   readonly answer: string | null;
   readonly at: Instant;
 }
@@ -38,7 +38,7 @@ export type ApiRequestEvent =
 
 export interface ApiRequest {
   readonly attempts: number;
-  /** Of the last attempt. */
+  /** The start of the last attempt. */
   readonly begun: Beginning | null;
   readonly ended: Ending | null;
 }

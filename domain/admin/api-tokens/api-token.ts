@@ -1,26 +1,27 @@
 /**
- * Life of one token of the API for machines: made, and revoked. It also ends by itself at `until`.
+ * The life cycle of a REST API token: created, then revoked or expired (`until`).
  *
- * Stream `api-token/<id>`. The log holds the SHA-256 of the token, never the token: it has 256 random bits, so nobody can try it out.
+ * Stream `api-token/<id>`. The log stores only the token's SHA-256. With 256 random bits, the token cannot be
+ * brute-forced.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 export const apiTokenStream = (tokenId: string): string => `api-token/${tokenId}`;
 
-/** A token that somebody forgot ends within a year. */
+/** A forgotten token expires within a year. */
 export const TOKEN_DAYS_MAX = 366;
 
 export interface ApiTokenFacts {
-  /** The name that its maker gave it, and some random digits. */
+  /** The name its creator chose, plus some random digits. */
   readonly tokenId: string;
   /** Hex. */
   readonly sha256: string;
   /** `operator/<id>`, or `cli`. */
   readonly maker: string;
-  /** Words of `token-scope.ts`. */
+  /** The scope names defined in `token-scope.ts`. */
   readonly scope: readonly string[];
-  /** The only one that it sees; null: whatever its maker sees. */
+  /** The only organisation that the token can access, or null for everything its creator can. */
   readonly organisation: string | null;
   readonly until: Instant;
 }
@@ -68,9 +69,9 @@ function evolve(token: ApiToken, event: ApiTokenEvent): ApiToken {
   return { status: 'made', facts: { tokenId, sha256, maker, scope, organisation, until }, madeAt: at };
 }
 
-// How events name a token: with its maker, who answers for what it does.
+// The actor recorded in events: the token and its creator, who is accountable for it.
 
 export const tokenActor = (tokenId: string, maker: string): string => `token/${tokenId} of ${maker}`;
 
-/** The maker, if this actor is a token; else the actor itself. */
+/** The token's creator if the actor is a token, otherwise the actor itself. */
 export const personBehind = (actor: string): string => actor.replace(/^token\/\S+ of /, '');

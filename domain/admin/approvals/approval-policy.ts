@@ -1,39 +1,35 @@
-/**
- * For which acts the company demands two persons' consent. Stream `consent-policy`; until it is set, for none.
- */
+/** Which actions require four-eyes approval; by default, none. Stream `consent-policy`. */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
-// Acts for which the company can demand the consent of a second person. An act is named in the log: names stay.
-
-/** Those that are chosen one by one. */
+/** The actions for which approval can be required individually. Their names are stored in the log and must not change. */
 export const APPROVABLE_ACTIONS = [
-  /** One private key leaves the gateway. */
+  /** Export a private key. */
   'export-private-key',
-  /** The private key of the root is taken off the gateways, into a file. */
+  /** Move the root CA's private key off the gateways into a file. */
   'take-root-key',
-  /** The certificates of many people are issued anew. */
+  /** Reissue the certificates of many users. */
   'reissue-certificates',
-  /** What the gateway holds about one address is erased. */
+  /** Erase all data about an address. */
   'erase-person',
-  /** A held mail goes on. */
+  /** Release a quarantined message. */
   'release-held-mail',
-  /** Other rules come into force: now, later, or those of before. */
+  /** Publish, schedule or roll back a rule set. */
   'publish-rules',
-  /** A gateway goes on without the majority. Nothing can be recorded then, so the second person signs in beside the first. */
+  /** Recover a gateway without a quorum. Nothing can be recorded then, so the approver signs in alongside the requester. */
   'recover-cluster',
 ] as const;
 export type ChosenAct = (typeof APPROVABLE_ACTIONS)[number];
 
-/** The end of consent is guarded as long as anything is: one person alone could do all of it then. */
+/** Lifting a requirement needs approval whenever any action does. Otherwise one operator could bypass them all. */
 export type GuardedAct = ChosenAct | 'end-consent';
 
 interface Request {
-  /** May be of a newer version of the program: then nobody here approves it. */
+  /** May be an action from a newer version, which nobody can approve on this gateway. */
   readonly act: string;
   readonly about: Readonly<Record<string, string>>;
 }
 
-/** `acts`: those that the second person may do himself. */
+/** `acts` lists the actions that the approver is permitted to perform. */
 export function mayApprove({ act, about }: Request, acts: readonly string[]): boolean {
   const needed = act === 'end-consent' ? (about.acts ?? '').split(', ') : [act];
   return needed.every((item) => acts.includes(item));
@@ -44,7 +40,7 @@ export const APPROVAL_POLICY_STREAM = 'consent-policy';
 export interface DemandConsent {
   readonly type: 'DemandConsent';
   readonly acts: readonly ChosenAct[];
-  /** Enabled operators who may approve, for the added act that has the fewest (read model). */
+  /** The smallest number of enabled operators who may approve any one of the added actions (from the read model). */
   readonly persons: number;
   readonly at: Instant;
 }
@@ -57,7 +53,7 @@ export interface ConsentDemanded {
 
 export type ConsentPolicyRefusal = 'no-second-person';
 
-/** State: the acts. */
+/** The state is the list of actions that require approval. */
 export const approvalPolicyDecider: Decider<
   DemandConsent,
   ConsentDemanded,
@@ -76,7 +72,7 @@ function decide(
 ): Decision<ConsentDemanded, ConsentPolicyRefusal> {
   const acts = APPROVABLE_ACTIONS.filter((act) => command.acts.includes(act));
   if (acts.join() === before.join()) return accept();
-  // Nobody could approve, and what is demanded could only be ended on the machine itself.
+  // Nobody could approve, and the requirement could then only be lifted on the host itself.
   if (acts.some((act) => !before.includes(act)) && command.persons < 2) return refuse('no-second-person');
   return accept({ type: 'ConsentDemanded', acts, at: command.at });
 }

@@ -1,8 +1,9 @@
 /**
- * Two persons' consent to one dangerous act: one operator asks, another approves or declines, and who asked does it once.
+ * Four-eyes approval of a dangerous action: one operator requests it, another approves or declines, and the requester
+ * may then perform it once.
  *
- * Stream `approval/<id>`. The request holds a digest of exactly what will be done, so its approval is good for nothing else.
- * It ends by itself at `until`, approved or not. Reasons stand in the events' envelopes.
+ * Stream `approval/<id>`. The request holds a digest of the exact action, so the approval cannot be used for anything
+ * else. It expires at `until`, approved or not. Reasons are stored in the event envelopes.
  */
 
 import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
@@ -12,24 +13,24 @@ import { type GuardedAct, mayApprove } from './approval-policy.ts';
 
 export const approvalStream = (approvalId: string): string => `approval/${approvalId}`;
 
-/** Someone who approves is there on a working day: asked on a Friday, it lasts until Monday evening. */
+/** Long enough for a request made on a Friday to last until Monday evening. */
 export const REQUEST_LIFETIME_MS = 4 * DAY_MS;
 
 interface RequestFacts {
   readonly approvalId: string;
   readonly act: GuardedAct;
-  /** What it is about, for the person who decides: short names and values. */
+  /** A summary for the approver, as short names and values. */
   readonly about: Readonly<Record<string, string>>;
-  /** Hex SHA-256 of all that decides what is done. */
+  /** Hex SHA-256 of every input that determines the action. */
   readonly digest: string;
-  /** `operator/<id>`, or a token of one. */
+  /** `operator/<id>`, or an operator's token. */
   readonly by: string;
   readonly until: Instant;
 }
 
 export type ApprovalCommand =
   | ({ readonly type: 'AskApproval'; readonly at: Instant } & Omit<RequestFacts, 'until'>)
-  /** `acts`: those that `by` may do himself. */
+  /** `acts` lists the actions that `by` is permitted to perform. */
   | { readonly type: 'Approve'; readonly by: string; readonly acts: readonly string[]; readonly at: Instant }
   | { readonly type: 'Decline'; readonly by: string; readonly acts: readonly string[]; readonly at: Instant }
   | { readonly type: 'UseApproval'; readonly by: string; readonly digest: string; readonly at: Instant };
@@ -37,7 +38,7 @@ export type ApprovalCommand =
 export type ApprovalEvent =
   | ({ readonly type: 'ApprovalAsked'; readonly at: Instant } & RequestFacts)
   | { readonly type: 'ApprovalGiven'; readonly by: string; readonly at: Instant }
-  /** Also by who asked: the request is taken back. */
+  /** Also recorded when the requester withdraws the request. */
   | { readonly type: 'ApprovalDeclined'; readonly by: string; readonly at: Instant }
   | { readonly type: 'ApprovalUsed'; readonly by: string; readonly at: Instant };
 
@@ -79,13 +80,13 @@ function decide(command: ApprovalCommand, approval: Approval): Decision<Approval
   if (!isOpen(approval, at)) return refuse('request-ended');
   switch (command.type) {
     case 'Approve':
-      // Behind the command line can be anybody, also who asked.
+      // The CLI user could be anyone, including the requester.
       if (!by.startsWith('operator/')) return refuse('not-a-person');
       if (by === personBehind(facts.by)) return refuse('own-request');
       if (!mayApprove(facts, command.acts)) return refuse('wrong-role');
       return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
     case 'Decline':
-      // An approval can be taken back until it is used.
+      // An approval can be withdrawn until it is used.
       if (by !== personBehind(facts.by) && !mayApprove(facts, command.acts)) return refuse('wrong-role');
       return accept({ type: 'ApprovalDeclined', by, at });
     case 'UseApproval':
@@ -95,7 +96,7 @@ function decide(command: ApprovalCommand, approval: Approval): Decision<Approval
   }
 }
 
-/** Something can still come of it. */
+/** Whether the request can still be approved or used. */
 export function isOpen(approval: Approval, at: Instant): boolean {
   return (approval.status === 'asked' || approval.status === 'approved') && at < approval.facts.until;
 }

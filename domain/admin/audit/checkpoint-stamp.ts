@@ -1,8 +1,9 @@
 /**
- * Time stamps of the log (RFC 3161): an authority says that the log had this head at that time, so that nobody, whatever keys he
- * has, can write another history up to there later.
+ * Time stamps of the event log (RFC 3161). A time-stamping authority attests that the log had a given head at a given
+ * time, so the history up to that point cannot be rewritten later, even with every key.
  *
- * Stream `policy/checkpoint-stamps` says how often; stream `checkpoint-stamps` has the stamps, and so has every export.
+ * Stream `policy/checkpoint-stamps` holds the interval. Stream `checkpoint-stamps` holds the stamps, which every export
+ * includes.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
@@ -16,12 +17,12 @@ export interface StampedHead {
   readonly hash: string;
 }
 
-/** What the authority stamps the SHA-256 of (docs/reference/audit-export.md). */
+/** The text whose SHA-256 is time-stamped (docs/reference/audit-export.md). */
 export const stampedText = (clusterId: string, { position, hash }: StampedHead): string =>
   `sealgate stamp 1\n${clusterId}\n${position}\n${hash}\n`;
 
 interface StampsChoice {
-  /** Null: no stamps. */
+  /** Null disables time stamps. */
   readonly everyMinutes: number | null;
   readonly at: Instant;
 }
@@ -59,7 +60,7 @@ export interface Stamps {
   readonly last: Pick<Stamp, 'position' | 'authority' | 'at'> | null;
   /** The first failure since the last stamp. */
   readonly failure: { readonly why: string; readonly at: Instant } | null;
-  /** Of the stream. */
+  /** The stream version. */
   readonly version: number;
 }
 
@@ -67,11 +68,11 @@ export const stampsDecider: Decider<StampCommand, StampEvent, Stamps, never> = {
   zero: { last: null, failure: null, version: 0 },
   decide(command, { last, failure }) {
     const { at } = command;
-    // Once for a row of failures: a server that is away must not fill the log.
+    // Record only the first of consecutive failures, so that an unreachable server cannot fill the log.
     if (command.type === 'RecordCheckpointStampFailure')
       return failure ? accept() : accept({ type: 'CheckpointStampFailed', why: command.why, at });
     const { position, hash, token, authority } = command;
-    // Verifiers rely on it: they forget the hashes up to each stamped head.
+    // Verifiers rely on increasing positions: they discard the hashes up to each stamped head.
     if (last && BigInt(position) <= BigInt(last.position)) return accept();
     return accept({ type: 'CheckpointStamped', position, hash, token, authority, at });
   },

@@ -1,21 +1,21 @@
 /**
- * The record that somebody saw a secret or took data out, where that changes nothing else: who and why stand in the event's
- * envelope. Stream `disclosure/<what>`; each time is an event.
+ * Records that an operator viewed a secret or exported data without changing anything. The event envelope holds the
+ * actor and the reason. Stream `disclosure/<what>`, with one event per occurrence.
  */
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
 export interface Disclosure {
   readonly type: 'SecretShown' | 'DataExported';
-  /** The procedure of the management. */
+  /** The admin API procedure. */
   readonly what: string;
-  /** Which one, or which selection; never the secret. */
+  /** Identifies the item or selection. Never contains the secret. */
   readonly about: string;
   readonly at: Instant;
 }
 
 export const disclosureStream = (what: string): string => `disclosure/${what}`;
 
-/** Nothing is decided: it has happened. */
+/** Accepts every command, since it records something that has already happened. */
 export const disclosureDecider: Decider<Disclosure, Disclosure, null, never> = {
   zero: null,
   decide: (disclosure) => accept(disclosure),

@@ -1,6 +1,6 @@
 /**
- * How the gateways make backups: for which keys, where to, how often, and how long they are kept. One plan for all gateways;
- * each makes its own backups by it.
+ * The backup plan: encryption keys, target, schedule and retention. All gateways share one plan, and each makes its own
+ * backups.
  *
  * Stream `policy/backup`.
  */
@@ -9,29 +9,29 @@ import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 
 export const BACKUP_PLAN_STREAM = 'policy/backup';
 
-/** Each fits into a day or is a week, so the times of day stay. 0: only when somebody asks. */
+/** Each interval divides a day or is a week, so the times of day are stable. 0 means on demand only. */
 export const BACKUP_INTERVALS_HOURS = [0, 1, 6, 12, 24, 168] as const;
 
 export type BackupTarget =
   | { readonly kind: 'folder'; readonly path: string }
   | {
       readonly kind: 's3';
-      /** `https://host/bucket`, with a prefix behind it or without. */
+      /** `https://host/bucket`, optionally followed by a prefix. */
       readonly url: string;
       readonly region: string;
       readonly accessKeyId: string;
-      /** A token that only `keys` opens. */
+      /** A sealed token that only the `keys` process can decrypt. */
       readonly secret: string;
-      /** PEM; whom its certificate must be from. Absent: the built-in authorities. */
+      /** The CAs (PEM) to trust for the server's certificate. Defaults to the built-in CAs. */
       readonly trust?: string;
     };
 
 export interface BackupPlan {
-  /** Public keys of age (`age1…`); the private key of any of them opens a backup. */
+  /** age public keys (`age1…`). The private key of any one of them decrypts a backup. */
   readonly keys: readonly string[];
   readonly target: BackupTarget;
   readonly everyHours: number;
-  /** One of the backups begins at this hour. */
+  /** The hour to which the schedule is aligned. */
   readonly atHourUtc: number;
   readonly keepDays: number;
 }
@@ -50,9 +50,9 @@ export interface BackupPlanSet {
 
 export interface PlannedBackups {
   readonly plan: BackupPlan;
-  /** Since when backups are expected. */
+  /** When scheduled backups were enabled. */
   readonly scheduledAt: Instant;
-  /** Backups from before are for other keys, or lie elsewhere. */
+  /** When the keys or the target last changed. */
   readonly redirectedAt: Instant;
 }
 
@@ -76,26 +76,27 @@ export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, PlannedBac
 export const placeOf = (target: BackupTarget): string =>
   target.kind === 'folder' ? target.path : target.url;
 
-// When a gateway makes its next backup, when its last one is too old, and which ones it removes.
+// Scheduling and retention.
 
-const SUNDAY_MS = 3 * DAY_MS; // The first one after 1970 began: weekly backups are made on Sundays.
-const RETRY_MS = HOUR_MS; // After a failure: a store that was away for a moment costs no whole day.
-const LATE_MS = 2 * HOUR_MS; // Time for a large backup, and for one more attempt.
-const AFTER_ERASURE_MS = 10 * 60_000; // Several erasures in a row lead to one backup.
-/** Whatever their age: a gateway that was off for months must not remove all that it has with its first new backup. */
+const SUNDAY_MS = 3 * DAY_MS; // The first Sunday of 1970: weekly backups run on Sundays.
+const RETRY_MS = HOUR_MS; // So that a brief outage of the target does not cost a whole day.
+const LATE_MS = 2 * HOUR_MS; // Allows for a large backup and one retry.
+const AFTER_ERASURE_MS = 10 * 60_000; // Coalesces a series of erasures into one backup.
+/** Kept regardless of age, so that a gateway that was off for months does not delete all its backups after the first new one. */
 export const KEPT_MIN = 3;
 
-/** When they began; null: there is none. */
+/** The start times of the last tested and the last attempted backup, or null. */
 export interface LastBackups {
   readonly testedAt: Instant | null;
   readonly triedAt: Instant | null;
-  /** How many were stored since the last tested one, and failed their test. */
+  /** The number of backups stored since the last tested one that failed their restore test. */
   readonly untested?: number;
 }
 
 /**
- * May lie in the past. Null: only when somebody asks. `erasedAt`: the last erasure, or 0. The newest backup is the one that is
- * restored, and must not bring erased keys back.
+ * When the next backup is due (possibly in the past), or null for on demand only. `erasedAt` is the time of the last
+ * erasure, or 0. An erasure brings the next backup forward, so that restoring the newest one cannot bring erased keys
+ * back.
  */
 export function nextBackupAt(
   planned: PlannedBackups,
@@ -106,7 +107,7 @@ export function nextBackupAt(
   if (plan.everyHours === 0) return null;
   if (triedAt === null || triedAt < redirectedAt) return redirectedAt;
   const everyMs = plan.everyHours * HOUR_MS;
-  // Nothing is removed before a test has passed: a whole backup each hour would fill the target.
+  // Back off: nothing is pruned until a test passes, so a full backup every hour would fill the target.
   const againMs = Math.min(everyMs, RETRY_MS * 2 ** Math.max(0, untested - 1));
   if (testedAt === null || testedAt < triedAt) return triedAt + againMs;
   const firstMs = SUNDAY_MS + plan.atHourUtc * HOUR_MS;
@@ -120,7 +121,10 @@ export function isBackupOld({ plan, scheduledAt }: PlannedBackups, testedAt: Ins
   return now - testedAt > plan.everyHours * HOUR_MS + LATE_MS;
 }
 
-/** `isTested`: it has passed its restore test. Others fill up the kept ones only where there are too few of these. */
+/**
+ * `isTested`: the backup passed its restore test. Untested backups count towards `KEPT_MIN` only if there are too few
+ * tested ones.
+ */
 export function expiredBackups<Stored extends { readonly madeAtMs: Instant }>(
   stored: readonly Stored[],
   keepDays: number,

@@ -1,7 +1,8 @@
 /**
- * One backup of one gateway. It takes every private key out, so its beginning is recorded before the first octet leaves.
+ * One backup of one gateway. A backup exports every private key, so its start is recorded before the first byte is
+ * written.
  *
- * Stream `backup/<name of its file>`.
+ * Stream `backup/<file name>`.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
@@ -9,19 +10,19 @@ export const BACKUP_STREAMS = 'backup';
 export const backupStream = (name: string): string => `${BACKUP_STREAMS}/${name}`;
 
 interface Beginning {
-  /** Its name in the settings. */
+  /** The gateway's name in the settings. */
   readonly gateway: string;
   readonly keys: readonly string[];
   readonly place: string;
 }
 
-/** What a restore has found in a backup. */
+/** What the restore test found in a backup. */
 export interface BackupProof {
-  /** Of the log; every event up to it has its hash, its place and its signature. */
+  /** The log position up to which every event's hash, order and signature were verified. */
   readonly position: string;
-  /** Files of waiting and held mails. */
+  /** The number of files of queued and quarantined messages. */
   readonly mails: number;
-  /** `used`: a private key has signed. `in-hsm`: none opens without the security module. `none`: there is none to try. */
+  /** `used`: a private key made a test signature. `in-hsm`: no key is usable without the HSM. `none`: there is no key to test. */
   readonly key: 'used' | 'in-hsm' | 'none';
 }
 
@@ -30,7 +31,7 @@ export type BackupEnd =
   | ({ readonly outcome: 'tested'; readonly sizeBytes: number } & BackupProof)
   | { readonly outcome: 'test-failed'; readonly sizeBytes: number; readonly problem: string }
   | { readonly outcome: 'failed'; readonly problem: string }
-  /** The gateway stopped meanwhile. */
+  /** The gateway stopped during the backup. */
   | { readonly outcome: 'interrupted' };
 
 type BackupCommand =
@@ -41,17 +42,17 @@ type BackupCommand =
 export type BackupEvent =
   | ({ readonly type: 'BackupBegun'; readonly at: Instant } & Beginning)
   | { readonly type: 'BackupEnded'; readonly end: BackupEnd; readonly at: Instant }
-  /** A gateway was made of it: what was recorded between this backup and now may be lost. */
+  /** A gateway was restored from this backup. Anything recorded since the backup may be lost. */
   | { readonly type: 'BackupRestored'; readonly withMail: boolean; readonly at: Instant };
 
 export interface BackupRun extends Beginning {
   readonly begunAt: Instant;
-  /** Null while it runs. A backup cannot hold its own end: the log of a gateway that was made of it says `restored`. */
+  /** Null while running. A backup cannot contain its own end event, so on a gateway restored from it the outcome is `restored`. */
   readonly end: BackupEnd | { readonly outcome: 'restored' } | null;
   readonly endedAt: Instant | null;
 }
 
-/** A restore has worked with it. */
+/** Whether the backup has been restored successfully, in a test or for real. */
 export const hasPassed = (run: BackupRun | null): boolean =>
   run?.end?.outcome === 'tested' || run?.end?.outcome === 'restored';
 

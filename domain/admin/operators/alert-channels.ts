@@ -7,16 +7,16 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 
 export const ALARM_CHANNELS_STREAM = 'alarm-channels';
 
-const CHANNELS_MAX = 20; // Each is tried at every look.
+const CHANNELS_MAX = 20; // Every channel is tried on every poll.
 
 export interface AlarmChannel {
   readonly name: string;
   readonly kind: 'mail' | 'webhook' | 'syslog';
-  /** A mail address, the address of a syslog server, or the origin of a webhook: its path is often a secret. */
+  /** An email address, a syslog server's address, or a webhook's origin (its path is often secret). */
   readonly target: string;
-  /** The mildest alarms that it gets. */
+  /** The lowest severity that the channel receives. */
   readonly least: 'amber' | 'red';
-  /** Of a webhook: its whole address and the secret that signs, as a sealed token. */
+  /** A webhook's full URL and signing secret, as a sealed token. */
   readonly sealed: string | null;
 }
 

@@ -1,22 +1,23 @@
 /**
- * What an operator has beside the password: an authenticator app, passkeys, recovery codes, and who they are at the company's
- * identity provider.
+ * An operator's credentials other than the password: an authenticator app, passkeys, recovery codes, and their identity
+ * at the company's identity provider.
  *
- * Stream `operator-credentials/<id>`. The use of a code is an event, so the expected version lets only one gateway take it.
+ * Stream `operator-credentials/<id>`. Using a code is an event, so the expected version ensures that only one gateway
+ * accepts it.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const credentialsStream = (operatorId: string): string => `operator-credentials/${operatorId}`;
 
-const PASSKEYS_MAX = 10; // Telephone, laptop and keys on a ring, for each address of the page.
-const CHALLENGES_KEPT = 50; // More than anybody signs in the minutes for which one is good.
+const PASSKEYS_MAX = 10; // A phone, a laptop and security keys, for each admin UI origin.
+const CHALLENGES_KEPT = 50; // More than anyone signs during the few minutes a challenge is valid.
 
 interface OperatorPasskey {
   readonly id: string;
   /** SubjectPublicKeyInfo, base64url. */
   readonly publicKey: string;
   readonly name: string;
-  /** The address of the page at which it was made: it counts nowhere else. */
+  /** The admin UI origin where the passkey was registered. It is valid nowhere else. */
   readonly origin: string;
 }
 
@@ -25,7 +26,7 @@ export interface Identity {
   readonly subject: string;
 }
 
-/** The session that made the change and goes on; all others of the operator end. */
+/** The session that made the change. It stays valid; all the operator's other sessions end. */
 interface Keeps {
   readonly keeps: string | null;
 }
@@ -42,7 +43,7 @@ export type CredentialsCommand = { readonly at: Instant } & (
   | { readonly type: 'Bind'; readonly identity: Identity | null }
 );
 
-/** `digests`: of recovery codes, which are kept only with the first factor. */
+/** `digests` are recovery code digests, stored only when the first factor is added. */
 type First = Keeps & { readonly digests: readonly string[] };
 
 export type CredentialsEvent = { readonly at: Instant } & (
@@ -60,12 +61,12 @@ export interface Credentials extends Keeps {
   /** `secret` is sealed. */
   readonly app: { readonly secret: string; readonly usedStep: number; readonly at: Instant } | null;
   readonly passkeys: readonly (OperatorPasskey & { readonly at: Instant })[];
-  /** SHA-256 of the recovery codes that are not used yet. */
+  /** SHA-256 digests of the unused recovery codes. */
   readonly recovery: readonly string[];
-  /** Digests of those that passkeys have signed lately. */
+  /** Digests of recently signed passkey challenges. */
   readonly challenges: readonly string[];
   readonly identity: Identity | null;
-  /** Counts the changes that end sessions. */
+  /** Incremented by every change that ends sessions. */
   readonly generation: number;
 }
 

@@ -1,8 +1,8 @@
 /**
- * Life of one operator: added, roles and password changed, disabled and enabled again.
+ * The life cycle of an operator: added, roles or password changed, disabled, enabled.
  *
- * Stream `operator/<id>`, the id being the sign-in name, so that a name is given only once. The log holds an
- * Argon2id hash (PHC string), never a password.
+ * Stream `operator/<id>`. The id is the sign-in name, so a name can be used only once. The log stores an Argon2id hash
+ * (PHC string), never a password.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import { isRole, type Role } from './role.ts';
@@ -15,17 +15,17 @@ export type OperatorCommand =
       readonly operatorId: string;
       readonly name: string;
       readonly passwordHash: string;
-      /** The first password was made by the machine: it is good for one sign-in that sets another. */
+      /** The initial password was generated and must be changed at the first sign-in. */
       readonly mustChange: boolean;
       readonly roles: readonly Role[];
       readonly ownRoles?: readonly string[] | undefined;
-      /** The one organisation that he sees; absent: all, and the gateway itself. */
+      /** The only organisation that the operator can access. If absent, all organisations and the gateway itself. */
       readonly organisation?: string | undefined;
       readonly at: Instant;
     }
   | {
       readonly type: 'ChooseScope';
-      /** Null: all organisations, and the gateway itself. */
+      /** Null means all organisations and the gateway itself. */
       readonly organisation: string | null;
       readonly otherAdministrators: number;
       readonly at: Instant;
@@ -33,9 +33,9 @@ export type OperatorCommand =
   | {
       readonly type: 'ChangeRoles';
       readonly roles: readonly Role[];
-      /** Absent: they stay. */
+      /** Unchanged if absent. */
       readonly ownRoles?: readonly string[] | undefined;
-      /** Enabled administrators of the whole gateway besides this one (read model). */
+      /** The number of other enabled administrators of the whole gateway (from the read model). */
       readonly otherAdministrators: number;
       readonly at: Instant;
     }
@@ -87,9 +87,9 @@ export type Operator =
       readonly passwordHash: string;
       readonly mustChange: boolean;
       readonly roles: readonly Role[];
-      /** Names of custom roles; absent: none. */
+      /** Names of custom roles, if any. */
       readonly ownRoles?: readonly string[];
-      /** Absent or null: he sees everything. */
+      /** Absent or null means unrestricted. */
       readonly organisation?: string | null;
     };
 
@@ -124,7 +124,7 @@ function decide(command: OperatorCommand, operator: Operator): Decision<Operator
       { type: 'OperatorAdded', operatorId, name, passwordHash, mustChange, roles, at },
     ];
     if (ownRoles.length > 0) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
-    // In one step: there is no moment at which he sees everything.
+    // Set atomically, so that the operator is never briefly unrestricted.
     const { organisation } = command;
     if (organisation !== undefined) events.push({ type: 'OperatorScopeChosen', organisation, at });
     return accept(...events);
@@ -172,7 +172,7 @@ function changeRoles(
   return accept(...events);
 }
 
-/** Nobody can lock everybody out. */
+/** Guards against locking out all administrators. */
 function isLastAdministrator(
   operator: Operator & { status: 'enabled' | 'disabled' },
   facts: { readonly otherAdministrators: number },

@@ -1,4 +1,4 @@
-/** The seven roles of operators; what each may do is the server's role matrix. */
+/** The seven built-in operator roles. The admin server's role matrix defines their permissions. */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const ROLES = [
@@ -17,13 +17,13 @@ export function isRole(text: string): text is Role {
   return (ROLES as readonly string[]).includes(text);
 }
 
-// A role that the company makes itself, from the permissions that the seven roles consist of. Stream `role/<name>`.
+// A custom role, composed of the permissions of the built-in roles. Stream `role/<name>`.
 //
-// A permission is a name. One that this version does not know allows nothing here.
+// Permissions are names. A name that this version does not know grants nothing.
 
 export const ownRoleStream = (name: string): string => `role/${name}`;
 
-/** Safe in URLs and log lines, and in a list with commas. */
+/** Safe in URLs, log lines and comma-separated lists. */
 export const OWN_ROLE_NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 
 export type OwnRoleCommand =
@@ -35,7 +35,7 @@ export type OwnRoleCommand =
     }
   | {
       readonly type: 'RemoveRole';
-      /** Operators who have it, also disabled ones (read model). */
+      /** The number of operators who have the role, including disabled ones (from the read model). */
       readonly holders: number;
       readonly at: Instant;
     };
@@ -51,7 +51,7 @@ export type OwnRoleEvent =
 
 type OwnRoleRefusal = 'malformed-name' | 'built-in-role' | 'unknown' | 'role-is-held';
 
-/** Its permissions; null: there is no such role. */
+/** The role's permissions, or null if it does not exist. */
 type OwnRole = readonly string[] | null;
 
 export const ownRoleDecider: Decider<OwnRoleCommand, OwnRoleEvent, OwnRole, OwnRoleRefusal> = {

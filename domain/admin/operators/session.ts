@@ -1,32 +1,32 @@
 /**
- * Life of one session of an operator: signed in, in use, confirmed, ended.
+ * The life cycle of an operator's session: signed in, used, confirmed, ended.
  *
- * Stream `operator-session/<id>`. The id is a digest of the token in the cookie; the token itself is kept nowhere.
+ * Stream `operator-session/<id>`. The id is a digest of the cookie's token; the token itself is never stored.
  */
 import { accept, type Decider, type Decision, type Instant } from '#domain/kernel/decider.ts';
 
 export const sessionStream = (id: string): string => `operator-session/${id}`;
 
-export const SESSION_IDLE_MS = 30 * 60_000; // OWASP ASVS 5.0 §7.3: a working break is longer, a reading pause shorter.
+export const SESSION_IDLE_MS = 30 * 60_000; // OWASP ASVS 5.0 §7.3: shorter than a work break, longer than a pause to read.
 export const SESSION_ABSOLUTE_MS = 12 * 3_600_000; // A working day.
 
-/** The last thing that the operator showed. `app` and `recovery-code` come after the password, `passkey` may. */
+/** The last credential presented. `app` and `recovery-code` always follow the password; `passkey` may. */
 export type SignInMethod = 'password' | 'app' | 'recovery-code' | 'passkey' | 'provider' | 'break-glass';
 
 export interface Opening {
   readonly operator: string;
   readonly method: SignInMethod;
-  /** Of the browser. */
+  /** The browser's IP address. */
   readonly address: string;
-  /** Of the account as it was: another password, or a time of being disabled, makes another one and so ends the session. */
+  /** The account's stamp at sign-in. Changing the password or disabling the account changes it, which ends the session. */
   readonly stamp: string;
-  /** Of the credentials as they were. */
+  /** The generation of the credentials at sign-in. */
   readonly generation: number;
-  /** When the operator last proved who they are; 0 where a provider does not tell. */
+  /** When the operator last authenticated, or 0 if the identity provider does not say. */
   readonly provenAt: Instant;
 }
 
-/** These are facts when they come here, so a command is its event. A gateway may record them late. */
+/** These record what has already happened, so commands and events are the same. A gateway may record them late. */
 export type SessionEvent = { readonly at: Instant } & (
   | ({ readonly type: 'OperatorSignedIn' } & Opening)
   | { readonly type: 'OperatorSessionUsed' }

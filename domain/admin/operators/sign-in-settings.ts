@@ -1,30 +1,30 @@
-/** How operators sign in: what is demanded of them, the company's identity provider, and the account for emergencies. */
+/** Operator sign-in settings: the policy, the identity provider and the break-glass account. */
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const SIGN_IN_STREAM = 'sign-in';
 
 export interface SignInPolicy {
-  /** Whoever signs in with a password and has no second factor must set one up first. */
+  /** Operators who sign in with a password must first set up two-factor authentication. */
   readonly secondFactor: boolean;
-  /** Operators prove again who they are before what is dangerous. */
+  /** Operators must re-authenticate before dangerous actions. */
   readonly confirmDangerous: boolean;
 }
 
 /** OpenID Connect. */
 export interface Provider {
-  /** On the button of the sign-in page. */
+  /** Shown on the button of the sign-in page. */
   readonly name: string;
   readonly issuer: string;
   readonly clientId: string;
   /** Sealed. */
   readonly secret: string;
-  /** PEM; whom its certificate must be from. Empty: the built-in authorities. */
+  /** The CAs (PEM) to trust for the provider's certificate. Empty for the built-in CAs. */
   readonly trust: string;
-  /** The origins at which operators open the page; browsers are sent back to these only. */
+  /** The admin UI's origins. Browsers are redirected back only to these. */
   readonly pages: readonly string[];
   readonly scopes: string;
-  /** The claim that gives the roles at each sign-in. Empty: roles are given here. */
+  /** The claim that sets the roles at each sign-in. Empty if roles are assigned locally. */
   readonly rolesClaim: string;
   readonly roles: readonly { readonly value: string; readonly role: string }[];
 }
@@ -47,16 +47,16 @@ export type SignInEvent = { readonly at: Instant } & (
 export interface SignInSettings {
   readonly policy: SignInPolicy;
   readonly provider: Provider | null;
-  /** The id of that operator. */
+  /** The id of the break-glass operator. */
   readonly breakGlass: string | null;
-  /** Sessions of that account which somebody has looked into. */
+  /** Break-glass sessions that have been reviewed. */
   readonly acknowledged: readonly string[];
 }
 
 type Refusal = 'already-exists';
 
 export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, Refusal> = {
-  // As it was before there were settings: scripts that hold a session go on after an upgrade.
+  // Both are off by default, so that scripts that hold a session keep working after an upgrade.
   zero: {
     policy: { secondFactor: false, confirmDangerous: false },
     provider: null,
@@ -93,7 +93,7 @@ function decide(command: SignInCommand, settings: SignInSettings): Decision<Sign
     }
     case 'ChooseBreakGlass':
       if (settings.breakGlass === command.operator) return accept();
-      // The one before would be left as an administrator who raises no alarm.
+      // The previous account would remain an administrator whose use raises no alert.
       if (settings.breakGlass !== null) return refuse('already-exists');
       return accept({ type: 'BreakGlassChosen', operator: command.operator, at });
     case 'AcknowledgeBreakGlass': {

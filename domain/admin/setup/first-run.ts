@@ -1,7 +1,7 @@
 /**
- * The answers to the questions of the first run, kept so that it goes on where it stood. An answer changes nothing by itself.
+ * The answers given in the setup wizard, stored so that it can be resumed. An answer by itself changes nothing.
  *
- * Stream `first-run/<node>`. An answer of null is a question that was skipped.
+ * Stream `first-run/<node>`. A null answer means that the question was skipped.
  */
 import { z } from 'zod';
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
@@ -9,7 +9,7 @@ import { RULE_SET_TEMPLATES } from '#domain/policy/rule-set-templates.ts';
 
 export const firstRunStream = (node: string): string => `first-run/${node}`;
 
-const LIST_MAX = 50; // Typed by a person; more is done on the pages.
+const LIST_MAX = 50; // Entered by hand; longer lists are managed in the admin UI.
 const word = z
   .string()
   .trim()
@@ -28,7 +28,7 @@ export const answersSchema = z.strictObject({
       z.strictObject({
         kind: z.enum(['postfix', 'exchange', 'other']),
         ...server,
-        /** The addresses that it sends from. */
+        /** The addresses that the mail server sends from. */
         peers: z.array(word).min(1).max(LIST_MAX),
       }),
       z.strictObject({ kind: z.enum(['exchange-online', 'google']) }),
@@ -55,7 +55,7 @@ export const answersSchema = z.strictObject({
         organization: z
           .string()
           .trim()
-          .regex(/^\P{Cc}{1,56}$/u, 'a name of at most 56 characters'), // With " Mail CA" it is a common name.
+          .regex(/^\P{Cc}{1,56}$/u, 'a name of at most 56 characters'), // Must fit in a common name with " Mail CA" appended.
         country: z.string().regex(/^[A-Z]{2}$/, 'two capital letters, such as NL'),
         crlUrl: word.regex(
           /^http:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/[\w./-]+\.crl$/i,
@@ -82,7 +82,7 @@ type FirstRunEvent =
 
 interface FirstRun {
   readonly answers: Answers;
-  /** It is not offered any more. */
+  /** The wizard is no longer offered. */
   readonly isDeclined: boolean;
 }
 

@@ -1,13 +1,13 @@
 /**
- * Who changed the settings of a machine, and why. The settings themselves are in its file; this is the record.
+ * The audit trail of a host's settings. The settings themselves are in its settings file.
  *
- * Stream `settings/<node>`. A change is recorded before the file is written, so that none is without a record.
+ * Stream `settings/<node>`. A change is recorded before the file is written, so no change goes unrecorded.
  */
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
 export const settingsStream = (node: string): string => `settings/${node}`;
 
-/** Values as YAML; empty: none. */
+/** Values are YAML, or empty if unset. */
 export interface ChangedEntry {
   readonly name: string;
   readonly before: string;
@@ -22,7 +22,7 @@ type SettingsEvent =
   | { readonly type: 'SettingsChanged'; readonly entries: readonly ChangedEntry[]; readonly at: Instant }
   | { readonly type: 'SettingsPutBack'; readonly problem: string; readonly at: Instant };
 
-/** The last change; `problem`: why it was put back. */
+/** The last change. If it was rolled back, `problem` says why. */
 export type LastChange = {
   readonly atMs: Instant;
   readonly entries: readonly ChangedEntry[];

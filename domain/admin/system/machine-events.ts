@@ -1,23 +1,23 @@
 /**
- * What operators have done to one machine. The machine itself holds the state, since it must obey also while the log takes no
- * changes: these events tell who did what, and why.
+ * The audit trail of operator actions on one host. The state itself is stored on the host, because the actions must
+ * also work while the log is read-only.
  */
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
-/** `draining`: takes no new mail, and delivers what it has. `stopped`: no mail moves. */
+/** `draining`: accepts no new mail but delivers what is queued. `stopped`: neither accepts nor delivers. */
 export const RUN_LEVELS = ['running', 'draining', 'stopped'] as const;
 export type RunLevel = (typeof RUN_LEVELS)[number];
 
 export type MachineAction =
   | { readonly type: 'RunLevelSet'; readonly level: RunLevel }
   | { readonly type: 'ProcessRestarted'; readonly process: string }
-  /** `level` null: the usual one again. */
+  /** A null `level` restores the default. */
   | { readonly type: 'LogLevelSet'; readonly level: string | null; readonly minutes: number }
   | {
       readonly type: 'ServerCertificateSet';
       readonly server: string;
       readonly source: 'own-ca' | 'uploaded' | 'acme';
-      /** Hex; empty for the own authority, which records what it issues. */
+      /** Hex. Empty for the built-in CA, which records the certificates it issues. */
       readonly sha256: string;
     }
   | {
@@ -27,7 +27,7 @@ export type MachineAction =
       readonly names: readonly string[];
     }
   | { readonly type: 'ServerCertificateOrderEnded'; readonly server: string }
-  /** `change`: JSON of what was asked for. */
+  /** `change` is the requested change as JSON. */
   | { readonly type: 'NetworkChangeTried'; readonly trial: string; readonly change: string }
   | { readonly type: 'NetworkChangeKept'; readonly trial: string }
   | { readonly type: 'NetworkChangeUndone'; readonly trial: string; readonly cause: string };
@@ -36,7 +36,7 @@ type MachineEvent = MachineAction & { readonly at: Instant };
 
 export const machineStream = (node: string): string => `machine/${node}`;
 
-/** The command is the event: it has happened, and nothing is left to refuse. */
+/** Commands are recorded as they are, since the action has already happened. */
 export const machineEventsDecider: Decider<MachineEvent, MachineEvent, null, never> = {
   zero: null,
   decide: (act) => accept(act),

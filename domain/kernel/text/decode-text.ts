@@ -1,12 +1,12 @@
 /**
- * The text of a file as people save it: UTF-8 or UTF-16, with or without a byte-order mark, which is no part of it.
+ * Decodes a text file in UTF-8 or UTF-16, dropping any byte-order mark.
  *
- * Anything else is refused with its line. An "ANSI" file (Windows-1252, Latin-1) holds the same octets as one of a dozen
- * other code pages, so its letters could only be guessed: a rule that looks for "Gehälter" would never match.
+ * Anything else is rejected with a line number. An "ANSI" file (Windows-1252, Latin-1) is indistinguishable from a
+ * dozen other code pages, and after a wrong guess a rule that looks for "Gehälter" would never match.
  */
 export type DecodedText =
   | { readonly kind: 'text'; readonly text: string; readonly encoding: TextEncoding }
-  /** `line` counts from 1; `reason` says what is wrong there and what to do. */
+  /** `line` is 1-based. `reason` describes the problem and the remedy. */
   | { readonly kind: 'refused'; readonly line: number; readonly reason: string };
 type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
@@ -16,17 +16,17 @@ const DAMAGED =
 const OFFICE_FILE =
   'this is a ZIP archive or an office document, not text: save it as UTF-8 text, or a spreadsheet as "CSV UTF-8"';
 
-/** ZIP, which .xlsx, .ods and .docx are, too; and what .xls, and .xlsx with a password, are. */
+/** The signatures of ZIP (including .xlsx, .ods and .docx) and of OLE files (.xls and password-protected .xlsx). */
 const OFFICE_MARKS: readonly (readonly number[])[] = [
   [0x50, 0x4b, 0x03, 0x04],
   [0xd0, 0xcf, 0x11, 0xe0],
 ];
 
-/** Line feed, or carriage return and line feed, or a carriage return alone. */
+/** LF, CRLF or a bare CR. */
 const LINE_END = /\r\n?|\n/g;
 /**
- * A line end of a one-octet encoding read as one character of UTF-16LE. Unicode has no such character, and every
- * `echo … >> file` of the Windows command line that lands behind UTF-16 text leaves it, or an odd number of octets.
+ * U+0A0D, which is unassigned, is a single-byte CRLF read as UTF-16LE. Appending to a UTF-16 file with `echo … >> file`
+ * on Windows leaves either this or an odd number of bytes.
  */
 const NO_UTF16 = /[\0\u0a0d]/;
 
@@ -40,19 +40,19 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   try {
     new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
-    // The first replacement character stands for the first octets that are no text, or was written there.
+    // The first replacement character marks the first invalid bytes, unless the file itself contains one.
     const reason = encoding === 'utf-8' ? NOT_UTF8 : DAMAGED;
     return { kind: 'refused', line: lineAt(text, text.indexOf('\ufffd')), reason };
   }
   return { kind: 'text', text, encoding };
 }
 
-/** By the mark; without one, UTF-16 shows by the zero octet that each letter of ASCII has before or behind it. */
+/** Detects the encoding from the byte-order mark or, failing that, from the zero byte next to each ASCII character in UTF-16. */
 function encodingOf(bytes: Uint8Array): TextEncoding {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   if (first === 0xfe && second === 0xff) return 'utf-16be';
-  // Zeros that begin behind the first line are text of another encoding, added later.
+  // Zero bytes that start only after the first line were appended later in another encoding.
   const lineFeed = bytes.indexOf(0x0a);
   const zero = bytes.indexOf(0);
   if (zero < 0 || (lineFeed >= 0 && zero > lineFeed + 1)) return 'utf-8';

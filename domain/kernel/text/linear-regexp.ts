@@ -1,12 +1,12 @@
 /**
- * Regular expressions whose time grows with the text and no faster, whatever the expression is: `a*a*a*b` keeps the engine of
- * JavaScript busy for minutes on some lines of text.
+ * Regular expression matching in linear time. JavaScript's backtracking matcher can take minutes for `a*a*a*b` on a few
+ * lines of text.
  *
- * All states that the expression can be in are followed at once, and each set of them is remembered with the characters that led
- * to the next one. Tells whether there is a match, not where.
+ * This simulates the NFA, caching each set of states and its transitions (a lazy DFA). It reports whether there is a
+ * match, not where.
  */
 
-/** What stands beside a place, for `^`, `$` and `\b`. */
+/** What is next to a position, for `^`, `$` and `\b`. */
 type Side = 'end' | 'word' | 'other';
 
 interface StateSet {
@@ -15,13 +15,13 @@ interface StateSet {
   readonly after: Map<string, StateSet | 'found'>;
 }
 
-const SETS_MAX = 2000; // Then all are forgotten: memory stays small, and time linear.
-const CHARACTERS_MAX = 1000; // Remembered for each set; most texts have fewer than a hundred.
+const SETS_MAX = 2000; // The cache is then cleared, which bounds memory and keeps time linear.
+const CHARACTERS_MAX = 1000; // Cached transitions per set; most texts have fewer than 100 distinct characters.
 const WORD = /\w/iu;
 
 const sideOf = (character: string): Side => (WORD.test(character) ? 'word' : 'other');
 
-/** Null: an expression that is too large. It must compile in JavaScript with the flags `iu`. */
+/** Returns null if the expression is too large. It must be valid in JavaScript with the flags `iu`. */
 export function linearRegExp(source: string): ((text: string) => boolean) | null {
   const program = programOf(source);
   if (program === null) return null;
@@ -66,12 +66,12 @@ export function linearRegExp(source: string): ((text: string) => boolean) | null
   };
 }
 
-/** Without repetition and choice JavaScript has one way to match at each place, and is faster. */
+/** Without quantifiers or alternation the native matcher cannot backtrack, and is faster. */
 const isFlexible = (source: string): boolean => /[*+?{|]/.test(source);
 
 type CharacterState = Extract<Program['states'][number], { kind: 'character' }>;
 
-/** What can be reached without a character. A match may begin at each place. */
+/** The states reachable without consuming a character. Includes the start state, since a match may begin anywhere. */
 function reachable(
   { states, start }: Program,
   from: readonly number[],
@@ -99,12 +99,12 @@ function isHere(place: '^' | '$' | '\\b' | '\\B', before: Side, after: Side): bo
   return ((before === 'word') !== (after === 'word')) === (place === '\\b');
 }
 
-// A regular expression as the states that it can be in, for `linear-regexp.ts`. The expression must be one of JavaScript with the
-// flags `iu`, without look-around and back references.
+// The compiler from a regular expression to an NFA. The expression must be valid in JavaScript with the flags `iu`,
+// without lookaround or backreferences.
 //
-// Only its structure is read here. What one character has to be, as `[a-z]` or `\p{L}`, stays the business of JavaScript.
+// Only the structure is parsed here. Matching a single character, such as `[a-z]` or `\p{L}`, is left to JavaScript.
 
-/** `next`: index of the state behind it. */
+/** `next` is the index of the following state. */
 export type State =
   | { readonly kind: 'character'; readonly fits: (character: string) => boolean; next: number }
   | { readonly kind: 'both'; first: number; second: number }
@@ -116,7 +116,7 @@ export interface Program {
   readonly start: number;
 }
 
-const STATES_MAX = 10_000; // `.{1,5000}` has as many; more is a slip, and costs time for each character.
+const STATES_MAX = 10_000; // Enough for `.{1,5000}`. More is probably a mistake, and slows down every character.
 const QUANTIFIER = /(?:([*+?])|\{(\d+)(?:(,)(\d*))?\})\??/uy;
 const GROUP = /\((?:\?:|\?<[^>=!][^>]*>)?/uy;
 /** An escape, a class, or any other character. */
@@ -124,10 +124,10 @@ const ATOM =
   /\\(?:[pP]\{[^}]*\}|u\{[^}]*\}|u[\da-f]{4}(?:\\u[\da-f]{4})?|x[\da-f]{2}|c[a-z]|.)|\[(?:\\.|[^\]\\])*\]|[^\\[]/iuy;
 const PLACES: ReadonlySet<string> = new Set(['^', '$', '\\b', '\\B']);
 
-/** Builds the part that leads to the state `next`, and gives where it begins. */
+/** Builds a fragment that leads to the state `next`, and returns its first state. */
 type Part = (next: number) => number;
 
-/** Null: it would have too many states, or has something that is not known here. */
+/** Returns null if the expression needs too many states or uses unsupported syntax. */
 function programOf(source: string): Program | null {
   const states: State[] = [];
   let at = 0;
@@ -164,7 +164,7 @@ function programOf(source: string): Program | null {
       if (source.startsWith('(?', at) && !/^\(\?[:<]/.test(source.slice(at, at + 3))) throw new TooLarge();
       take(GROUP);
       const inner = alternatives();
-      at += 1; // Its `)`.
+      at += 1; // Skip the `)`.
       return inner;
     }
     const [atom] = take(ATOM) ?? [];
@@ -186,7 +186,7 @@ function programOf(source: string): Program | null {
     );
   }
 
-  /** `most` null: without end. */
+  /** A null `max` means unbounded. */
   function times(part: Part, least: number, most: number | null): Part {
     if (Math.max(least, most ?? 0) > STATES_MAX) throw new TooLarge();
     return (next) => {
@@ -216,7 +216,7 @@ function programOf(source: string): Program | null {
 
 class TooLarge extends Error {}
 
-/** One character costs the same whatever the class is. */
+/** Matching a single character takes constant time for any class. */
 function fitting(atom: string): (character: string) => boolean {
   const regexp = new RegExp(`^${atom}$`, 'iu');
   return (character) => regexp.test(character);

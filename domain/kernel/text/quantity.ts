@@ -1,4 +1,4 @@
-/** Sizes and durations as people write them in settings: `50MB`, `5d`, `1h 30m`. The name of a setting tells its unit. Pure. */
+/** Parses and formats sizes and durations in settings: `50MB`, `5d`, `1h 30m`. A setting's name determines its unit. Pure. */
 
 interface Dimension {
   /** The size of each unit, in bytes or milliseconds. */
@@ -40,13 +40,13 @@ const TIME: Dimension = {
 interface Measure {
   readonly name: RegExp;
   readonly dimension: Dimension;
-  /** What a number without a unit counts. */
+  /** The unit of a bare number. */
   readonly unit: string;
   /** A number below this was probably meant in a larger unit. */
   readonly plausibleFrom: number;
 }
 
-/** The first match counts. */
+/** The first match wins. */
 const MEASURES: readonly Measure[] = [
   { name: /^lifetimeMs$/, dimension: TIME, unit: 'ms', plausibleFrom: 900_000 }, // Ten days, written in seconds.
   { name: /^delayNoticeAfterMs$/, dimension: TIME, unit: 'ms', plausibleFrom: 60_000 },
@@ -63,7 +63,7 @@ const QUANTITY = new RegExp(`^(?:${TERM}){1,4}$`);
 
 const measureOf = (setting: string): Measure | undefined => MEASURES.find(({ name }) => name.test(setting));
 
-/** The number that the text means for this setting. Null when it is no quantity in a unit that fits. */
+/** Converts the text to the setting's unit. Returns null if it is not a quantity in a suitable unit. */
 export function parseQuantity(setting: string, text: string): number | null {
   const measure = measureOf(setting);
   const lower = text.toLowerCase();
@@ -76,7 +76,7 @@ export function parseQuantity(setting: string, text: string): number | null {
   return Number.isSafeInteger(value) ? value : null;
 }
 
-/** What to write for this setting, for an error message. Null when the setting takes no unit. */
+/** Describes the expected value, for an error message. Returns null if the setting has no unit. */
 export function expectedQuantity(setting: string): string | null {
   const measure = measureOf(setting);
   if (!measure) return null;
@@ -84,7 +84,7 @@ export function expectedQuantity(setting: string): string | null {
   return `a ${measure.dimension.noun} such as ${measure.dimension.examples}`;
 }
 
-/** A limit of this setting, in the largest unit that divides it. */
+/** Formats a value of this setting in the largest unit that divides it. */
 export function formatQuantity(setting: string, value: number): string {
   const measure = measureOf(setting);
   if (!measure || value === 0) return String(value);
@@ -104,7 +104,7 @@ export function implausibleNumber(setting: string, value: number): string | null
   return `${value} means ${value} ${unit}: add a unit, as in ${dimension.examples}, or write ${value}${unit === 'ms' ? 'ms' : 'B'} if you mean it`;
 }
 
-/** In much of Europe `1.000` is a thousand; to a program it is one. */
+/** In much of Europe `1.000` means a thousand, but it parses as one. */
 export function ambiguousNumber(text: string): string | null {
   if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return null;
   return `${text} is ambiguous: write ${text.replace('.', '')} or ${Number(text) % 1 === 0 ? Number(text) : `${text}0`}`;

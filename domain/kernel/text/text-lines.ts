@@ -1,10 +1,10 @@
-/** The lines of a plain text, each with how deep it is quoted; flowed text (RFC 3676) is put together. */
+/** Splits plain text into lines with their quote depth, and joins flowed lines (RFC 3676). */
 export interface TextLine {
   readonly depth: number;
   readonly text: string;
 }
 
-/** Deeper ones are noise; the text stays, with the last depth. */
+/** Deeper quotes keep their text but are clamped to this depth. */
 const QUOTE_DEPTH_MAX = 8;
 
 export function textLines(text: string, isFlowed: boolean, deletesSpace: boolean): readonly TextLine[] {
@@ -22,7 +22,7 @@ function linesOf(text: string): TextLine[] {
   });
 }
 
-/** RFC 3676 §4.1, §4.2 and §4.4: a space at the end continues in the next line, one at the start is stuffing. */
+/** RFC 3676 §4.1, §4.2 and §4.4: a trailing space continues the line, and a leading space is stuffing. */
 function joinFlowed(lines: readonly TextLine[], deletesSpace: boolean): TextLine[] {
   const out: TextLine[] = [];
   let flows = false;

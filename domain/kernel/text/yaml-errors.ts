@@ -1,4 +1,4 @@
-/** Why a value in a YAML file is refused, in words for whoever wrote the file. Pure. */
+/** Explains to the author of a YAML file why a value is invalid. Pure. */
 import type { z } from 'zod';
 import { expectedQuantity, formatQuantity } from './quantity.ts';
 
@@ -12,7 +12,7 @@ const EXPECTED: Readonly<Record<string, string>> = {
   record: 'a mapping of keys to values is expected',
 };
 
-/** `written` is what stands there. The password of a URL is never repeated. */
+/** `written` is the value in the file. A password in a URL is masked. */
 export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string {
   const value = typeof written === 'string' ? written.replace(/^(\w+:\/\/).*@/s, '$1***@') : written;
   if (issue.code === 'unrecognized_keys')

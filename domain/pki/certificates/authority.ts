@@ -1,9 +1,9 @@
 /**
- * Life of one certification authority of our own, the root or one below it: created, serials revoked, CRLs issued, its
- * private key taken away and lent for an hour.
+ * The life cycle of one of our CAs, root or intermediate: created, serials revoked, CRLs issued, private key taken
+ * offline and lent back for an hour.
  *
- * Stream `authority/<id>`. Issued certificates are streams of their own; what a CRL must list is kept here, so that
- * revocations and CRL numbers stand in one order (RFC 5280 §5.2.3: CRL numbers only grow).
+ * Stream `authority/<id>`. Issued certificates have their own streams. The CRL entries are kept here so that
+ * revocations and CRL numbers share one order (RFC 5280 §5.2.3: CRL numbers increase monotonically).
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -11,15 +11,15 @@ import type { RevocationReason } from './certificate.ts';
 
 export const authorityStream = (authorityId: string): string => `authority/${authorityId}`;
 
-/** The first authority of every installation: self-signed, above all others that it makes. */
+/** The self-signed root CA that every installation creates first. */
 export const ROOT_AUTHORITY_ID = 'internal';
 
-/** What an authority below a root issues: certificates of people, or of the gateway's own TLS servers. */
+/** What an intermediate CA issues: certificates for users, or for the gateway's own TLS servers. */
 export type AuthorityPurpose = 'people' | 'servers';
 
 export interface AuthorityFacts {
   readonly authorityId: string;
-  /** Absent: a root, which issues whatever no authority below it does. */
+  /** Absent for a root, which issues whatever no intermediate CA does. */
   readonly purpose?: AuthorityPurpose;
   readonly keyId: string;
   /** Its certificate, DER. */
@@ -27,17 +27,17 @@ export interface AuthorityFacts {
   readonly sha256: string;
   readonly subject: string;
   readonly notAfter: Instant;
-  /** Where its CRL is published; stands in every certificate it issues. */
+  /** The CRL distribution point, included in every certificate that the CA issues. */
   readonly crlUrl: string;
 }
 
-/** A line of the CRL. */
+/** A CRL entry. */
 export interface RevokedSerial {
   /** Hex, lower case. */
   readonly serial: string;
   readonly reason: RevocationReason;
   readonly revokedAt: Instant;
-  /** The certificate's end; a line is dropped from CRLs after it (RFC 5280 §3.3). */
+  /** When the certificate expires. The entry is dropped from later CRLs (RFC 5280 §3.3). */
   readonly notAfter: Instant;
 }
 
@@ -59,9 +59,9 @@ export type AuthorityCommand =
       readonly at: Instant;
     }
   | ({ readonly type: 'RecordCrl'; readonly at: Instant } & IssuedCrl)
-  /** Its private key lies in a safe from now on, and on no gateway. */
+  /** Takes the private key offline, so that no gateway has it. */
   | { readonly type: 'RemoveAuthorityKey'; readonly at: Instant }
-  /** The key is on one gateway until then, and only in its memory. */
+  /** Until then the key is available on one gateway, in memory only. */
   | { readonly type: 'LendAuthorityKey'; readonly until: Instant; readonly at: Instant };
 
 export type AuthorityEvent =
@@ -85,12 +85,12 @@ export type AuthorityEvent =
 
 export type AuthorityRefusal = 'already-exists' | 'unknown' | 'crl-number-not-next' | 'key-is-here';
 
-/** A serial, hex, with the end of its certificate. */
+/** A hex serial number and its certificate's expiry. */
 export type SerialWithExpiry = Pick<RevokedSerial, 'serial' | 'notAfter'>;
 
 /**
- * A list whole; or, where it is long, its signature and how many serials were revoked then: all else follows from the
- * stream, and a list of thousands does not fit an event (node/pki/ca/own-authority.ts).
+ * A complete CRL or, for a long one, only its signature and the number of revocations at the time. Thousands of entries
+ * do not fit in an event, and the rest can be rebuilt from the stream (node/pki/ca/own-authority.ts).
  */
 export type IssuedCrl = {
   readonly number: number;
@@ -106,12 +106,12 @@ export type Authority =
   | {
       readonly status: 'active';
       readonly facts: AuthorityFacts;
-      /** The latest first; a list that shares its tail, so that a fold over many revocations stays linear. */
+      /** A linked list, newest first, so that folding many revocations takes linear time. */
       readonly revoked: RevokedList;
       readonly crl: IssuedCrl | null;
       /** Revocations were recorded after the last CRL. */
       readonly crlIsDue: boolean;
-      /** Its private key is on no gateway. */
+      /** The private key is offline. */
       readonly keyIsAway?: true;
     };
 
@@ -168,13 +168,13 @@ export function nextCrlNumber(authority: Authority): number {
   return authority.status === 'active' && authority.crl ? authority.crl.number + 1 : 1;
 }
 
-/** What a CRL of `thisUpdate` lists: a line stays until its certificate has ended. */
+/** The entries for a CRL issued at `thisUpdate`. An entry remains until its certificate expires. */
 export function crlEntries(authority: Authority, thisUpdate: Instant): readonly RevokedSerial[] {
   if (authority.status === 'absent') return [];
   return revokedLines(authority.revoked).filter((line) => line.notAfter >= thisUpdate);
 }
 
-/** What the list that was issued last holds: later revocations are not on it. */
+/** The entries of the most recently issued CRL, which excludes later revocations. */
 export function issuedCrlEntries(authority: Authority): readonly RevokedSerial[] {
   if (authority.status === 'absent' || !authority.crl) return [];
   const { crl } = authority;
@@ -221,7 +221,7 @@ function evolve(authority: Authority, event: AuthorityEvent): Authority {
     case 'AuthorityKeyRemoved':
       return { ...authority, keyIsAway: true };
     case 'AuthorityKeyLent':
-      return authority; // For the record: the key is gone again by itself.
+      return authority; // For the audit log only: the loan expires by itself.
   }
 }
 

@@ -1,20 +1,20 @@
 /**
- * How the certificates of a mail domain's people look: how long they last, their keys, the organisation in their names.
+ * The certificate profile for the users of a mail domain: validity, key type and the organisation in the subject.
  *
- * Stream `certificate-profile/<domain>`, `*` for all domains without one of their own. What is issued already stays as it is.
+ * Stream `certificate-profile/<domain>`, with `*` as the default. A change does not affect certificates already issued.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const ALL_DOMAINS = '*';
 export const profileStream = (domain: string): string => `certificate-profile/${domain}`;
 
-/** RSA is what every mail program reads; the curves are smaller and made in no time. */
+/** Every mail client supports RSA. Elliptic-curve keys are smaller and much faster to generate. */
 export const PERSON_KEYS = ['rsa-2048', 'rsa-3072', 'rsa-4096', 'p-256', 'p-384', 'p-521'] as const;
 export type PersonKey = (typeof PERSON_KEYS)[number];
 
 /**
- * Keys that withstand quantum computers, beside the others: one to encrypt to, or one to sign with, too. They are of the same
- * strength: 768 and 65 (NIST category 3), or 1024 and 87 (category 5).
+ * Additional post-quantum keys: an encryption key, and optionally a signing key of the same strength, 768 with 65 (NIST
+ * category 3) or 1024 with 87 (category 5).
  */
 export const POST_QUANTUM_KEYS = [
   'ml-kem-768',
@@ -27,22 +27,22 @@ export type PostQuantumKeys = (typeof POST_QUANTUM_KEYS)[number];
 export interface CertificateProfile {
   readonly validityDays: number;
   readonly key: PersonKey;
-  /** Two: one for signatures, one for encryption. */
+  /** `two`: separate certificates for signing and encryption. */
   readonly certificates: 'one' | 'two';
-  /** Null: the names hold the mail address alone. */
+  /** If null, the subject contains only the email address. */
   readonly organization: {
     readonly name: string;
-    /** As in the register: `NTRNL-12345678`. */
+    /** The registration number, such as `NTRNL-12345678`. */
     readonly identifier: string;
     readonly country: string;
   } | null;
-  /** Absent: none. Each has a certificate of its own. */
+  /** Each of these keys gets its own certificate. */
   readonly postQuantum?: PostQuantumKeys | undefined;
 }
 
-/** Renewed a month before the end: less would be renewed all the time. */
+/** Certificates are renewed a month before expiry, so shorter ones would be renewed constantly. */
 export const VALIDITY_DAYS_MIN = 90;
-/** A day less than S/MIME BR §6.3.2 allows: it counts every second above as a day. */
+/** One day less than S/MIME BR §6.3.2 allows, because it counts any extra second as a whole day. */
 export const VALIDITY_DAYS_MAX = 824;
 
 export type ProfileCommand =
@@ -65,7 +65,7 @@ export type ProfileEvent =
 
 export type ProfileRefusal = 'validity-out-of-range';
 
-/** State: null where there is none. */
+/** The state is null if no profile is set. */
 export const certificateProfileDecider: Decider<
   ProfileCommand,
   ProfileEvent,

@@ -1,22 +1,22 @@
 /**
- * Chooses the one certificate (or OpenPGP key) of an address that is used, and names the ones in conflict with it.
+ * Selects the certificate (or OpenPGP key) to use for an address, and lists those that conflict with it.
  *
- * What arrives from outside never silently replaces the key in use; it waits as a conflict until an
- * operator trusts or distrusts it, or the one in use ends by itself. One bad certificate does not stop a good one.
+ * A key that arrives from outside never silently replaces the one in use. It remains a conflict until an operator
+ * trusts or distrusts it, or the one in use expires. A bad certificate does not block a good one.
  */
 import type { Instant } from '#domain/kernel/decider.ts';
 
 export interface Candidate {
   /** Fingerprint. */
   readonly id: string;
-  /** Identity of the public key; a renewal for the same key is no conflict. */
+  /** Identifies the public key. A renewal with the same key is not a conflict. */
   readonly publicKeyId: string;
   readonly trust: 'trusted' | 'by-path' | 'untrusted' | 'distrusted';
   readonly trustSince: Instant;
-  /** Log position (or any count that grows with it) of its first event. */
+  /** The log position of its first event, or any number in the same order. */
   readonly firstSeen: number;
   readonly notBefore: Instant;
-  /** Null = never. */
+  /** Null if it never expires. */
   readonly notAfter: Instant | null;
   readonly revoked: boolean;
   readonly usages: readonly string[];
@@ -26,14 +26,14 @@ type UnusableReason = 'not-yet-valid' | 'expired' | 'revoked' | 'distrusted' | '
 
 export interface Choice<C extends Candidate> {
   readonly inUse: C | null;
-  /** Good by themselves, but another key: for an operator to resolve. */
+  /** Usable candidates with a different key, for an operator to resolve. */
   readonly conflicts: readonly C[];
   readonly unfit: readonly { readonly candidate: C; readonly why: UnusableReason }[];
 }
 
 /**
- * `pathIsGood` is asked only for `by-path` candidates that are fit otherwise; it stands for path validation with
- * revocation at `at`. The candidates' order does not matter.
+ * `pathIsGood` validates the path, including revocation, at `at`. It is called only for `by-path` candidates that are
+ * otherwise usable. The order of the candidates does not matter.
  */
 export function chooseCandidate<C extends Candidate>(
   candidates: readonly C[],
@@ -76,7 +76,7 @@ function unusableReason<C extends Candidate>(
   return null;
 }
 
-/** Someone's word before a mere path; the latest word first; among paths the key seen first stays. A total order. */
+/** A total order. Explicit trust comes before a valid path, most recently trusted first. Among paths, the key seen first wins. */
 function precedes(a: Candidate, b: Candidate, keySeen: ReadonlyMap<string, number>): boolean {
   if (a.trust !== b.trust) return a.trust === 'trusted';
   const word = a.trust === 'trusted' ? b.trustSince - a.trustSince : 0;

@@ -1,8 +1,8 @@
 /**
- * Life of one X.509 certificate, ours or a partner's: known, trusted or not, revoked.
+ * The life cycle of an X.509 certificate, ours or an external user's: known, trusted or distrusted, revoked.
  *
- * Stream `certificate/<sha256>`. Trust follows where it came from; which one of several an address
- * uses is chosen in `certificate-selection.ts`.
+ * Stream `certificate/<sha256>`. The initial trust depends on the origin. `certificate-selection.ts` chooses among the
+ * certificates of an address.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -10,8 +10,8 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 export const certificateStream = (sha256: string): string => `certificate/${sha256}`;
 
 /**
- * `signed-mail`: with a mail, also as a file in one that is not signed; the name was there first. `ldap`: a partner's, found by a
- * search. `directory`: from the entry of one of our people in a directory of the company.
+ * `signed-mail`: from a message, including (despite the name) an attachment of an unsigned one. `ldap`: an external
+ * user's, found by key lookup. `directory`: from a user's entry in a company directory.
  */
 type CertificateOrigin = 'own-ca' | 'operator' | 'signed-mail' | 'ldap' | 'dane' | 'directory';
 export type CertificateUsage = 'sign' | 'encrypt' | 'ca';
@@ -28,9 +28,9 @@ export type RevocationReason =
   | 'privilegeWithdrawn'
   | 'aACompromise';
 
-/** Read out of the DER once, so that projections need no parser. */
+/** Extracted from the DER once, so that projections need no parser. */
 export interface CertificateFacts {
-  /** Hex, lower case, of the DER. */
+  /** Lower-case hex digest of the DER. */
   readonly sha256: string;
   readonly der: Base64Url;
   /** Canonical addresses it binds. */
@@ -43,7 +43,7 @@ export interface CertificateFacts {
   readonly notBefore: Instant;
   readonly notAfter: Instant;
   readonly usages: readonly CertificateUsage[];
-  /** Hex SHA-256 of its SubjectPublicKeyInfo: a renewal for the same key is no new key. */
+  /** Hex SHA-256 of the SubjectPublicKeyInfo, to recognise a renewal with the same key. */
   readonly publicKeySha256: string;
   /** Our key record, when the private key is ours. */
   readonly keyId: string | null;
@@ -53,7 +53,7 @@ export type CertificateCommand =
   | ({
       readonly type: 'ImportCertificate';
       readonly origin: Exclude<CertificateOrigin, 'own-ca'>;
-      /** Addresses this public key is recorded for already (read model). */
+      /** The addresses for which this public key is already recorded (from the read model). */
       readonly keyKnownFor: readonly string[];
       readonly at: Instant;
     } & CertificateFacts)
@@ -64,7 +64,10 @@ export type CertificateCommand =
     } & CertificateFacts)
   | { readonly type: 'TrustCertificate'; readonly at: Instant }
   | { readonly type: 'DistrustCertificate'; readonly at: Instant }
-  /** With its owner. One that our own authority issued stays known, so that it answers for it, but is in no list. */
+  /**
+   * Erased with its owner. A certificate from our own CA stays known, so that the CA can report its status, but is no
+   * longer listed.
+   */
   | { readonly type: 'EraseCertificate'; readonly at: Instant }
   | { readonly type: 'RevokeCertificate'; readonly reason: RevocationReason; readonly at: Instant };
 
@@ -93,8 +96,8 @@ export type CertificateRefusal =
   | 'key-of-another-owner';
 
 /**
- * `by-path`: only as good as its path to a trust anchor at the time of use. `trusted`: an operator's word, or our own
- * CA's, stands for it without a path. `distrusted`: never, whatever its path.
+ * `by-path`: needs a valid path to a trust anchor at the time of use. `trusted`: trusted by an operator or issued by
+ * our CA, so no path is needed. `distrusted`: never used, whatever its path.
  */
 type CertificateTrust = 'trusted' | 'by-path' | 'distrusted';
 
@@ -104,19 +107,19 @@ export type Certificate =
       readonly status: 'known' | 'revoked';
       readonly facts: CertificateFacts;
       readonly origin: CertificateOrigin;
-      /** Ours: the authority that issued it. */
+      /** The issuing CA, if it is one of ours. */
       readonly authorityId: string | null;
       readonly trust: CertificateTrust;
-      /** When the present trust began; a later word of an operator counts before an earlier one. */
+      /** When the current trust was set. An operator's later decision takes precedence. */
       readonly trustSince: Instant;
       readonly revocation: { readonly reason: RevocationReason; readonly at: Instant } | null;
     };
 
-/** Whoever may write that entry may have made it up: it says nothing about its addresses or its key until an operator trusts it. */
+/** Anyone who can write the directory entry could have forged it, so it proves nothing until an operator trusts it. */
 export const isOnlyInDirectory = (known: { origin: CertificateOrigin; trust: CertificateTrust }): boolean =>
   known.origin === 'directory' && known.trust !== 'trusted';
 
-/** Whether it is news when it comes with a mail or from a key server. A directory may have had a partner's before, as a contact. */
+/** Whether a certificate from a message or key server counts as new. It does if it is only known from a directory contact. */
 export const isNewCertificate = (known: Certificate | null): boolean =>
   known === null ||
   known.status === 'absent' ||
@@ -175,23 +178,23 @@ function decideImport(
   certificate: Certificate,
 ): Decision<CertificateEvent, CertificateRefusal> {
   if (certificate.status !== 'absent') {
-    // Trust is given by its own command.
+    // Trusting it takes a separate command.
     if (command.origin === 'operator') return refuse('already-known');
     if (command.origin === 'directory' || !isNewCertificate(certificate)) return accept();
   }
   const facts = factsOf(command);
   const isCa = facts.usages.includes('ca');
-  // An operator can say whom a certificate without an address is for.
+  // An operator can assign a certificate that has no address.
   if (facts.addresses.length === 0 && !isCa && command.origin !== 'operator') return refuse('no-address');
   const otherOwners = command.keyKnownFor.filter((address) => !facts.addresses.includes(address));
-  // One key for several owners: a mistake or an attack, unless we hold the private key and know.
+  // A key shared by several owners is a mistake or an attack, unless we hold the private key.
   if (!isCa && facts.keyId === null && otherOwners.length > 0) return refuse('key-of-another-owner');
   return accept({ type: 'CertificateImported', origin: command.origin, ...facts, at: command.at });
 }
 
 function evolve(certificate: Certificate, event: CertificateEvent): Certificate {
   if (event.type === 'CertificateImported') {
-    // An operator who imports a leaf vouches for it; a CA certificate becomes an anchor only by its own command.
+    // An operator who imports a leaf certificate vouches for it. Making a CA a trust anchor takes a separate command.
     const vouched = event.origin === 'operator' && !event.usages.includes('ca');
     return known(event, event.origin, null, vouched ? 'trusted' : 'by-path', event.at);
   }

@@ -1,7 +1,7 @@
 /**
- * Authorities of others that issue the certificates of our people by themselves, chosen for a mail domain or for all.
+ * External CAs that automatically issue our users' certificates, for one mail domain or for all.
  *
- * Stream `external-issuers`. Who has none gets certificates from our own authority.
+ * Stream `external-issuers`. Users without an external issuer get certificates from our own CA.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import { ALL_DOMAINS } from './certificate-profile.ts';
@@ -9,37 +9,37 @@ import { ALL_DOMAINS } from './certificate-profile.ts';
 export const EXTERNAL_ISSUERS_STREAM = 'external-issuers';
 
 export interface ExternalIssuer {
-  /** A mail domain of ours, or `*` for all without one of their own. */
+  /** One of our mail domains, or `*` as the default. */
   readonly domain: string;
   /** RFC 7030; RFC 8555 with RFC 8823. Each protocol has a connector in node/pki/ca/connectors/. */
   readonly protocol: 'est' | 'acme';
-  /** https; where the protocol's operations are, or the directory that names them. */
+  /** The HTTPS base URL of the protocol's operations, or of the directory that lists them. */
   readonly url: string;
   /**
-   * For HTTP Basic authentication; with ACME what binds the account to a contract (RFC 8555 §7.3.4), key identifier and MAC
-   * key. Null: none. `password` is a token that only `keys` opens.
+   * HTTP Basic credentials or, for ACME, the key identifier and MAC key of the external account binding (RFC 8555
+   * §7.3.4). `password` is a sealed token that only the `keys` process can decrypt.
    */
   readonly user: { readonly name: string; readonly password: string } | null;
-  /** PEM; whom the server's certificate must be from, where that is no public authority. */
+  /** The CAs (PEM) to trust for the server's certificate, if it is not from a public CA. */
   readonly trust: string | null;
-  /** With ACME only. */
+  /** ACME only. */
   readonly account?: AcmeAccount | undefined;
-  /** With EST only: who the gateway is in TLS (RFC 7030 §3.3.2). */
+  /** EST only: the gateway's TLS client identity (RFC 7030 §3.3.2). */
   readonly identity?: TlsIdentity | undefined;
 }
 
 export interface TlsIdentity {
-  /** PEM, the gateway's own first. */
+  /** The PEM chain, leaf first. */
   readonly certificate: string;
-  /** Private key (PEM), a token that only `keys` opens. */
+  /** The private key (PEM), as a sealed token that only the `keys` process can decrypt. */
   readonly key: string;
 }
 
-/** How the authority knows this gateway. */
+/** The gateway's account with the CA. */
 export interface AcmeAccount {
-  /** Mail address that the authority may write to; null: it is given none. */
+  /** The contact email address given to the CA, if any. */
   readonly contact: string | null;
-  /** The account's private key (JWK), a token that only `keys` opens. */
+  /** The account's private key (JWK), as a sealed token that only the `keys` process can decrypt. */
   readonly key: string;
 }
 
@@ -56,7 +56,7 @@ export type ExternalIssuerRefusal = 'unknown' | 'malformed';
 export type ExternalIssuers = readonly ExternalIssuer[];
 
 const URL_CHARACTERS_MAX = 500;
-const TRUST_CHARACTERS_MAX = 100_000; // Some dozen certificates.
+const TRUST_CHARACTERS_MAX = 100_000; // A few dozen certificates.
 
 export const externalIssuersDecider: Decider<
   ExternalIssuerCommand,
@@ -80,7 +80,7 @@ function decide(
     return known ? accept({ type: 'ExternalIssuerRemoved', domain, at }) : refuse('unknown');
   }
   const { url, trust, protocol, account } = command;
-  // The password and the person's name go there: never in clear.
+  // Requests carry the password and the user's name, so HTTPS is required.
   const isAddress = url.length <= URL_CHARACTERS_MAX && /^https:\/\/[^\s/?#@]+\/[^\s?#]*$/.test(url);
   if (!isAddress || (trust?.length ?? 0) > TRUST_CHARACTERS_MAX) return refuse('malformed');
   if ((protocol === 'acme') !== (account !== undefined)) return refuse('malformed');
@@ -106,7 +106,7 @@ function issuerOf({ domain, protocol, url, user, trust, account, identity }: Ext
   };
 }
 
-/** Who issues for this address; null: our own authority. */
+/** The external issuer for this address, or null for our own CA. */
 export function issuerOfAddress(issuers: ExternalIssuers, address: string): ExternalIssuer | null {
   const domain = address.slice(address.lastIndexOf('@') + 1).toLowerCase();
   const of = (name: string) => issuers.find((item) => item.domain === name);

@@ -1,8 +1,8 @@
 /**
- * What one of our people asks an external issuer for: the request waits, is answered with a certificate, or refused.
+ * A user's certificate request to an external issuer: pending, answered with a certificate, or rejected.
  *
- * Stream `external-request/<address>`, the canonical address in lower case. The request is kept, because the same octets are
- * sent again until there is an answer (RFC 7030 §4.2.3).
+ * Stream `external-request/<address>`, with the canonical address in lower case. The request is stored because the same
+ * bytes must be resent until it is answered (RFC 7030 §4.2.3).
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
@@ -14,24 +14,24 @@ export interface RequestForKey {
   readonly keyId: string;
   /** PKCS#10, DER. */
   readonly request: Base64Url;
-  /** Who is asked: the address of its server. What it answers says nothing about another one. */
+  /** The issuer's URL. Responses apply only to that issuer. */
   readonly issuer: string;
 }
 
-/** When it may be asked again, and what to know then. */
+/** When to retry, and the state needed to do so. */
 export interface RetryState {
   readonly askAt: Instant;
-  /** In words for operators why the issuer could not be asked; empty: it wants more time. */
+  /** Why the attempt failed, for operators. Empty if the issuer just needs more time. */
   readonly why: string;
   /** Opaque state that is passed back to the connector on its next attempt. */
   readonly resume: string;
 }
 
 export type ExternalRequestCommand =
-  /** With the person and the key that it is for. */
+  /** Erased together with the user and the key. */
   | { readonly type: 'EraseExternalRequest'; readonly at: Instant }
   | ({ readonly type: 'RequestExternally'; readonly at: Instant } & RequestForKey)
-  /** `instead`: the `resume` that it goes on from. */
+  /** `instead` is the `resume` value that this command expects to replace. */
   | ({
       readonly type: 'PutOffExternalRequest';
       readonly instead: string;
@@ -59,7 +59,7 @@ export type ExternalRequestEvent =
     };
 
 interface SentRequest extends RequestForKey {
-  /** The certificate that the last answer brought, hex SHA-256: this request renews it. Null: there was none. */
+  /** Hex SHA-256 of the previously issued certificate that this request renews, or null. */
   readonly renews: string | null;
 }
 
@@ -105,11 +105,11 @@ function decide(
     const { keyId, request, issuer } = command;
     return accept({ type: 'ExternallyRequested', keyId, request, issuer, at });
   }
-  if (state.status !== 'waiting') return refuse('none-is-waiting'); // Another gateway had the answer first.
+  if (state.status !== 'waiting') return refuse('none-is-waiting'); // Another gateway recorded the response first.
   switch (command.type) {
     case 'PutOffExternalRequest': {
       const { askAt, why, resume, instead } = command;
-      if (state.resume !== instead) return refuse('went-on'); // By a mail that came meanwhile, for example.
+      if (state.resume !== instead) return refuse('went-on'); // For example, by a message that arrived meanwhile.
       return accept({ type: 'ExternalRequestPutOff', askAt, why, resume, at });
     }
     case 'RefuseExternalRequest':
@@ -141,12 +141,12 @@ function evolve(state: ExternalRequest, event: ExternalRequestEvent): ExternalRe
   return { status: 'refused', why: event.why, at: event.at, keyId, request, issuer, renews };
 }
 
-/** What this issuer knows of it: nothing where another one was asked. */
+/** The request as this issuer knows it: empty if it went to a different issuer. */
 export function seenBy(state: ExternalRequest, issuer: string): ExternalRequest {
   return state.status === 'none' || state.issuer === issuer ? state : externalRequestDecider.zero;
 }
 
-/** What the last answer brought, hex SHA-256. */
+/** Hex SHA-256 of the most recently issued certificate. */
 export function certificateOf(state: ExternalRequest): string | null {
   if (state.status === 'none') return null;
   return state.status === 'answered' ? state.certificate : state.renews;

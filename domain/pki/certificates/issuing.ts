@@ -1,9 +1,9 @@
 /**
- * Which of our authorities issue: one certificates of people, one those of the gateway's own servers; and which wait for
- * their certificate from another company's or the own company's root.
+ * Which of our CAs issue user certificates and server certificates, and which are waiting for their own certificate
+ * from an external or company root.
  *
- * One stream for all of them. Whoever makes an authority appends with an expectation on it, so two gateways that do so at
- * the same time do not make two.
+ * All share one stream. Creating a CA appends to it with an expected version, so two gateways cannot each create one
+ * concurrently.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -11,7 +11,7 @@ import { type AuthorityPurpose, ROOT_AUTHORITY_ID } from './authority.ts';
 
 export const ISSUING_STREAM = 'issuing-authorities';
 
-/** An authority that has a key, and no certificate yet. */
+/** A CA that has a key but no certificate yet. */
 export interface AuthorityRequest {
   readonly authorityId: string;
   readonly keyId: string;
@@ -42,10 +42,10 @@ export type IssuingEvent =
 export interface IssuingAuthorities {
   readonly people: string;
   readonly servers: string;
-  /** All there have been, the root first: their revocation lists go on. */
+  /** Every CA there has been, root first. All of them keep issuing CRLs. */
   readonly known: readonly string[];
   readonly requests: readonly AuthorityRequest[];
-  /** How many ids of each purpose were given away. */
+  /** The number of ids allocated for each purpose. */
   readonly numbers: Readonly<Record<AuthorityPurpose, number>>;
 }
 
@@ -110,6 +110,6 @@ function counted({ numbers }: IssuingAuthorities, purpose: AuthorityPurpose, isN
   return isNew ? { ...numbers, [purpose]: numbers[purpose] + 1 } : numbers;
 }
 
-/** `people-1`, `people-2`, …: the name in addresses of lists, the number in the authority's name. */
+/** The number in ids such as `people-1`. The id appears in the CRL's URL, and the number in the CA's name. */
 export const nextAuthorityNumber = ({ numbers }: IssuingAuthorities, purpose: AuthorityPurpose): number =>
   numbers[purpose] + 1;

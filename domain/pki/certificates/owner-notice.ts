@@ -1,6 +1,6 @@
 /**
- * The notices sent to users about their expiring certificates and keys that the gateway cannot renew: once for each
- * stage. Whoever records it sends the mails. An operator can switch them off.
+ * Notices to users about expiring certificates and keys that the gateway cannot renew, sent once per stage. The gateway
+ * that records a notice also sends it. An operator can disable them.
  *
  * Stream `owner-notice`.
  */
@@ -8,10 +8,10 @@ import { accept, type Decider, type Decision, type Instant } from '#domain/kerne
 
 export const OWNER_NOTICE_STREAM = 'owner-notice';
 
-/** Days before the end. The first leaves time to order a certificate, the last is a reminder. */
+/** Days before expiry. The first notice leaves time to order a certificate; the last is a reminder. */
 export const OWNER_STAGES = [30, 7] as const;
 
-const ITEMS_MAX = 500; // In one event; the next look, an hour later, tells of more.
+const ITEMS_MAX = 500; // Per event. The next hourly poll handles the rest.
 
 export interface OwnerItem {
   readonly owner: string;

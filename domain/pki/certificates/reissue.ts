@@ -1,8 +1,8 @@
 /**
- * Certificates of many people issued anew, after an incident with an authority or when a profile has changed.
+ * A bulk reissue of user certificates, after an incident with a CA or a change of profile.
  *
- * Stream `reissue`; one at a time. How far it is follows from the certificates themselves: whoever has none since `begunAt`
- * is still to be done, whichever gateway goes on with it.
+ * Stream `reissue`; only one runs at a time. Progress is derived from the certificates: users who have none issued
+ * since `begunAt` are pending, so any gateway can continue the job.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { RevocationReason } from './certificate.ts';
@@ -12,19 +12,19 @@ export const REISSUE_STREAM = 'reissue';
 export type ReissueScope =
   | { readonly kind: 'all' }
   | { readonly kind: 'domain'; readonly domain: string }
-  /** Whose certificate is by this authority. */
+  /** Users whose certificate was issued by this CA. */
   | { readonly kind: 'authority'; readonly authorityId: string };
 
 export interface ReissuePlan {
   readonly scope: ReissueScope;
-  /** Certify the keys that people have: only the certificates were at fault. */
+  /** Certify the existing keys, for when only the certificates were at fault. */
   readonly keepKeys: boolean;
-  /** When old certificates are revoked: with each new one, when all have a new one, or not at all. */
+  /** When to revoke old certificates: as each is replaced, after all are replaced, or never. */
   readonly revoke: 'at-once' | 'at-end' | 'never';
   readonly reason: RevocationReason;
-  /** People a minute; null: as fast as the machine makes keys. */
+  /** Users per minute, or null for no limit. */
   readonly perMinute: number | null;
-  /** It pauses after so many, to look at the result; null: it does not. */
+  /** Pause for review after this many users, or null not to pause. */
   readonly first: number | null;
 }
 

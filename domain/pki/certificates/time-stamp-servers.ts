@@ -1,8 +1,7 @@
 /**
- * The authorities that stamp our signatures with the time (RFC 3161): set and removed by an operator, asked in the order in
- * which they came to be.
+ * The time-stamping authorities (RFC 3161) for our signatures, tried in the order in which they were added.
  *
- * Stream `policy/time-stamps`. Which signatures get a stamp is said by the rules (`timeStamp` of the action `sign`).
+ * Stream `policy/time-stamps`. The rules decide which signatures are stamped (`timeStamp` in the `sign` action).
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -10,13 +9,13 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 export const TIME_STAMP_STREAM = 'policy/time-stamps';
 
 export interface TimeStampServer {
-  /** http or https; names the server. */
+  /** An HTTP or HTTPS URL, which also identifies the server. */
   readonly url: string;
-  /** For HTTP Basic authentication; null: none. `password` is a token that only `keys` opens. */
+  /** HTTP Basic credentials, if any. `password` is a sealed token that only the `keys` process can decrypt. */
   readonly user: { readonly name: string; readonly password: string } | null;
-  /** Of the stamps, dotted; null: the server's own choice. */
+  /** The time-stamp policy as a dotted OID, or null for the server's default. */
   readonly policy: string | null;
-  /** Certificates of authorities, DER: whose stamps of this server count, beside those below a trust anchor. They count for its TLS too. */
+  /** CA certificates (DER) trusted, in addition to the trust anchors, for this server's time stamps and its TLS. */
   readonly trusted: readonly Base64Url[];
 }
 
@@ -36,7 +35,7 @@ export interface TimeStampServers {
   readonly version: number;
 }
 
-/** One, and some for when it is away. */
+/** A primary server and some fallbacks. */
 const SERVERS_MAX = 5;
 const TRUSTED_MAX = 10;
 

@@ -1,7 +1,8 @@
 /**
- * Life of one trust anchor: added by an operator (or our own authority at its creation), removed.
+ * The life cycle of a trust anchor: added by an operator (or when our own CA is created), removed.
  *
- * Stream `anchor/<sha256>`. Only these end a path (RFC 5280 §6.1.1 d); no certificate becomes one by arriving.
+ * Stream `anchor/<sha256>`. Only anchors terminate a path (RFC 5280 §6.1.1 d). A received certificate never becomes one
+ * automatically.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';

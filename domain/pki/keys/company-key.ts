@@ -1,8 +1,8 @@
 /**
- * Which of our OpenPGP keys says for partners that keys belong to our people, and to whom the operators trust.
+ * The company's OpenPGP key, which certifies our users' keys for partners and the keys that operators trust.
  *
- * One stream. Whoever makes such a key appends with an expectation on it, so two gateways that do so at the same time do
- * not make two.
+ * One stream. Creating the key appends to it with an expected version, so two gateways cannot each create one
+ * concurrently.
  */
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
@@ -20,7 +20,7 @@ export interface CompanyKeyChosen {
   readonly at: Instant;
 }
 
-/** Its id; null before the first one is made. */
+/** The key's id, or null until one is created. */
 type CompanyKey = string | null;
 
 export const companyKeyDecider: Decider<ChooseCompanyKey, CompanyKeyChosen, CompanyKey, never> = {

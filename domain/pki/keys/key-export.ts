@@ -1,8 +1,8 @@
 /**
- * The record that a private key left the gateway, or the revocation of an OpenPGP key, with which anybody can end its use: by
- * whom, when and why stands in the event's envelope.
+ * Records the export of a private key, or of an OpenPGP revocation certificate (with which anyone can revoke the key).
+ * The event envelope holds the actor, time and reason.
  *
- * Stream `key-export/<keyId>`; every export is an event, also the second one.
+ * Stream `key-export/<keyId>`. Every export is an event, including repeated ones.
  */
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
@@ -10,7 +10,7 @@ export const exportStream = (keyId: string): string => `key-export/${keyId}`;
 
 interface ExportFacts {
   readonly keyId: string;
-  /** Hex SHA-256 of the certificate it went with. */
+  /** Hex SHA-256 of the certificate exported with the key. */
   readonly certificate: string;
   readonly at: Instant;
 }
@@ -22,7 +22,7 @@ export type ExportEvent =
   | ({ readonly type: 'PrivateKeyExported' } & ExportFacts)
   | ({ readonly type: 'RevocationExported' } & RevocationFacts);
 
-/** State: how often something left. */
+/** The state is the number of exports. */
 export const exportDecider: Decider<ExportCommand, ExportEvent, number, never> = {
   zero: 0,
   decide(command) {

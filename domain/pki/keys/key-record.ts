@@ -1,8 +1,9 @@
 /**
- * Life of one private key of ours: made or imported, retired when a newer one signs, revoked when it leaked.
+ * The life cycle of one of our private keys: generated or imported, retired when a newer key takes over signing,
+ * revoked if compromised.
  *
- * Stream `key/<keyId>`. The first event carries the sealed secret, or says where the key lives in a hardware security module;
- * a retired or revoked key stays for reading old mail.
+ * Stream `key/<keyId>`. The first event carries the sealed secret, or the key's location in an HSM. A retired or
+ * revoked key is kept to decrypt old mail.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -16,10 +17,7 @@ export type KeyOwner =
   | { readonly kind: 'person'; readonly address: string }
   | { readonly kind: 'authority'; readonly id: string };
 
-/**
- * Where hardware security modules hold the key: its PKCS#11 URI (RFC 7512) on each gateway that reaches one of them. Empty
- * while none does: the key waits for its token.
- */
+/** The PKCS#11 URI (RFC 7512) of an HSM key on each gateway that can reach it. Empty while no gateway has access to its token. */
 export type Residence = Readonly<Record<string, string>>;
 
 export interface KeyFacts {
@@ -31,17 +29,17 @@ export interface KeyFacts {
   readonly publicKey: Base64Url;
   /** OpenPGP: hex, lower case, primary key. */
   readonly fingerprint?: string;
-  /** Absent: the key was made in a hardware security module, and is nowhere else. */
+  /** Absent if the key was generated in an HSM and exists only there. */
   readonly secret?: RecordedSecret;
-  /** Only these do what the key does, also when a secret was recorded before: that one is erased. */
+  /** If set, only these HSMs perform the key's operations. Any secret recorded earlier has been erased. */
   readonly resident?: Residence;
 }
 
-/** Whose data key seals the secret; erased with the owner. */
+/** The subject whose data key seals the secret. That data key is erased with the owner. */
 export const subjectOf = (owner: KeyOwner): string =>
   owner.kind === 'person' ? `person/${owner.address}` : `authority/${owner.id}`;
 
-/** Whose key an imported file holds is not known when its secret is sealed: it has a subject of its own. */
+/** An imported key has its own subject, because its owner is not yet known when the secret is sealed. */
 export const importSubject = (keyId: string): string => `import/${keyId}`;
 export const isImported = ({ secret }: KeyFacts): boolean => secret?.subject.startsWith('import/') ?? false;
 
@@ -52,17 +50,17 @@ export type KeyCommand =
       readonly at: Instant;
       readonly origin: KeyImportOrigin;
     } & KeyFacts)
-  /** A gateway reaches the key in a hardware security module, by this URI. */
+  /** A gateway can reach the HSM key at this URI. */
   | { readonly type: 'AddKeyHandle'; readonly gateway: string; readonly uri: string; readonly at: Instant }
-  /** The module of this gateway no longer has the key. */
+  /** This gateway's HSM no longer has the key. */
   | { readonly type: 'WithdrawKeyHandle'; readonly gateway: string; readonly at: Instant }
   | { readonly type: 'RetireKey'; readonly at: Instant }
-  /** With its owner: it reads no old mail either. */
+  /** Erased with its owner. Old mail can no longer be decrypted with it. */
   | { readonly type: 'EraseKey'; readonly at: Instant }
   | {
       readonly type: 'RevokeKey';
       readonly reason: KeyRevocationReason;
-      /** OpenPGP: with the revocation in it, so that others learn of it. */
+      /** OpenPGP: the public key including the revocation signature, for publication. */
       readonly publicKey?: Base64Url;
       readonly at: Instant;
     };
@@ -73,7 +71,7 @@ export type KeyRevocationReason = 'compromised' | 'superseded' | 'owner-left' | 
 export type KeyEvent =
   | ({ readonly type: 'KeyGenerated'; readonly at: Instant } & KeyFacts)
   | ({ readonly type: 'KeyImported'; readonly at: Instant; readonly origin: KeyImportOrigin } & KeyFacts)
-  /** OpenPGP: the key stays the same while it is prolonged, certified or revoked. */
+  /** OpenPGP: the same key after it was extended, certified or revoked. */
   | { readonly type: 'KeyUpdated'; readonly publicKey: Base64Url; readonly at: Instant }
   | { readonly type: 'KeyHandleAdded'; readonly gateway: string; readonly uri: string; readonly at: Instant }
   | { readonly type: 'KeyHandleWithdrawn'; readonly gateway: string; readonly at: Instant }

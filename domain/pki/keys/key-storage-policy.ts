@@ -1,7 +1,8 @@
 /**
- * Which new private keys are made in the hardware security module (HSM), where they stay; all others are sealed in the log.
+ * Which new private keys are generated and kept in the hardware security module (HSM). All others are sealed in the
+ * log.
  *
- * One stream, the same for all gateways. Keys that are there already stay where they are.
+ * One stream for all gateways. Existing keys are not moved.
  */
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 import type { KeyFacts } from './key-record.ts';
@@ -11,11 +12,11 @@ export const KEY_RESIDENCE_STREAM = 'key-residence';
 /** For each kind of key, whether new ones live in the HSM. */
 export interface KeyResidence {
   readonly authorities: boolean;
-  /** Keys of people that sign, and do nothing else. */
+  /** Users' signing-only keys. */
   readonly signing: boolean;
-  /** Keys of people and domains that open mail: a lost token makes all mail to them unreadable. */
+  /** Decryption keys of users and domains. If the token is lost, all mail to them becomes unreadable. */
   readonly decryption: boolean;
-  /** Keys of DKIM: without the module no mail of the domain leaves, signed by a person or not. */
+  /** DKIM keys. While the HSM is unavailable, the domain cannot send any mail, with or without a user's signature. */
   readonly dkim: boolean;
 }
 
@@ -46,7 +47,7 @@ export const keyResidenceDecider: Decider<ChooseKeyResidence, KeyResidenceChosen
   schemas: { KeyResidenceChosen: 1 },
 };
 
-/** A key that signs and opens mail counts as one that opens it. */
+/** A key that both signs and decrypts counts as a decryption key. */
 export function isMadeInHsm(
   residence: KeyResidence,
   { usage, owner }: Pick<KeyFacts, 'usage' | 'owner'>,
@@ -62,5 +63,5 @@ export function isMadeInHsm(
   }
 }
 
-/** Then nobody can do with one key for both. */
+/** Whether the policy requires separate keys for signing and decryption. */
 export const separatesKeys = ({ signing, decryption }: KeyResidence): boolean => signing !== decryption;

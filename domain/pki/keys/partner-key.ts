@@ -1,7 +1,7 @@
 /**
- * Life of one partner's OpenPGP key: imported, trusted by an operator, brought up to date, revoked.
+ * The life cycle of an external user's OpenPGP key: imported, trusted by an operator, updated, revoked.
  *
- * Stream `openpgp/<fingerprint>`. Whoever mails a key does not decide its trust.
+ * Stream `openpgp/<fingerprint>`. Sending a key by email does not make it trusted.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -10,7 +10,7 @@ export const partnerKeyStream = (fingerprint: string): string => `openpgp/${fing
 
 type PartnerKeyOrigin = 'operator' | 'mail' | 'autocrypt' | 'wkd' | 'dane' | 'hkp' | 'ldap';
 
-/** What the key says about itself; read from its valid self-signatures. */
+/** The key's properties, taken from its valid self-signatures. */
 export interface PartnerKeyFacts {
   /** Binary transferable public key. */
   readonly publicKey: Base64Url;
@@ -18,7 +18,7 @@ export interface PartnerKeyFacts {
   readonly addresses: readonly string[];
   readonly userIds: readonly string[];
   readonly createdAt: Instant;
-  /** Null = never. */
+  /** Null if it never expires. */
   readonly expiresAt: Instant | null;
   readonly usages: readonly ('sign' | 'encrypt')[];
 }
@@ -28,7 +28,7 @@ export type PartnerKeyCommand =
       readonly type: 'ImportPartnerKey';
       readonly fingerprint: string;
       readonly origin: PartnerKeyOrigin;
-      /** By its owner, in the key itself. */
+      /** The key contains its owner's revocation. */
       readonly revoked?: boolean;
       readonly at: Instant;
     } & PartnerKeyFacts)
@@ -111,7 +111,7 @@ function decideImport(
 ): Decision<PartnerKeyEvent, PartnerKeyRefusal> {
   const { fingerprint, origin, at } = command;
   const facts = factsOf(command);
-  // An operator can say whom a key without an address is for.
+  // An operator can assign a key that has no address.
   if (facts.addresses.length === 0 && origin !== 'operator') return refuse('no-address');
   const revoked: PartnerKeyEvent[] = command.revoked ? [{ type: 'PartnerKeyRevoked', at }] : [];
   if (key.status === 'absent') {
@@ -119,11 +119,11 @@ function decideImport(
   }
   if (key.status === 'revoked') return refuse('revoked');
   if (facts.publicKey === key.facts.publicKey) return accept(...revoked);
-  // Programs go on sending the copy that they once made: it must not replace one that was prolonged.
+  // Clients keep sending a stale copy, which must not replace one whose validity was extended.
   if (origin !== 'operator' && !command.revoked && facts.expiresAt !== null && facts.expiresAt <= at) {
     return accept();
   }
-  // An update from outside may prolong a key, but not bind it to further addresses.
+  // An update from outside may extend a key's validity but not add addresses.
   const added = facts.addresses.some((address) => !key.facts.addresses.includes(address));
   if (added && origin !== 'operator') return refuse('address-change-needs-operator');
   return accept({ type: 'PartnerKeyUpdated', origin, ...facts, at }, ...revoked);

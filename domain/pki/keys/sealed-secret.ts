@@ -1,7 +1,7 @@
 /**
- * A sealed secret as an event carries it: the JSON form of the `keys` process's SealedSecret.
+ * A sealed secret as stored in an event: the JSON form of the `keys` process's SealedSecret.
  *
- * Ciphertext under the data key of `subject`; erasing that data key erases the secret.
+ * It is encrypted with the data key of `subject`, so erasing that data key erases the secret.
  */
 import { type Base64Url, fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 

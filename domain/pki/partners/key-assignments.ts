@@ -1,7 +1,7 @@
 /**
- * How an address is reached that no certificate or key names: an operator assigns one to it, or to its whole domain (a
- * company whose gateway has a single certificate), and says whether a tag in an address (`name+tag@`, RFC 5233 §1) leads
- * to the same person.
+ * Key selection for addresses that no certificate or key names. An operator assigns a key to an address or a whole
+ * domain (such as a partner whose gateway has a single certificate), and sets whether subaddresses (`name+tag@`, RFC
+ * 5233 §1) belong to the same user.
  *
  * Stream `reach/<address or domain>`, canonical and in lower case.
  */
@@ -11,7 +11,7 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 
 export const reachStream = (target: string): string => `reach/${addressKey(target)}`;
 
-/** The character between name and tag; `none`: the domain has no tags, each address is somebody's own. */
+/** The subaddress separator. `none`: the domain has no subaddressing, so every address is a distinct user. */
 export const TAG_MARKS = ['+', '-', 'none'] as const;
 export type TagMark = (typeof TAG_MARKS)[number];
 

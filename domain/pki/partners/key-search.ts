@@ -1,8 +1,8 @@
 /**
- * Where keys of partners are looked for that nobody here knows: key servers and directories, in their order, each only for
- * the addresses that it can know.
+ * Where to look up unknown keys of external users: an ordered list of key servers and directories, each limited to
+ * certain addresses.
  *
- * Stream `key-search`; changed as a whole. Until it is set, nobody is asked.
+ * Stream `key-search`; always replaced as a whole. By default there are no lookups.
  */
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
@@ -22,11 +22,14 @@ const patterns = z
   });
 
 const common = {
-  /** What the trace and the log call it; each source has a name of its own. */
+  /** A unique name, shown in the message trace and the log. */
   name: z.string().regex(/^[^\p{Cc}\u2028\u2029]{1,60}$/u, 'a single-line name'),
-  /** Whom it can know; empty: everybody. */
+  /** The addresses to look up here. Empty means all. */
   addresses: patterns.default([]),
-  /** Its word is enough. Otherwise a certificate needs a path to a trusted authority, an OpenPGP key an operator. */
+  /**
+   * Trust keys from this source. Otherwise a certificate needs a path to a trusted CA, and an OpenPGP key needs an
+   * operator's trust.
+   */
   vouches: z.boolean().default(false),
 };
 
@@ -36,13 +39,13 @@ const server = (scheme: string) =>
     .max(500)
     .regex(new RegExp(`^${scheme}://[^\\s/?#@]+/?$`), 'a server URL without a path');
 
-/** PEM; whom the server's certificate must be from, where that is no public authority. */
+/** The CAs (PEM) to trust for the server's certificate, if it is not from a public CA. */
 const authority = z.string().max(100_000).nullable().default(null);
 
 export const keySourceSchema = z.discriminatedUnion('kind', [
   /** The partner's own web server (Web Key Directory). */
   z.strictObject({ kind: z.literal('wkd'), ...common }),
-  /** The partner's own zone in DNS, signed by DNSSEC (RFC 7929, RFC 8162). */
+  /** The partner's own DNSSEC-signed zone (RFC 7929, RFC 8162). */
   z.strictObject({ kind: z.literal('dane'), ...common }),
   z.strictObject({
     kind: z.literal('hkp'),
@@ -50,7 +53,7 @@ export const keySourceSchema = z.discriminatedUnion('kind', [
     server: server('(?:hkps?|https?)'),
     authority,
   }),
-  /** As keys.openpgp.org: only keys whose owner has shown that the address is his. */
+  /** A server like keys.openpgp.org, which publishes only keys with a verified address. */
   z.strictObject({ kind: z.literal('vks'), ...common, server: server('https?'), authority }),
   z.strictObject({
     kind: z.literal('ldap'),
@@ -58,11 +61,11 @@ export const keySourceSchema = z.discriminatedUnion('kind', [
     server: server('ldaps?'),
     startTls: z.boolean().default(false),
     authority,
-    /** Where in the directory; empty: where it says that its entries are. */
+    /** The search base. If empty, the server's naming contexts are used. */
     base: z.string().max(500).default(''),
-    /** RFC 4515, with `%a` for the address; empty: by the usual attributes. */
+    /** An RFC 4515 filter with `%a` for the address. If empty, the usual attributes are searched. */
     filter: z.string().max(1000).default(''),
-    /** Null: anonymous. `password` is a token that only `keys` opens. */
+    /** Null for an anonymous bind. `password` is a sealed token that only the `keys` process can decrypt. */
     user: z
       .strictObject({ dn: z.string().min(1).max(500), password: z.string().max(2000) })
       .nullable()
@@ -71,11 +74,11 @@ export const keySourceSchema = z.discriminatedUnion('kind', [
 ]);
 
 export const keySearchSchema = z.strictObject({
-  /** In the order in which they are asked; who finds nothing leaves it to the next one. */
+  /** Queried in order until one finds a key. */
   sources: z.array(keySourceSchema).max(SOURCES_MAX).default([]),
-  /** Nobody is ever asked about these. */
+  /** Addresses that are never looked up. */
   never: patterns.default([]),
-  /** The time limit of one lookup at all of them together. */
+  /** The timeout for one lookup across all sources. */
   waitMs: z.number().int().min(1000).max(60_000).default(10_000),
 });
 
@@ -99,7 +102,7 @@ export type KeySearchRefusal = 'malformed' | 'two-of-one-name';
 export const keySearchDecider: Decider<SetKeySearch, KeySearchSet, KeySearch, KeySearchRefusal> = {
   zero: DEFAULT_KEY_SEARCH,
   decide,
-  // Read through the schema: what an earlier version recorded gets what was added since.
+  // Parsing fills in defaults for fields added since the event was recorded.
   evolve: (_before, event) => keySearchSchema.parse(event.search),
   schemas: { KeySearchSet: 1 },
 };
@@ -114,7 +117,7 @@ function decide(command: SetKeySearch, before: KeySearch): Decision<KeySearchSet
   return accept({ type: 'KeySearchSet', search, at: command.at });
 }
 
-/** What a source may have for somebody who is to be written to by one of these methods. */
+/** The key technologies that each kind of source can provide. */
 const TECHNOLOGIES: Readonly<Record<KeySource['kind'], readonly ('smime' | 'openpgp')[]>> = {
   wkd: ['openpgp'],
   hkp: ['openpgp'],
@@ -123,7 +126,7 @@ const TECHNOLOGIES: Readonly<Record<KeySource['kind'], readonly ('smime' | 'open
   ldap: ['smime', 'openpgp'],
 };
 
-/** Who is asked about this address, in order. */
+/** The sources to query for this address, in order. */
 export function sourcesFor(
   { sources, never }: KeySearch,
   address: string,

@@ -1,9 +1,9 @@
 /**
- * Life of one partner, the person behind an outside address: what its mail program announced that it can read, and the
- * profile an operator chose instead.
+ * The state of an external user: the capabilities that their mail client announced, and any profile that an operator
+ * chose instead.
  *
- * Stream `partner/<address>`, the canonical address in lower case. Announcements are recorded only when they change
- * something, so that the log does not grow with every mail.
+ * Stream `partner/<address>`, with the canonical address in lower case. Announcements are recorded only when they
+ * change something, so the log does not grow with every message.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -11,7 +11,7 @@ import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
-/** One stream for all spellings that reach the same person; a whole domain has one of its own, without `@`. */
+/** All spellings of an address share one stream. A whole domain has its own, without `@`. */
 export const partnerStream = (target: string): string => `partner/${addressKey(target)}`;
 
 /** One of SMIMECapabilities (RFC 8551 §2.5.2); `parameters` as encoded, null when absent. */
@@ -21,8 +21,9 @@ export interface Capability {
 }
 
 /**
- * Ready-made lists: the best that is sent, and what everybody reads. `automatic`: as announced; `post-quantum`: that, and
- * ML-KEM and ML-DSA before it. `energy-market`: as the rules of the German energy market demand, with AES-GCM or AES-CBC.
+ * Built-in profiles. `strong`: the strongest algorithms we send. `compatible`: what every client reads. `automatic`: as
+ * announced. `post-quantum`: as announced, but preferring ML-KEM and ML-DSA. `energy-market`: as the German energy
+ * market requires, with AES-GCM or AES-CBC.
  */
 export const PROFILE_NAMES = [
   'automatic',
@@ -33,22 +34,22 @@ export const PROFILE_NAMES = [
   'energy-market-cbc',
 ] as const;
 export type ReadyProfile = (typeof PROFILE_NAMES)[number];
-/** `own-…`: that of an extension; what it stands for is in the log. */
+/** `own-…` is a profile defined by an extension. Its capabilities are stored in the log. */
 export type ProfileName = ReadyProfile | `own-${string}`;
 
-/** Nothing leaves for the partner in other algorithms: what the profile demands is a duty, not a preference. */
+/** Profiles whose algorithms are mandatory, not merely preferred. */
 const EXACT: ReadonlySet<ProfileName> = new Set(['energy-market', 'energy-market-cbc']);
 
-/** The name of the profile, when it is one of these. */
+/** The profile's name if its algorithms are mandatory, otherwise null. */
 export const exactProfile = ({ profile }: Partner): ProfileName | null =>
   profile && EXACT.has(profile.name) ? profile.name : null;
 
-/** Announced in a mail whose signature is valid, and nowhere else. In the partner's order of preference. */
+/** Capabilities in the sender's order of preference, taken only from messages with a valid signature. */
 export interface Announcement {
   readonly capabilities: readonly Capability[];
   /** Hex SHA-256 of the certificate that signed it. */
   readonly certificate: string;
-  /** Of the mail: claimed by the signature, never later than it came. */
+  /** The signing time claimed by the signature, capped at the time of receipt. */
   readonly signedAt: Instant;
 }
 
@@ -59,9 +60,9 @@ export type PartnerCommand =
       readonly type: 'ChooseProfile';
       readonly address: string;
       readonly profile: ProfileName;
-      /** What the profile stands for today; empty for `automatic`. */
+      /** The profile's current capabilities. Empty for `automatic`. */
       readonly capabilities: readonly Capability[];
-      /** Absent: as it was. */
+      /** Unchanged if absent. */
       readonly form?: MailForm | undefined;
       readonly at: Instant;
     };
@@ -78,7 +79,7 @@ export type PartnerEvent =
       readonly address: string;
       readonly profile: ProfileName;
       readonly capabilities: readonly Capability[];
-      /** Absent: all is up to the rules. */
+      /** If absent, the rules decide. */
       readonly form?: MailForm;
       readonly at: Instant;
     };
@@ -88,7 +89,7 @@ export type PartnerRefusal = 'malformed';
 export interface Partner {
   readonly address: string | null;
   readonly announced: (Announcement & { readonly learntAt: Instant }) | null;
-  /** Null: as announced. */
+  /** If null, the announced capabilities apply. */
   readonly profile: { readonly name: ProfileName; readonly capabilities: readonly Capability[] } | null;
   readonly form?: MailForm | undefined;
 }
@@ -108,14 +109,14 @@ const isNew = ({
 }: PartnerEvent & { readonly type: 'PartnerProfileChosen' }): boolean =>
   form !== undefined || EXACT.has(profile) || profile.startsWith('own-') || !address.includes('@');
 
-/** What an operator chose for an address goes before what was chosen for its domain. */
+/** Merges in the domain's settings. Those chosen for the address take precedence. */
 export function withDomain(partner: Partner, domain: Partner): Partner {
   const form = { ...domain.form, ...partner.form };
   const profile = partner.profile ?? domain.profile;
   return { ...partner, profile, form: partner.form || domain.form ? form : undefined };
 }
 
-/** What counts when something is sent to this partner; null: nothing is known. */
+/** The capabilities that apply when sending to this user, or null if none are known. */
 export function capabilitiesInUse(partner: Partner): readonly Capability[] | null {
   const { profile, announced } = partner;
   if (profile && prefersPostQuantum(partner)) {
@@ -124,15 +125,15 @@ export function capabilitiesInUse(partner: Partner): readonly Capability[] | nul
   return profile?.capabilities ?? announced?.capabilities ?? null;
 }
 
-/** A certificate with an ML-KEM key goes before one that is in use, since an operator says so. */
+/** Whether an operator chose to prefer an ML-KEM certificate over the one in use. */
 export const prefersPostQuantum = ({ profile }: Partner): boolean => profile?.name === 'post-quantum';
 
-/** More capabilities than any program has; a profile or an announcement beyond it is a fault. */
+/** More than any client announces. A longer profile or announcement is malformed. */
 const CAPABILITIES_MAX = 64;
 
 /**
- * A new announcement replaces an old one at once when the old one is older than this. Before, only what both hold
- * counts: someone with two mail programs sends two lists in turn, reads with either, and must not fill the log.
+ * A new announcement replaces one that is at least this old. Before then, only their intersection is kept: a user with
+ * two mail clients alternates between two lists, may read with either, and must not fill the log.
  */
 const SETTLED_AFTER_MS = 7 * DAY_MS;
 
@@ -165,7 +166,7 @@ function learn(
 ): Decision<PartnerEvent, PartnerRefusal> {
   const { address, certificate, at } = command;
   const signedAt = Math.min(command.signedAt, at);
-  // An old mail that is sent again must not bring back what was true then.
+  // A replayed old message must not restore outdated capabilities.
   if (announced && signedAt < announced.signedAt) return accept();
   const settled = !announced || at - announced.learntAt >= SETTLED_AFTER_MS;
   const capabilities = settled ? command.capabilities : common(announced.capabilities, command.capabilities);
@@ -204,7 +205,7 @@ function evolve(partner: Partner, event: PartnerEvent): Partner {
   }
 }
 
-/** Form of mail that the partner's program needs; what is absent is up to the rules. */
+/** The message format that the user's client needs. The rules decide anything that is absent. */
 export interface MailForm {
   readonly signForm?: 'clear' | 'opaque' | undefined;
   /** The subject is never readable outside the encryption (RFC 9788), whatever the rule says. */

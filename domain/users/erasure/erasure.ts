@@ -1,15 +1,18 @@
 /**
- * The erasure of what is held about one address: begun with a list of what goes, ended with a statement of what went and what
- * remains. The list comes first, so that any gateway can finish an erasure that broke off.
+ * The erasure of all data about one address. It begins with a list of what to erase, so that any gateway can finish an
+ * interrupted erasure, and ends with a statement of what was erased and what remains.
  *
- * Stream `erasure/<address>`. The things themselves are erased in their own streams; their secrets by deleting data keys.
+ * Stream `erasure/<address>`. Each item is erased in its own stream, and its secrets by deleting data keys.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const erasureStream = (address: string): string => `erasure/${addressKey(address)}`;
 
-/** Named in the log: names stay. In the order in which they go: first what could make more of the others. */
+/**
+ * In order of erasure, starting with the kinds that could create more of the others. The names are stored in the log
+ * and must not change.
+ */
 export const ERASED_KINDS = [
   'seat',
   'request',
@@ -27,10 +30,10 @@ export const ERASED_KINDS = [
 ] as const;
 export type ErasedKind = (typeof ERASED_KINDS)[number];
 
-/** Ids of the things of each kind; a kind of which there is none is left out. */
+/** The ids to erase for each kind. Empty kinds are omitted. */
 export type Erasable = { readonly [Kind in ErasedKind]?: readonly string[] };
 
-/** What an erasure cannot take, or must not. */
+/** What an erasure cannot or must not remove. */
 export type RemainingKind =
   | 'log'
   | 'backups'
@@ -52,9 +55,9 @@ export type RemainingKind =
 
 export interface Remaining {
   readonly kind: RemainingKind;
-  /** How many; of `traces` and `decisions` the days; 0 where nothing is counted. */
+  /** The number of items; days for `traces` and `decisions`; 0 if not counted. */
   readonly count: number;
-  /** Of directories, of keys in a security module. */
+  /** The names of directories, or of keys in an HSM. */
   readonly names: readonly string[];
 }
 
@@ -65,14 +68,14 @@ interface Findings {
 }
 
 export type ErasureCommand =
-  /** Also for more that was found while it is under way. */
+  /** Also used to add items found while the erasure is in progress. */
   | ({ readonly type: 'BeginErasure'; readonly at: Instant } & Findings)
   | { readonly type: 'EndErasure'; readonly statement: readonly string[]; readonly at: Instant };
 
 export interface AddressErased {
   readonly type: 'AddressErased';
   readonly address: string;
-  /** Lines of English: signed with the event, and the text of the proof. */
+  /** Lines of English, signed with the event, that form the proof of erasure. */
   readonly statement: readonly string[];
   readonly at: Instant;
 }
@@ -86,14 +89,14 @@ export interface ErasureInProgress extends Findings {
   readonly at: Instant;
 }
 
-/** State: null while none is under way. */
+/** The state is null unless an erasure is in progress. */
 export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProgress | null, 'unknown'> = {
   zero: null,
   decide,
   evolve(before, event) {
     if (event.type === 'AddressErased') return null;
     const { address, at } = event;
-    // What was seen first knows most: a key that is erased is not found to be shared any more.
+    // Keep the earliest findings, which are the most complete: an erased key is no longer detected as shared.
     const later = event.remains.filter(({ kind }) => !before?.remains.some((item) => item.kind === kind));
     const remains = [...(before?.remains ?? []), ...later];
     return { address, at, remains, goes: together(before?.goes ?? {}, event.goes) };
@@ -113,7 +116,7 @@ function decide(command: ErasureCommand, state: ErasureInProgress | null): Decis
   return accept({ type: 'ErasureBegun', address, goes, remains, at });
 }
 
-/** A key that serves two addresses goes with the second, so the first must be erasable even if it has nothing else. */
+/** A key shared by two addresses is erased with the second, so the first must be erasable even if it has nothing else. */
 export const hasErasableData = ({ goes, remains }: Omit<Findings, 'address'>): boolean =>
   countsOf(goes).length > 0 || remains.some(({ kind }) => kind === 'shared-key');
 

@@ -1,4 +1,4 @@
-/** What an erasure takes, leaves and causes, in words: for the command line, and for the statement that is signed. */
+/** Describes what an erasure removes, leaves behind and causes, for the CLI and the signed statement. */
 import type { ErasedKind, Remaining, RemainingKind } from './erasure.ts';
 
 const ERASED_TEXTS: Readonly<Record<ErasedKind, string>> = {
@@ -52,7 +52,7 @@ const REMAINING_TEXTS: Readonly<Record<RemainingKind, (count: number, names: str
   rules: () => 'The rules mention the address. They are not changed.',
 };
 
-/** What follows for mail. */
+/** The effects on mail. */
 export type Consequence = 'old-mail' | 'no-seat' | 'no-key' | 'old-letters';
 
 export const CONSEQUENCES: Readonly<Record<Consequence, string>> = {

@@ -1,8 +1,9 @@
 /**
- * Authorities below our root: made with it at the first start, or later for a root that has issued by itself.
+ * The intermediate CAs under our root, created with it at first start, or later for a root that has been issuing
+ * directly.
  *
- * One for people's certificates and one for those of the gateway's own servers, since the baseline rules allow no authority
- * for both (S/MIME BR §7.1.2.2 g). With both of them nothing needs the root's private key from day to day.
+ * One issues user certificates and one the gateway's server certificates, because the Baseline Requirements forbid one
+ * CA for both (S/MIME BR §7.1.2.2 g). With both in place, daily operation does not need the root's private key.
  */
 
 import type { Draft } from '#consensus/event-log.ts';
@@ -50,11 +51,11 @@ import {
 } from './own-authority.ts';
 
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
-const HIERARCHY_FORMAT = 3; // Of the log (domain/kernel/log-format.ts): before it there was only a root.
+const HIERARCHY_FORMAT = 3; // The log format (domain/kernel/log-format.ts) that introduced intermediate CAs.
 
 const NAME_SUFFIXES: Readonly<Record<AuthorityPurpose, string>> = { people: 'Issuing', servers: 'Servers' };
 
-/** The root with what issues below it, unless there is one; of two gateways that try at once, the first one's counts. */
+/** Creates the root and its intermediate CAs unless a root exists. If two gateways race, the first wins. */
 export async function ensureAuthority(
   ports: CaPorts,
   settings: CaSettings,
@@ -80,8 +81,8 @@ export async function ensureAuthority(
 }
 
 /**
- * A new authority below the root, which issues from now on; the one before it goes on with its list. Rejects with LogError
- * `version-conflict` when another gateway makes one at the same time: nothing of this one is recorded then.
+ * Creates a new issuing CA under the root. Its predecessor keeps issuing CRLs. Rejects with LogError
+ * `version-conflict`, recording nothing, if another gateway creates one concurrently.
  */
 export async function createIssuing(
   ports: CaPorts,
@@ -92,7 +93,7 @@ export async function createIssuing(
   const root = await ensureAuthority(ports, settings, stepOf(meta, 'root'));
   const { state, version } = await readIssuing(ports);
   const parent = { ...root, sign: authoritySigner(ports, root) };
-  // The other one comes along the first time, so that the root has nothing left to do.
+  // Also create the other intermediate CA if it is missing, so that the root no longer has to issue.
   const missing = (['people', 'servers'] as const).filter(
     (item) => item === purpose || state[item] === ROOT_AUTHORITY_ID,
   );
@@ -129,7 +130,7 @@ export function subordinate(
   return makeSubordinate(ports, parent, order, meta);
 }
 
-/** As its root is called, with its own words at the end: names must differ (S/MIME BR §7.1.4.3.1 a). */
+/** The root's name plus a suffix, since CA names must be unique (S/MIME BR §7.1.4.3.1 a). */
 export function nameBelow({ subject }: X509Certificate, suffix: string): AuthorityName {
   const value = (type: string): string => attributeValues(subject, type)[0] ?? '';
   const room = COMMON_NAME_CHARACTERS_MAX - suffix.length - 1;
@@ -140,16 +141,16 @@ export function nameBelow({ subject }: X509Certificate, suffix: string): Authori
   };
 }
 
-// Makes authorities: their keys, their certificates, and the events that record both.
+// Creating CAs: their keys, their certificates and the events that record both.
 
-const ROOT_VALIDITY_DAYS = 7305; // Twenty years: partners are given it by hand.
-const SUBORDINATE_VALIDITY_DAYS = 3652; // Ten: five generations of people's certificates.
+const ROOT_VALIDITY_DAYS = 7305; // Twenty years, because partners install it by hand.
+const SUBORDINATE_VALIDITY_DAYS = 3652; // Ten years: five generations of user certificates.
 
 export interface MadeAuthority {
   readonly facts: AuthorityFacts;
   readonly certificate: X509Certificate;
   readonly sign: Signer;
-  /** As numbers `from` on of the request's batch. */
+  /** The events, numbered from `from` within the request's batch. */
   drafts(from: number): Draft[];
 }
 
@@ -180,7 +181,7 @@ export async function makeRoot(
 
 export interface Parent extends Pick<MadeAuthority, 'facts' | 'certificate' | 'sign'> {}
 
-/** It issues from the moment on that its events are recorded. */
+/** The new CA starts issuing as soon as its events are recorded. */
 async function makeSubordinate(
   ports: CaPorts,
   parent: Parent,

@@ -1,6 +1,4 @@
-/**
- * What the own certification authority needs of the gateway, and how it is set up.
- */
+/** The built-in CA's dependencies and settings. */
 import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -18,19 +16,19 @@ export interface CaSettings {
   readonly organization: string;
   /** ISO 3166-1, `XX` where none is set. */
   readonly country: string;
-  /** http address where partners find the CRL; stands in every certificate. */
+  /** The HTTP URL of the CRL, included in every certificate. */
   readonly crlUrl: string;
-  /** http address where they ask by OCSP; stands in people's certificates. Absent: nowhere. */
+  /** The HTTP URL of the OCSP responder, if any, included in user certificates. */
   readonly ocspUrl?: string | undefined;
   readonly rootKey: KeyAlgorithm;
-  /** Of the authority that issues people's certificates. */
+  /** For the CA that issues user certificates. */
   readonly issuingKey: KeyAlgorithm;
-  /** Of the one for the gateway's own servers. */
+  /** For the CA that issues the gateway's server certificates. */
   readonly serversKey: KeyAlgorithm;
   readonly personKey: KeyAlgorithm;
 }
 
-/** RSA: what every mail program of the last twenty years reads (gpgsm and NSS). TLS clients all know P-256. */
+/** RSA, because every mail client of the last twenty years supports it (gpgsm and NSS). All TLS clients support P-256. */
 const CA_KEYS_DEFAULT: Pick<CaSettings, 'rootKey' | 'issuingKey' | 'serversKey' | 'personKey'> = {
   rootKey: { type: 'rsa', bits: 4096 },
   issuingKey: { type: 'rsa', bits: 3072 },
@@ -38,7 +36,7 @@ const CA_KEYS_DEFAULT: Pick<CaSettings, 'rootKey' | 'issuingKey' | 'serversKey' 
   personKey: { type: 'rsa', bits: 3072 },
 };
 
-/** How the own authority is set up, from the machine's settings. */
+/** Derives the CA's settings from the host's settings. */
 export function caSettingsOf(settings: Settings): CaSettings {
   const { commonName, organization, country, crlUrl, ocspUrl } = settings.ca;
   return {
@@ -53,7 +51,7 @@ export function caSettingsOf(settings: Settings): CaSettings {
 
 const HTTP_PORT = 80;
 
-/** Where this gateway serves it itself. Behind a port forward that is port 80, as for whoever sets none. */
+/** The port on which this gateway serves the CRL. It is 80 behind a port forward, and by default. */
 function portOf({ web: { crl }, publish }: Settings): string {
   const port = crl?.port ?? publish?.httpPort ?? HTTP_PORT;
   return port === HTTP_PORT ? '' : `:${port}`;

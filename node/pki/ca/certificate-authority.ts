@@ -1,8 +1,8 @@
 /**
- * The own certification authority as the rest of the gateway uses it.
+ * The built-in CA's interface to the rest of the gateway.
  *
- * Every method may be called on every gateway at the same time: the log decides who was first. Within a process the
- * same person is enrolled once, however many mails wait for it.
+ * Any method may be called on several gateways at once; the log decides which was first. Within a process, concurrent
+ * enrolments of the same user are coalesced.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -23,25 +23,28 @@ import { type KeyFile, lendRootKey, type RootKeyResult, removeRootKey, saveRootK
 import { type InstallResult, installAuthority, requestAuthority } from './subordinate-ca.ts';
 
 export interface CertificateAuthority {
-  /** At the first start: the authorities' keys and certificates, and their first CRLs. Afterwards finds them; a due CRL may wait. */
+  /**
+   * Creates the CAs' keys, certificates and first CRLs at first start. Later calls return the existing root, and may
+   * leave a due CRL for later.
+   */
   ensure(meta: CommandMeta): Promise<OwnAuthority>;
-  /** Equips a person of our mail domains; at once, when they are equipped and nothing ends within a month. */
+  /** Provisions a user of our mail domains. Returns immediately if they have keys that last another month. */
   enrol(request: EnrolRequest, meta: CommandMeta): Promise<EnrolResult>;
-  /** Ours or a partner's; ours is on a new CRL when this resolves. */
+  /** Revokes our own or an external certificate. Our own is on a new CRL when this resolves. */
   revoke(sha256: string, reason: RevocationReason, meta: CommandMeta): Promise<RevokeResult>;
-  /** To be called every hour or so, on any gateway. True when a new CRL was issued. */
+  /** Call about hourly, on any gateway. Returns true if a new CRL was issued. */
   ensureCrl(meta: CommandMeta): Promise<boolean>;
-  /** A new authority below the root, for people's certificates or the gateway's servers. Gives the ids of what was made. */
+  /** Creates a new intermediate CA for user or server certificates. Returns the ids of the CAs created. */
   createIssuing(purpose: AuthorityPurpose, meta: CommandMeta): Promise<readonly string[]>;
-  /** A request for a person's certificate by somebody else's authority; the answer is imported. */
+  /** Creates a CSR for a user's certificate from an external CA. The certificate is imported later. */
   requestForPerson(
     person: { readonly address: string; readonly name: string },
     meta: CommandMeta,
   ): Promise<PersonRequestResult>;
-  /** A request for an authority below somebody else's root, and its answer. */
+  /** Creates a CSR for an intermediate CA under an external root; `installAuthority` installs the result. */
   requestAuthority(meta: CommandMeta): Promise<AuthorityRequest>;
   installAuthority(certificates: readonly X509Certificate[], meta: CommandMeta): Promise<InstallResult>;
-  /** The root's private key as a file for a safe, its end here, and its return for an hour. */
+  /** Exports the root's private key for offline storage, removes it from the gateways, or lends it back for an hour. */
   readonly rootKey: {
     save(password: string, meta: CommandMeta): Promise<RootKeyResult<Uint8Array>>;
     remove(file: KeyFile, meta: CommandMeta): Promise<RootKeyResult<null>>;
@@ -54,7 +57,7 @@ export function certificateAuthority(ports: CaPorts, settings: CaSettings): Cert
 
   async function ensure(meta: CommandMeta): Promise<OwnAuthority> {
     const authority = await ensureAuthority(ports, settings, meta);
-    // A gateway starts although a CRL is due that cannot be recorded now: `ensureCrl` is called again and again.
+    // Start even if a due CRL cannot be recorded now; `ensureCrl` is called periodically.
     await ensureCrls(ports, meta).catch((error: unknown) => {
       if (!isLogReadOnly(error)) throw error;
     });

@@ -1,6 +1,4 @@
-/**
- * What the own authority does by itself, on one gateway at a time: lists, renewals, certificates that are issued anew.
- */
+/** The built-in CA's background jobs: CRLs, renewals and bulk reissues. They run on one gateway at a time. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -13,8 +11,8 @@ import type { CertificateAuthority } from './certificate-authority.ts';
 import { reissueStep } from './reissue-job.ts';
 import { renewAuthorities, renewOpenPgpKeys, renewPeople } from './renewal.ts';
 
-const RENEW_MS = 3_600_000; // Lists are renewed days before their end; an hour more or less does not matter.
-const POLL_MS = 2_000; // Whoever begins a re-issue sees it move.
+const RENEW_MS = 3_600_000; // CRLs are renewed days before they expire, so hourly is often enough.
+const POLL_MS = 2_000; // Short, so that an operator who starts a reissue sees progress at once.
 
 export interface CertificateJobOptions {
   readonly ports: { readonly ledger: LedgerPort; readonly keys: KeysPort };
@@ -23,12 +21,12 @@ export interface CertificateJobOptions {
   readonly feed: ModelsFeed;
   readonly node: string;
   readonly nowMs: () => number;
-  /** Whether this gateway does it, of all that could. */
+  /** Whether this gateway is the one that runs the job. */
   readonly leads: (job: string) => Promise<boolean>;
   readonly log: Log;
 }
 
-/** Gives the function that stops them; it resolves when nothing is under way. */
+/** Returns a function that stops the jobs and resolves once they have finished. */
 export function startCertificateJobs(options: CertificateJobOptions): () => Promise<void> {
   const { ports, authority, models, node, nowMs, leads, log } = options;
   const stopped = new AbortController();

@@ -1,4 +1,4 @@
-/** Certificates of one of our people with the private keys for them, and which of them the person signs with. */
+/** Pairs a user's certificates with their private keys, and selects the ones to use. */
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -16,10 +16,10 @@ interface CertifiedOwnKey {
   readonly key: OwnKey;
 }
 
-/** Old ones too: they still read old mail. */
+/** Includes old keys, which still decrypt old mail. */
 export function certifiedKeys(models: ReadModels, address: string): CertifiedOwnKey[] {
-  // By the public key: a certificate may have been known before its private key was imported. Only keys of this
-  // person: a certificate that names a key of another must not open mail with it.
+  // Match by public key, since a certificate may have been known before its private key was imported. Consider only
+  // this user's keys, so that a certificate for someone else's key cannot be used to decrypt with it.
   const keys = new Map(models.ownKeys.ofAddress(address).map((key) => [publicKeyOf(key).sha256, key]));
   return models.certificates.naming(address).flatMap((certificate) => {
     const key = keys.get(certificate.facts.publicKeySha256);
@@ -27,7 +27,7 @@ export function certifiedKeys(models: ReadModels, address: string): CertifiedOwn
   });
 }
 
-/** The key of one of our people that a certificate is for: it may have been requested from another authority. */
+/** The user's key that a certificate belongs to, for example after a request to an external CA. */
 export function ownKeyFor(
   models: Pick<ReadModels, 'ownKeys'>,
   { addresses, publicKeySha256: requested }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
@@ -40,12 +40,12 @@ export function ownKeyFor(
 }
 
 interface PublicKeyFacts {
-  /** Hex, of the SubjectPublicKeyInfo, as certificates record it. */
+  /** Hex digest of the SubjectPublicKeyInfo, as recorded for certificates. */
   readonly sha256: string;
   readonly isPostQuantum: boolean;
 }
 
-/** Each mail asks for them. */
+/** Cached, because every message needs them. */
 const publicKeys = new WeakMap<OwnKey['facts'], PublicKeyFacts>();
 
 function publicKeyOf({ facts }: OwnKey): PublicKeyFacts {
@@ -61,10 +61,12 @@ function publicKeyOf({ facts }: OwnKey): PublicKeyFacts {
 }
 
 /**
- * What a person signs with at `at`, and where answers are to be encrypted to. A certificate that an operator imported goes
- * before one of the gateway's own CA, and serves until it ends, since only people can renew it; one of the own CA has to
- * be good for `renewBeforeMs` more. Of several the one that lasts longest. Two of them may share the work, one that signs
- * and one to encrypt to. Null: what is missing has to be made.
+ * Selects a user's signing and encryption keys at `at`, which may have separate certificates. Returns null if new keys
+ * are needed.
+ *
+ * An imported certificate takes precedence over one from the built-in CA and is used until it expires, because it
+ * cannot be renewed automatically. One from the built-in CA must be valid for another `renewBeforeMs`. Among equals,
+ * the latest expiry wins.
  */
 export function currentSmimeKeys(
   models: ReadModels,
@@ -81,7 +83,7 @@ export function currentSmimeKeys(
     if (isOnlyInDirectory(certificate) || isIssuerRevoked(models, certificate)) return false;
     return origin !== 'own-ca' || (ours.has(facts.sha256) && at + renewBeforeMs <= facts.notAfter);
   });
-  // Most partners could not read them.
+  // Post-quantum keys are kept apart, because most recipients do not support them.
   const isNew = ({ key }: CertifiedOwnKey): boolean => publicKeyOf(key).isPostQuantum;
   const good = all.filter((item) => !isNew(item));
   const signature = best(good, 'sign');
@@ -100,7 +102,7 @@ export function currentSmimeKeys(
   };
 }
 
-/** One of our own authorities: whoever had certificates of it needs others. */
+/** Whether one of our CAs issued the certificate and has since been revoked, so that the user needs a new one. */
 export function isIssuerRevoked(
   { authorities, certificates }: ReadModels,
   { authorityId, facts }: Pick<KnownCertificate, 'authorityId' | 'facts'>,
@@ -114,7 +116,7 @@ export function isIssuerRevoked(
   return false;
 }
 
-/** What to record for a person whose certificates have changed; null: what is recorded is right. */
+/** The keys to record for a user whose certificates have changed, or null if the record is up to date. */
 export function updatedSmimeKeys(models: ReadModels, address: string, at: Instant): SmimeKeys | null {
   const smime = currentSmimeKeys(models, address, at, 0);
   const present = models.people.person(address)?.smime;

@@ -1,8 +1,8 @@
 /**
- * The company's OpenPGP key, which certifies those of its people: a partner who trusts it need not compare fingerprints with
- * each of them. Made when it is first needed.
+ * The company's OpenPGP key, which certifies its users' keys so that a partner who trusts it need not compare each
+ * fingerprint. It is created on first use.
  *
- * It names no address, since nobody writes to it, and it does not end: partners trust it by hand.
+ * It has no address, because nobody writes to it, and no expiry, because partners trust it by hand.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -35,7 +35,7 @@ export interface CompanyKeyPorts {
   readonly keys: Pick<KeysPort, 'generateOpenPgp' | 'extendOpenPgp' | 'openPgpSign'>;
 }
 
-/** Null while it cannot be recorded, as with older gateways in the cluster: keys are then made without its word. */
+/** Returns null while the key cannot be recorded, as with older gateways in the cluster. User keys are then not certified. */
 export async function companyCertifier(
   ports: CompanyKeyPorts,
   meta: CommandMeta,
@@ -88,7 +88,7 @@ async function make(ports: CompanyKeyPorts, meta: CommandMeta, version: number):
   await appendWithRetry(ports.ledger, drafts, { stream: COMPANY_KEY_STREAM, version });
 }
 
-/** As the own certification authority has it. */
+/** The organisation name of the built-in CA. */
 async function companyName({ ledger }: CompanyKeyPorts): Promise<string> {
   const subject = (await readAuthority({ ledger }))?.certificate.subject;
   const [organization] = subject ? attributeValues(subject, OID.organizationName) : [];

@@ -1,4 +1,4 @@
-/** Certificates that somebody else made for a request of ours: which of them answers it, and which stand above. */
+/** Processes the certificates that an external CA returned for our CSR: finds the matching one and its chain. */
 import type { Draft } from '#consensus/event-log.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
@@ -7,11 +7,11 @@ import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.
 import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-/** `request`: PKCS#10, DER; it holds the SubjectPublicKeyInfo as it stands. */
+/** `request` is PKCS#10 DER, which contains the SubjectPublicKeyInfo verbatim. */
 export const matchesCsr = (request: Base64Url, { spki }: X509Certificate): boolean =>
   Buffer.from(request, 'base64url').includes(Buffer.from(spki));
 
-/** Issuers up to a root, as far as they came along. */
+/** The issuers up to a root, as far as `others` contains them. */
 export function issuerChain(own: X509Certificate, others: readonly X509Certificate[]): X509Certificate[] {
   const chain: X509Certificate[] = [];
   for (let last = own; !last.isSelfIssued && chain.length < others.length; ) {

@@ -1,4 +1,4 @@
-/** The profile that a mail domain's people get certificates by. */
+/** Resolves the certificate profile for the users of a mail domain. */
 
 import {
   ALL_DOMAINS,
@@ -31,12 +31,12 @@ const POST_QUANTUM: Readonly<Record<PostQuantumKeys, readonly KeyAlgorithm[]>> =
   'ml-kem-1024+ml-dsa-87': [{ type: 'ml-kem-1024' }, { type: 'ml-dsa-87' }],
 };
 
-/** Two years: below the 825 days that the baseline rules allow, with time for renewal. */
+/** Two years: under the 825 days that the Baseline Requirements allow, with time for renewal. */
 const VALIDITY_DAYS = 730;
 
 export interface EffectiveProfile extends Omit<CertificateProfile, 'key' | 'postQuantum'> {
   readonly algorithm: KeyAlgorithm;
-  /** Of keys that are made beside it, each with a certificate of its own. */
+  /** Additional keys, each with its own certificate. */
   readonly postQuantum: readonly KeyAlgorithm[];
 }
 
@@ -47,7 +47,7 @@ export async function profileFor(
   { certificatesPerPerson }: Pick<MailDomainSettings, 'certificatesPerPerson'>,
 ): Promise<EffectiveProfile> {
   const profile = await profileOf(ports, domain);
-  // What signs in a hardware security module must not be what opens mail elsewhere.
+  // If only signing keys or only decryption keys are kept in the HSM, they must be separate keys.
   const needsTwo = separatesKeys(await readKeyResidence(ports));
   if (profile) {
     const certificates = needsTwo ? 'two' : profile.certificates;
@@ -63,14 +63,14 @@ export async function profileFor(
   };
 }
 
-/** How many keys that withstand quantum computers its people have. */
+/** The number of post-quantum keys that each user of the domain should have. */
 export const countPostQuantum = async (ports: Pick<CaPorts, 'ledger'>, domain: string): Promise<number> =>
   postQuantumOf(await profileOf(ports, domain)).length;
 
 const postQuantumOf = (profile: CertificateProfile | null): readonly KeyAlgorithm[] =>
   profile?.postQuantum ? POST_QUANTUM[profile.postQuantum] : [];
 
-/** Its own, or the one for all domains; null: there is none. */
+/** The domain's own profile, else the default one, else null. */
 async function profileOf(
   { ledger }: Pick<CaPorts, 'ledger'>,
   domain: string,

@@ -1,8 +1,8 @@
 /**
- * Enrols a person and equips them: keys, certificates, and the record of both, in one batch of events.
+ * Enrols a user and provisions their keys and certificates in one batch of events.
  *
- * The batch expects the person's stream at the version that was read, so whoever comes second (a mail on another
- * gateway, an operator's click) finds what the first one made. What was made in vain was never recorded and is gone.
+ * The batch expects the user's stream at the version that was read, so the loser of a race (a message on another
+ * gateway, an operator) uses the winner's keys. Its own are never recorded and are discarded.
  */
 
 import type { Draft } from '#consensus/event-log.ts';
@@ -37,19 +37,19 @@ import type { OwnAuthority } from './own-authority.ts';
 import { authoritySigner, issuerUrls } from './own-authority.ts';
 
 export interface EnrolRequest {
-  /** Canonical; upper case in it is lowered. */
+  /** Canonical. It is converted to lower case. */
   readonly address: string;
-  /** For display; empty where it is not known. */
+  /** The display name, or empty if unknown. */
   readonly name: string;
-  /** A mail asks, not an operator: refused with `withdrawn` for a person whose seat was taken. */
+  /** Triggered by a message, not by an operator. Refused with `withdrawn` if the user's seat was removed. */
   readonly atFirstNeed?: boolean;
-  /** Certificates that were issued before that are replaced, however good they are. */
+  /** Replaces certificates issued before a given time, even if they are valid. */
   readonly reissue?: ReissueOptions;
 }
 
 export interface ReissueOptions {
   readonly before: Instant;
-  /** The new certificates are for the keys that the person has: only the old certificates were at fault. */
+  /** Certify the existing keys, for when only the old certificates were at fault. */
   readonly keepKeys: boolean;
 }
 
@@ -81,7 +81,7 @@ export async function enrolPerson(
     }
     const enrolled = personDecider.decide(enrol, person);
     if (enrolled.kind === 'refused') return enrolled;
-    // One request may come again at the next renewal: its events of then are others.
+    // The same request may recur at the next renewal, and its events then need different ids.
     const batchMeta = stepOf(meta, version);
     const keys = reissueOptions?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
     const { ocspUrl } = settings;
@@ -92,7 +92,7 @@ export async function enrolPerson(
     );
     const drafts = await draftsFor(ports, created, person, enrolled.events, address, batchMeta);
     if (!(await tryAppend(ports.ledger, drafts, { stream: personStream(address), version }, attempt))) {
-      if (present) created = null; // What it was made to stand beside may be another by now.
+      if (present) created = null; // The keys that these were meant to supplement may have changed.
       continue;
     }
     // Read again: the same request on another gateway may have recorded its own keys under the same ids.
@@ -126,8 +126,8 @@ async function draftsFor(
 }
 
 /**
- * The key that is replaced stays for reading old mail. One that an operator imported is not replaced: it serves as long as
- * its certificate does.
+ * Retires a replaced key, which is kept to decrypt old mail. An imported key is not retired: it serves as long as its
+ * certificate does.
  */
 async function retirement(ports: CaPorts, keyId: string, meta: CommandMeta, index: number): Promise<Draft[]> {
   const key = await loadState(ports.ledger, keyRecordDecider, keyStream(keyId));
@@ -141,11 +141,11 @@ async function retirement(ports: CaPorts, keyId: string, meta: CommandMeta, inde
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
-// Keys and certificates for a person by the profile of the mail domain, with the events that record them.
+// A user's new keys and certificates, per the mail domain's profile, with the events that record them.
 
 export interface CertifiedPerson {
   readonly smime: SmimeKeys;
-  /** Numbered from the index given. */
+  /** The events, numbered from the given index. */
   drafts(from: number): Draft[];
 }
 
@@ -155,15 +155,15 @@ export interface PersonToCertify {
   readonly ocspUrl: string | undefined;
   /** Canonical. */
   readonly address: string;
-  /** Whose keys are certified again; null: new ones are made. */
+  /** The keys to certify again, or null to generate new ones. */
   readonly keys: SmimeKeys | null;
-  /** What is good and stays: only what withstands quantum computers is made beside it. */
+  /** Valid keys to keep. Only the post-quantum keys are added. */
   readonly present: SmimeKeys | null;
 }
 
 interface ToCertify {
   readonly usage: 'sign' | 'encrypt' | 'both';
-  /** Of the key that is there; else a new one is made. */
+  /** An existing key. If absent, a new one is generated. */
   readonly keyId?: string | undefined;
   readonly algorithm: KeyAlgorithm;
 }
@@ -200,7 +200,7 @@ async function certifyPerson(
 
 function classicalOf({ keys, profile, address }: PersonToCertify): ToCertify[] {
   const { algorithm, certificates } = profile;
-  // A partner's operator has to take those of a domain by hand: one for all is one to take.
+  // Partners must install domain certificates by hand, so a domain gets only one.
   const wantsTwo = certificates === 'two' && domainOfKeys(address) === null;
   const hasTwo = keys ? keys.signature.keyId !== keys.encryption.keyId : wantsTwo;
   const signature = { algorithm, keyId: keys?.signature.keyId };

@@ -1,8 +1,8 @@
 /**
- * What ends when: keys and certificates in use, ours and partners', authorities, revocation lists, and the certificates of
- * this gateway's own TLS servers; each with who has to do something before.
+ * Lists the expiry dates of everything in use: our own and external keys and certificates, CAs, CRLs and this gateway's
+ * TLS certificates, and identifies those that need action.
  *
- * A certificate that another one follows for each of its addresses is none of them: its end changes nothing.
+ * A certificate with a successor for each of its addresses is omitted, since its expiry changes nothing.
  */
 
 import { X509Certificate as NodeCertificate } from 'node:crypto';
@@ -14,7 +14,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import { perAddress } from '#projections/per-address.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** Something in use that ends. */
+/** An item in use that expires. */
 export interface EndingRow {
   readonly what:
     | 'own-certificate'
@@ -28,9 +28,9 @@ export interface EndingRow {
     | 'own-server'
     | 'cloud-certificate'
     | 'server-file';
-  /** Null: it has no page of its own. */
+  /** Null if the item has no page of its own. */
   readonly id: string | null;
-  /** Whose, or the setting that names it. */
+  /** The owner, or the setting that names the item. */
   readonly name: string;
   readonly endsAtMs: number;
 }
@@ -39,9 +39,9 @@ export interface ExpiryDeps extends Pick<ProcessContext, 'settings' | 'layout'> 
   readonly models: ReadModels;
 }
 
-const SHOW_EXPIRED_MS = 30 * DAY_MS; // What has ended longer ago nobody misses.
+const SHOW_EXPIRED_MS = 30 * DAY_MS; // Items that expired longer ago are not shown.
 
-/** The first to end first; of partners only what ends until `partnersUntilMs`. */
+/** Sorted by expiry. External users' items are included only if they expire by `partnersUntilMs`. */
 export function listExpiries(parts: ExpiryDeps, nowMs: number, partnersUntilMs: number): EndingRow[] {
   const { models } = parts;
   const rows = [
@@ -136,7 +136,7 @@ function* ofServers({ settings, layout }: Pick<ExpiryDeps, 'settings' | 'layout'
   }
 }
 
-/** What the gateway shows a mail server in the cloud, which takes no mail from it without. */
+/** The certificates that the gateway presents to cloud mail servers, which otherwise reject its mail. */
 function* ofClouds({ cloudServers }: ReadModels): Iterable<EndingRow> {
   for (const { name, certificate } of cloudServers.all()) {
     if (certificate) yield { what: 'cloud-certificate', id: null, name, endsAtMs: certificate.notAfterMs };
@@ -152,17 +152,17 @@ function* serverRow(what: EndingRow['what'], name: string, path: string): Iterab
   }
 }
 
-/** Days before the end from which on an operator is asked to act; what goes on by itself is none of these. */
+/** How many days before expiry an operator is asked to act. Items that renew automatically are not listed. */
 const WARN_DAYS: Partial<Record<EndingRow['what'], number>> = {
-  'own-authority': 90, // A new one has to reach partners first.
+  'own-authority': 90, // A new CA has to be distributed to partners first.
   'trust-anchor': 30,
   'own-imported-certificate': 14,
   'cloud-certificate': 14,
-  'server-file': 14, // Whoever renews it by a program does so 30 days before.
-  'own-list': 2, // It is renewed four days before: something is wrong.
+  'server-file': 14, // Automatic renewal tools act 30 days before expiry.
+  'own-list': 2, // CRLs are renewed four days before expiry, so something is wrong.
 };
 
-/** What an operator has to do something about now. */
+/** The items that an operator must act on now. */
 export function needingAction(rows: readonly EndingRow[], nowMs: number): EndingRow[] {
   return rows.filter(({ what, endsAtMs }) => {
     const days = WARN_DAYS[what];
@@ -170,12 +170,12 @@ export function needingAction(rows: readonly EndingRow[], nowMs: number): Ending
   });
 }
 
-/** The lists last a week, so they always end soon. That is no news until their renewal is overdue. */
+/** CRLs last a week, so they always expire soon. That matters only once their renewal is overdue. */
 export function isRoutine({ what, endsAtMs }: Pick<EndingRow, 'what' | 'endsAtMs'>, nowMs: number): boolean {
   return what === 'own-list' && endsAtMs >= nowMs + (WARN_DAYS[what] ?? 0) * DAY_MS;
 }
 
-/** For the alarm: the one that ends first, and how many there are. */
+/** For the alert: the item that expires first, and how many there are. */
 export function expiringSoon(
   rows: readonly EndingRow[],
   nowMs: number,

@@ -1,6 +1,6 @@
 /**
- * Gets certificates from external issuers without anybody asking: for people who sign already, and before the old one ends.
- * No mail waits for it. On one gateway at a time.
+ * Background job that requests certificates from external issuers, for users who already sign and before old
+ * certificates expire. No message waits for it. It runs on one gateway at a time.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -17,15 +17,15 @@ import type { CaSettings } from './ca-ports.ts';
 import { type IssuerPorts, requestFromIssuer } from './external-enrolment.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
 
-const POLL_MS = 10_000; // Whoever signs the first mail by our own authority has the other certificate for the next one.
-const RETRY_REJECTED_MS = DAY_MS; // Somebody may have entered the person in a directory meanwhile.
+const POLL_MS = 10_000; // A user whose first message was signed under our own CA has the external certificate for the next.
+const RETRY_REJECTED_MS = DAY_MS; // The user may have been added to a directory meanwhile.
 
 export interface ExternalCertificatesOptions {
   readonly ports: IssuerPorts;
   readonly settings: CaSettings;
   readonly node: string;
   readonly log: Log;
-  /** Whether this gateway does it now, of all that could, and changes can be recorded. */
+  /** Whether this gateway is the one that runs the job, and the log is writable. */
   readonly isActive: () => Promise<boolean>;
 }
 
@@ -35,14 +35,14 @@ interface DuePerson {
   readonly issuer: ExternalIssuer;
 }
 
-/** Gives the function that stops it; an issuer that takes its time is not waited for. */
+/** Returns a function that stops the job without waiting for a slow issuer. */
 export function startExternalEnrolment(options: ExternalCertificatesOptions): () => void {
   const run = (signal: AbortSignal): Promise<void> => enrolDuePeople(options, signal);
   return startJobs(options.log, [{ name: 'external-enrolment', intervalMs: POLL_MS, run, detached: true }])
     .stop;
 }
 
-/** One round. An issuer that does not answer is left alone until the next. */
+/** One round. An issuer that does not respond is skipped until the next. */
 export async function enrolDuePeople(
   options: ExternalCertificatesOptions,
   signal: AbortSignal,
@@ -74,7 +74,7 @@ export async function enrolDuePeople(
   }
 }
 
-/** Who waits comes first: what became of their requests tells whether the issuer answers at all. */
+/** Pending requests come first, because their outcome shows whether the issuer is reachable. */
 function findDuePeople({ people, externalIssuing, certificates }: ReadModels, at: Instant): DuePerson[] {
   const { issuers } = externalIssuing;
   if (issuers.length === 0) return [];
@@ -94,7 +94,7 @@ function findDuePeople({ people, externalIssuing, certificates }: ReadModels, at
   return [...waiting, ...others].filter(({ issuer }) => !silent.has(issuer.url));
 }
 
-/** Partners have assigned this very certificate to the domain: our own authority renews it, and only at its end. */
+/** Partners have assigned this exact certificate to the domain, so our own CA renews it, and only when it expires. */
 const isOfDomain = (address: string): boolean => domainOfKeys(address) !== null;
 
 function isDue(
@@ -107,6 +107,6 @@ function isDue(
   const known = certificates.get(request.certificate);
   if (known?.status !== 'known') return true; // Revoked.
   const { notBefore, notAfter } = known.facts;
-  // Some authorities issue for weeks only.
+  // Some CAs issue certificates that last only weeks.
   return at > notAfter - Math.min(RENEW_BEFORE_MS, (notAfter - notBefore) / 3);
 }

@@ -1,8 +1,8 @@
 /**
- * Gets a person's certificate from an external issuer: makes key and request, asks by the connector of its protocol, checks
- * the answer and puts the certificate to use. Until then the person signs as before.
+ * Obtains a user's certificate from an external issuer: generates the key and CSR, submits it through the protocol's
+ * connector, validates the response and activates the certificate. Until then the user signs as before.
  *
- * Whatever the answer is, the log has it, so that any gateway can go on where this one ended.
+ * Every outcome is recorded in the log, so that any gateway can continue.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -43,20 +43,23 @@ import { makePersonRequest } from './person-csr.ts';
 export interface IssuerPorts extends ConnectorPorts, CaPorts {
   readonly keys: CaPorts['keys'] & ConnectorPorts['keys'];
   readonly models: ReadModels;
-  /** Resolves when the read models show all that is in the log. */
+  /** Resolves once the read models have caught up with the log. */
   readonly seen: () => Promise<void>;
 }
 
 export interface EnrolmentSubject {
   readonly address: string;
   readonly name: string;
-  /** After a refusal: with the key that there is. An operator may have changed what keys are made. */
+  /**
+   * After a rejection, reuse the existing key. If false, a new one is generated, since an operator may have changed the
+   * key type.
+   */
   readonly keepsRefusedKey: boolean;
 }
 
 export type EnrolmentResult =
   | { readonly kind: 'issued'; readonly certificate: string; readonly notAfterMs: number }
-  /** `why`: what stands in the way; empty where the issuer wants more time. */
+  /** `why` describes the obstacle. It is empty if the issuer just needs more time. */
   | { readonly kind: 'waits'; readonly askAtMs: number; readonly why: string }
   | { readonly kind: 'refused'; readonly why: string }
   | { readonly kind: 'not-possible'; readonly refusal: PersonRefusal | 'not-our-domain' };
@@ -64,9 +67,9 @@ export type EnrolmentResult =
 type Waiting = Extract<ExternalRequest, { status: 'waiting' }>;
 
 const BACKOFF_MIN_MS = 60_000;
-const BACKOFF_MAX_MS = 3_600_000; // Back within the hour after the issuer is.
+const BACKOFF_MAX_MS = 3_600_000; // Recovers within an hour of the issuer.
 const LATER_MAX_MS = DAY_MS;
-const RETRY_DELAY_MAX_MS = 30 * DAY_MS; // A server may write any time.
+const RETRY_DELAY_MAX_MS = 30 * DAY_MS; // Caps the time that a server may ask for.
 
 export async function requestFromIssuer(
   ports: IssuerPorts,
@@ -79,7 +82,7 @@ export async function requestFromIssuer(
   const stream = externalRequestStream(address);
   const stored = await ports.ledger.readStream(stream);
   const state = seenBy(foldStream(externalRequestDecider, stored), issuer.url);
-  // RFC 7030 §4.2.3: not before the time that it gave.
+  // RFC 7030 §4.2.3: do not retry before the time that the server gave.
   if (state.status === 'waiting' && state.why === '' && state.askAt > meta.atMs) {
     return { kind: 'waits', askAtMs: state.askAt, why: '' };
   }
@@ -124,7 +127,7 @@ export async function requestFromIssuer(
   }
 }
 
-/** A quarter longer each time, so that an issuer that takes days makes no thousand events. */
+/** Backs off by a quarter each time, so that an issuer that takes days does not cause thousands of events. */
 function nextAttemptAt(since: number, askAtMs: number | null, at: number): number {
   const longer = (at - since) / 4;
   if (askAtMs === null) return Math.round(at + Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, longer)));
@@ -132,7 +135,7 @@ function nextAttemptAt(since: number, askAtMs: number | null, at: number): numbe
   return Math.round(Math.min(askAt, at + RETRY_DELAY_MAX_MS));
 }
 
-/** Records the request before it is sent: an answer is of use only to whoever has the key. */
+/** Records the request before sending it, because the certificate is useless if the key is lost. */
 async function begin(
   ports: IssuerPorts,
   settings: CaSettings,
@@ -166,8 +169,8 @@ async function begin(
 }
 
 /**
- * The certificate that a request renews, if both can have the same names, as RFC 7030 §4.2.2 wants it: the subject is
- * copied, and there is no other name than the address.
+ * The certificate to renew, provided that the request can have the same names (RFC 7030 §4.2.2): the subject is copied,
+ * and the address is the only alternative name.
  */
 async function renewable(
   { ledger }: IssuerPorts,
@@ -192,16 +195,16 @@ async function activateCertificate(ports: IssuerPorts, address: string, meta: Co
   await execute(ports.ledger, personDecider, personStream(address), command, own);
 }
 
-// What an external issuer answered: whether it is the certificate that was asked for, and its record in the log.
+// A certificate from an external issuer that was verified to match the request.
 
 export interface Issued {
   readonly kind: 'good';
   readonly own: X509Certificate;
-  /** Issuers up to a root, as far as they came along. */
+  /** The issuers up to a root, as far as the response included them. */
   readonly above: readonly X509Certificate[];
 }
 
-/** `certificates`: DER, in any order. `why`: for operators. */
+/** `certificates` is DER, in any order. `why` is for operators. */
 function readIssued(
   certificates: readonly Uint8Array[],
   request: Base64Url,
@@ -219,7 +222,7 @@ function readIssued(
   return { kind: 'good', own, above: issuerChain(own, all).filter(isCa) };
 }
 
-/** The request is answered and the certificate known at once: neither without the other. */
+/** Records the completed request and the certificate atomically. */
 async function recordIssued(
   { ledger }: Pick<CaPorts, 'ledger'>,
   { own, above }: Issued,

@@ -1,6 +1,6 @@
 /**
- * Makes a private key in the `keys` process and prepares the event that records it: with its sealed secret, or, where operators have
- * chosen so, with its place in a hardware security module.
+ * Generates a private key in the `keys` process and prepares the event that records it, with either its sealed secret
+ * or its location in an HSM, as the key storage policy requires.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -28,13 +28,13 @@ import type { CaPorts } from './ca-ports.ts';
 export interface KeyToRecord {
   readonly keyId: string;
   readonly publicKey: Uint8Array;
-  /** The event, as number `index` of the request's batch. Its stream is new, so it needs no expectation. */
+  /** The event, at position `index` of the request's batch. Its stream is new, so it needs no expected version. */
   draft(index: number): Draft;
 }
 
 type MadeKey = Pick<KeyFacts, 'keyId' | 'secret' | 'resident'> & { readonly publicKey: Uint8Array };
 
-/** Other keys (Ed25519, those against quantum computers) are beyond most modules: they are sealed in the log. */
+/** Most HSMs do not support the other types (Ed25519, post-quantum), so those are sealed in the log. */
 const HSM_KEY_TYPES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
 
 export const readKeyResidence = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyResidence> =>

@@ -1,4 +1,4 @@
-/** A TLS certificate of our own authority by which a relay or a device proves itself to the gateway, with its key. */
+/** Issues a TLS client certificate and key from our CA, with which a relay or device authenticates to the gateway. */
 import { generateKeyPairSync, X509Certificate as NodeCertificate } from 'node:crypto';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
@@ -7,18 +7,18 @@ import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { authoritySigner, issuerFor, issuerUrls } from './own-authority.ts';
 
-const VALIDITY_DAYS = 397; // Somebody installs it by hand, so once a year.
+const VALIDITY_DAYS = 397; // Installed by hand, so renewed only once a year.
 
 export interface DeviceIdentity {
-  /** PEM: its own, then its issuer. */
+  /** The PEM certificate, followed by its issuer's. */
   readonly certificate: string;
-  /** PEM; kept nowhere. */
+  /** PEM. The gateway does not store it. */
   readonly key: string;
   readonly sha256: string;
   readonly notAfterMs: number;
 }
 
-/** Null: there is no authority yet. */
+/** Returns null if there is no CA yet. */
 export async function issueDeviceCertificate(
   ports: CaPorts,
   hostname: string,

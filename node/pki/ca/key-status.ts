@@ -1,6 +1,4 @@
-/**
- * Whether what a person has is still good: keys active, certificates not revoked, and not about to end.
- */
+/** Checks that a user's keys are active and that their certificates are neither revoked nor about to expire. */
 
 import type { Instant } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -17,25 +15,25 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { readAuthority } from './own-authority.ts';
 
-/** A month: a partner's cached certificate is replaced before it ends. */
+/** A month, so that recipients' cached copies are replaced before they expire. */
 export const RENEW_BEFORE_MS = 30 * DAY_MS;
 
 type Known = Exclude<Certificate, { status: 'absent' }>;
 
-/** By its dates, which begin a little earlier; whole seconds. */
+/** The issue time, derived from `notBefore`, which is backdated and truncated to whole seconds. */
 export const issuedAt = ({ notBefore }: Pick<CertificateFacts, 'notBefore'>): Instant =>
   notBefore + BACKDATE_MS + 999;
 
 /**
- * Its issuer was revoked since, so that partners refuse it. One that a revoked authority issued after that would only be
- * followed by another such one.
+ * Whether the issuer was revoked after issuing the certificate, so that recipients reject it. A certificate issued
+ * after the revocation does not count, because its replacement would be no better.
  */
 export const isIssuerRevokedSince = (
   facts: CertificateFacts,
   { revocation }: Pick<Known, 'revocation'>,
 ): boolean => revocation !== null && revocation.at > issuedAt(facts);
 
-/** Says nothing of what withstands quantum computers beside it. */
+/** Ignores the post-quantum keys. */
 export async function areKeysUsable(
   { ledger }: Pick<CaPorts, 'ledger'>,
   { signature, encryption, notAfter }: SmimeKeys,
@@ -48,7 +46,7 @@ export async function areKeysUsable(
   return (await goodFor(signature, 'sign')) && (await goodFor(encryption, 'encrypt'));
 }
 
-/** Whether as many keys that withstand quantum computers are good as the profile wants. */
+/** Whether the user has as many usable post-quantum keys as the profile requires. */
 export async function hasPostQuantum(
   { ledger }: Pick<CaPorts, 'ledger'>,
   { postQuantum = [] }: SmimeKeys,
@@ -84,7 +82,7 @@ async function isIssuerRevoked(ledger: CaPorts['ledger'], { authorityId, facts }
   return state.status !== 'absent' && isIssuerRevokedSince(facts, state);
 }
 
-/** A certificate was revoked because its key is in wrong hands: the key must not be certified again. */
+/** Whether a certificate was revoked for key compromise. Such a key must not be certified again. */
 export async function isCompromised(
   { ledger }: Pick<CaPorts, 'ledger'>,
   { signature, encryption }: SmimeKeys,

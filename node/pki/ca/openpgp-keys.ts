@@ -1,9 +1,8 @@
 /**
- * Gives a person an OpenPGP key: made in the `keys` process, certified by the company key, recorded with the person in one
- * batch.
+ * Provisions a user's OpenPGP key: generated in the `keys` process, certified by the company key, and recorded with the
+ * user in one batch.
  *
- * Whoever comes second (a mail on another gateway) finds the key of the first one; what was made in vain was never
- * recorded and is gone.
+ * The loser of a race (a message on another gateway) uses the winner's key. Its own is never recorded and is discarded.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -33,13 +32,13 @@ import {
 import { type CommandMeta, draftOf, errorCode, loadState, tryAppend } from '#node/storage/ledger/execute.ts';
 import { type CompanyKeyPorts, companyCertifier } from './company-key.ts';
 
-const RENEW_BEFORE_MS = 30 * DAY_MS; // Partners get the next key while the old one still works.
+const RENEW_BEFORE_MS = 30 * DAY_MS; // Recipients get the next key while the old one still works.
 
 export type ProvisionResult =
   | { readonly kind: 'done'; readonly fingerprint: string }
   | { readonly kind: 'refused'; readonly refusal: PersonRefusal };
 
-/** The address must be in one of our mail domains; the caller has looked. */
+/** The caller must have checked that the address is in one of our mail domains. */
 export async function provisionOpenPgpKey(
   ports: CompanyKeyPorts,
   request: {
@@ -58,13 +57,13 @@ export async function provisionOpenPgpKey(
     const present = person.status === 'enrolled' ? person.openPgp : null;
     const lasts = (present?.notAfter ?? Infinity) > meta.atMs + RENEW_BEFORE_MS;
     const key = present && (await loadState(ports.ledger, keyRecordDecider, keyStream(present.keyId)));
-    // A revoked key stays with its person until there is another one.
+    // A revoked key stays assigned to its user until it is replaced.
     if (present && key?.status === 'active') {
       if (lasts) return { kind: 'done', fingerprint: present.fingerprint };
-      // The end of an imported key was its owner's to choose.
+      // An imported key's expiry was its owner's choice, so it is not extended.
       if (!isImported(key.facts)) {
         const isDone = await renewOpenPgpKey(ports, [present.keyId], meta).catch((error) => {
-          // No quorum: the key is good until its end.
+          // Without a quorum, keep using the key until it expires.
           if (errorCode(error) === 'no-quorum' && (present.notAfter ?? Infinity) > meta.atMs) return true;
           throw error;
         });
@@ -113,21 +112,21 @@ export async function provisionOpenPgpKey(
       draftOf(keyRecordDecider, place.stream, generated, meta, personEvents.length),
     ];
     await tryAppend(ports.ledger, drafts, { stream: personStream(address), version: stored.length }, attempt);
-    // The next round finds it, or another one's.
+    // The next iteration finds this key, or the one that another gateway recorded.
   }
 }
 
-// Renews one OpenPGP key of ours: a new subkey to encrypt to, and two more years. For partners it stays the same key, with the
-// fingerprint that they have compared.
+// Renewal of our OpenPGP keys: a new encryption subkey and two more years. The key keeps the fingerprint that partners
+// have verified.
 //
-// The renewed key has a record of its own, which holds the earlier subkeys, too; the record before it is retired. So each
-// gateway finds the new secret by the id that comes with the new public key.
+// The renewed key gets a new record that also holds the earlier subkeys, and the previous record is retired. Each
+// gateway thus finds the new secret by the id that accompanies the new public key.
 
-export const VALIDITY_MS = 2 * 365 * DAY_MS; // As long as a certificate of the own CA.
+export const VALIDITY_MS = 2 * 365 * DAY_MS; // The same as for certificates from the built-in CA.
 
 /**
- * `keyIds`: its records, one for each of its owners. False when it is retired or revoked meanwhile, so that there is nothing to
- * renew. Rejects with `no-such-key` when its primary secret is kept elsewhere.
+ * `keyIds` are the key's records, one per owner. Returns false if the key has been retired or revoked meanwhile.
+ * Rejects with `no-such-key` if the primary secret key is stored elsewhere.
  */
 export async function renewOpenPgpKey(
   ports: CompanyKeyPorts,
@@ -144,7 +143,7 @@ export async function renewOpenPgpKey(
     if (!first) return false;
     const records = present.map(({ facts }) => facts);
     const drafts = await renewal(ports, first.facts, records, meta);
-    // A revocation, or a renewal by another gateway, is recorded in the same stream.
+    // The expected version detects a concurrent revocation or renewal.
     const expect = { stream: keyStream(first.facts.keyId), version: first.version };
     if (await tryAppend(ports.ledger, drafts, expect, attempt)) return true;
   }
@@ -194,7 +193,7 @@ async function renewal(
   return drafts;
 }
 
-/** Its owner goes on with the new record; null when that person uses another key, or has left. */
+/** The event that switches the owner to the new record, or null if they use another key or have left. */
 async function reassignKey(
   { ledger }: CompanyKeyPorts,
   { owner, keyId: before }: KeyFacts,
@@ -215,7 +214,7 @@ async function renewedPublicKey(
   meta: CommandMeta,
 ): Promise<{ publicKey: Uint8Array; notAfter: number | null }> {
   const signer = { keyId: key.keyId, publicKey: fromBase64Url(key.publicKey), keys: ports.keys };
-  // The end of an imported key was its owner's to choose.
+  // An imported key's expiry was its owner's choice, so it is not extended.
   const notAfter = isImported(key) ? null : meta.atMs + VALIDITY_MS;
   const longer = notAfter === null ? signer.publicKey : await withExtendedExpiry(signer, notAfter, meta.atMs);
   const extended = await keyWithSubkey({ ...signer, publicKey: longer }, subkey, meta.atMs);

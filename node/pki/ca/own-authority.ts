@@ -1,6 +1,4 @@
-/**
- * Our own authorities, as the log has them.
- */
+/** Reads our own CAs from the log. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import {
@@ -23,11 +21,11 @@ export interface OwnAuthority {
   readonly facts: AuthorityFacts;
   readonly certificate: X509Certificate;
   readonly state: Extract<Authority, { status: 'active' }>;
-  /** Of its stream, for the expected-version check. */
+  /** The stream version, for the expected-version check. */
   readonly version: number;
 }
 
-/** Null when there is none of this id. */
+/** Returns null if there is no such CA. */
 export async function readAuthority(
   { ledger }: Pick<CaPorts, 'ledger'>,
   authorityId: string = ROOT_AUTHORITY_ID,
@@ -46,7 +44,7 @@ export async function readIssuing({
   return { state: foldStream(issuingDecider, stored), version: stored.length };
 }
 
-/** Who issues such certificates now; null before the first start has made the root. */
+/** The CA that currently issues for this purpose, or null before the root has been created. */
 export async function issuerFor(
   ports: Pick<CaPorts, 'ledger'>,
   purpose: AuthorityPurpose,
@@ -58,31 +56,31 @@ export const authoritySigner = (ports: Pick<CaPorts, 'keys'>, { facts }: OwnAuth
   return (scheme, tbs) => ports.keys.sign({ keyId: facts.keyId, scheme, tbs });
 };
 
-/** What a certificate says about where to ask about its issuer. A root is known, or it is not believed. */
+/** The issuer's URLs to include in a certificate. A root gets no caIssuers URL, since fetching it would not make it trusted. */
 export function issuerUrls({ facts }: OwnAuthority): { crlUrl: string; issuerUrl?: string } {
   const { crlUrl, purpose } = facts;
   return purpose === undefined ? { crlUrl } : { crlUrl, issuerUrl: caCertificateUrl(crlUrl) };
 }
 
-// Where partners find the lists and certificates of our authorities: all in one folder, so that a web server that publishes
-// those of the root has a place for the others.
+// The URLs of our CAs' CRLs and certificates. They share one folder, so a web server that publishes the root's can
+// publish the others too.
 
 /** `http://crl.example.org/internal.crl` → `http://crl.example.org/people-1.crl` */
 export const crlUrlOf = (rootList: string, authorityId: string): string =>
   new URL(`${authorityId}.crl`, rootList).href;
 
-/** The authority's certificate lies beside its list (caIssuers, RFC 5280 §4.2.2.1). */
+/** A CA's certificate is published next to its CRL (caIssuers, RFC 5280 §4.2.2.1). */
 export function caCertificateUrl(list: string): string {
   const url = new URL(list);
   url.pathname = url.pathname.replace(/(\.crl)?$/i, '.cer');
   return url.href;
 }
 
-// The newest revocation list of an authority of ours, in DER; a long one is rebuilt from the log.
+// Caches long CRLs, which are rebuilt from the log.
 
 const rebuilt = new WeakMap<IssuedCrl, Uint8Array>();
 
-/** Null before the first one. */
+/** The CA's newest CRL in DER, or null before the first. */
 export function latestCrl(authority: Extract<Authority, { status: 'active' }>): Uint8Array | null {
   const { crl, facts } = authority;
   if (crl === null) return null;

@@ -1,6 +1,6 @@
 /**
- * A certificate for one of our people from somebody else's authority, by file: the key is made here and never leaves, the
- * request goes out, and the certificate comes in as any other import. Until then the person signs as before.
+ * Creates a CSR file for a user's certificate from an external CA. The key is generated here and never leaves; the
+ * certificate is later imported like any other. Until then the user signs as before.
  */
 
 import { createPublicKey } from 'node:crypto';
@@ -51,8 +51,8 @@ export async function requestForPerson(
 }
 
 /**
- * Enrols the person where that is still to be done. The key is not recorded yet. `subject`: of the certificate that is to be
- * renewed. `algorithm`: instead of the profile's.
+ * Enrols the user if necessary, but does not record the key. `subject` is that of the certificate being renewed.
+ * `algorithm` overrides the profile's.
  */
 export async function makePersonRequest(
   ports: CaPorts,

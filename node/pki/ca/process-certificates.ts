@@ -1,9 +1,8 @@
 /**
- * Answers the requests of our own processes for certificates (node/pki/tls/certificate-folder.ts): issued, recorded in the log,
- * replaced in time.
+ * Issues, records and renews the certificates that our own processes request (node/pki/tls/certificate-folder.ts).
  *
- * What a certificate says is ours to decide, never the request's. Whoever took over a process could only ask again and
- * again, so a folder gets ISSUED_PER_DAY_MAX answers a day.
+ * The request never determines a certificate's contents. A compromised process could only keep requesting, so each
+ * folder gets at most ISSUED_PER_DAY_MAX certificates a day.
  */
 
 import { createPublicKey, X509Certificate as NodeCertificate } from 'node:crypto';
@@ -27,14 +26,14 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 
 const ISSUED_PER_DAY_MAX = 5;
-const POLL_MS = 1_000; // A new gateway offers STARTTLS a second after its authority is there.
+const POLL_MS = 1_000; // A new gateway offers STARTTLS within a second of its CA being created.
 
 export interface RequestedCertificate {
   readonly folder: string;
   readonly renewBeforeMs: number;
-  /** Whether these, which are for the key of the request, still say what they should. */
+  /** Whether the existing certificates for the requested key still have the right contents. */
   fits(certificates: readonly X509Certificate[]): boolean;
-  /** For this key (SubjectPublicKeyInfo, DER); null: there is nobody yet who could issue it. */
+  /** Issues for this key (SubjectPublicKeyInfo, DER). Returns null if there is no CA yet. */
   issue(publicKey: Uint8Array): Promise<IssuedCertificates | null>;
 }
 
@@ -53,7 +52,7 @@ export interface RequestPorts {
   readonly nowMs: () => number;
 }
 
-/** Gives the function that stops it. */
+/** Returns a function that stops the issuer. */
 export function startCertificateIssuer(
   ports: RequestPorts,
   requested: readonly RequestedCertificate[],
@@ -69,7 +68,7 @@ export function startCertificateIssuer(
       const state = stateOf(ports, expected, request);
       if (state === 'good') continue;
       if (state === 'ending') {
-        rmSync(publicKeyPath(folder), { force: true }); // The process makes a new key and asks for it.
+        rmSync(publicKeyPath(folder), { force: true }); // The process then generates a new key and requests a certificate for it.
         continue;
       }
       const today = (issuedAt.get(folder) ?? []).filter((at) => at > nowMs() - DAY_MS);
@@ -82,7 +81,7 @@ export function startCertificateIssuer(
     .stop;
 }
 
-/** `none`: there is no certificate for this key that says what it should. */
+/** `none` means that this key has no certificate with the right contents. */
 function stateOf(
   { models, nowMs }: RequestPorts,
   { folder, fits, renewBeforeMs }: RequestedCertificate,
@@ -107,8 +106,8 @@ async function issueCertificate(
   request: Buffer,
 ): Promise<boolean> {
   const issued = await issue(spkiOf(request));
-  if (!issued) return false; // The first start is not over.
-  // First the record: what the log does not know is not in use.
+  if (!issued) return false; // The first start has not finished.
+  // Record first, so that no certificate is in use without being in the log.
   for (const { certificate, authorityId } of issued.certificates) {
     const { sha256 } = certificate;
     const facts = factsOfCertificate(certificate, null);

@@ -1,6 +1,4 @@
-/**
- * Issues the CRLs of our own authorities when they are due: after a revocation, and before the last one ends.
- */
+/** Issues our CAs' CRLs when they are due: after a revocation, and before the current one expires. */
 
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -18,17 +16,15 @@ import { authoritySigner, readAuthority, readIssuing } from './own-authority.ts'
 
 /** A week: S/MIME BR §4.9.7 allows ten days. */
 const CRL_VALIDITY_MS = 7 * DAY_MS;
-/** Of a root whose key is in a safe: S/MIME BR §4.9.7 allows twelve months for what only authorities stand below. */
+/** For an offline root. S/MIME BR §4.9.7 allows twelve months for a CA that issues only to other CAs. */
 const LONG_VALIDITY_MS = 360 * DAY_MS;
-const LONG_RENEW_BEFORE_MS = LONG_VALIDITY_MS - 30 * DAY_MS; // Whenever the key is here anyway.
-/** Of a list that stands in the log as a whole: some 50 KB. Longer ones are rebuilt (own-authority.ts). */
+const LONG_RENEW_BEFORE_MS = LONG_VALIDITY_MS - 30 * DAY_MS; // So that it is renewed almost whenever the key is available.
+/** The most entries (about 50 KB) for a CRL stored whole in the log. Longer ones are rebuilt (own-authority.ts). */
 const WHOLE_LINES_MAX = 1_000;
-/** A gateway may be down over a long weekend before partners see an outdated list. */
+/** A gateway can be down for a long weekend before partners see a stale CRL. */
 const RENEW_BEFORE_MS = 4 * DAY_MS;
 
-/**
- * True when a CRL was issued and recorded by this call, false when none was due or there is no authority yet.
- */
+/** Returns true if this call issued a CRL, false if none was due or there is no CA yet. */
 export async function ensureCrls(ports: CaPorts, meta: CommandMeta): Promise<boolean> {
   let issued = false;
   let problem: unknown = null;
@@ -36,15 +32,15 @@ export async function ensureCrls(ports: CaPorts, meta: CommandMeta): Promise<boo
     try {
       issued = (await ensureCrl(ports, authorityId, meta)) || issued;
     } catch (error) {
-      // The key of a root in a safe; its list is long enough, and an alarm asks for it in time.
-      if (errorCode(error) !== 'no-such-key') problem ??= error; // The lists of the others do not wait for this one.
+      // `no-such-key` means an offline root. Its CRL is long-lived, and an alert asks for the key in time.
+      if (errorCode(error) !== 'no-such-key') problem ??= error; // One failure must not block the other CAs' CRLs.
     }
   }
   if (problem !== null) throw problem;
   return issued;
 }
 
-/** `leaves`: its key is taken to a safe afterwards. */
+/** `goesOffline`: the CA's key is about to be taken offline. */
 export async function ensureCrl(
   ports: CaPorts,
   authorityId: string,
@@ -57,7 +53,7 @@ export async function ensureCrl(
     const { crl, crlIsDue, keyIsAway = leaves } = own.state;
     const renewBeforeMs = keyIsAway ? LONG_RENEW_BEFORE_MS : RENEW_BEFORE_MS;
     if (!crlIsDue && crl && crl.nextUpdate >= meta.atMs + renewBeforeMs) return false;
-    const thisUpdate = Math.floor(meta.atMs / 1_000) * 1_000; // Times in a CRL have no fractions.
+    const thisUpdate = Math.floor(meta.atMs / 1_000) * 1_000; // CRL times are whole seconds.
     const nextUpdate = thisUpdate + (keyIsAway ? LONG_VALIDITY_MS : CRL_VALIDITY_MS);
     const number = nextCrlNumber(own.state);
     const lines = crlEntries(own.state, thisUpdate);

@@ -1,8 +1,8 @@
 /**
- * Issues the certificates of many people anew, as `domain/pki/certificates/reissue.ts` has it, on one gateway at a time.
+ * Runs a bulk reissue (`domain/pki/certificates/reissue.ts`) on one gateway at a time.
  *
- * Nothing is kept here that is needed to go on: after a restart, or on another gateway, whoever has no new certificate is
- * next. A failure is attempted ROUNDS_MAX times in all and then listed in the report.
+ * No local state is needed to resume: after a restart or on another gateway, the job continues with the users who have
+ * no new certificate. Each user gets ROUNDS_MAX attempts before being listed in the report as failed.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -25,9 +25,9 @@ import type { CertificateAuthority } from './certificate-authority.ts';
 import { issuedAt } from './key-status.ts';
 import { revokeMany } from './revoke-certificate.ts';
 
-const BATCH_SIZE = 8; // A pause is obeyed after so many; enough to keep the pool that makes keys busy.
+const BATCH_SIZE = 8; // A pause takes effect between batches. Large enough to keep the key generation pool busy.
 const ROUNDS_MAX = 3;
-const REPORTED_FAILURES_MAX = 200; // An operator reads a page; the others are counted.
+const REPORTED_FAILURES_MAX = 200; // One page for an operator; the rest are only counted.
 const REVOKE_BATCH_SIZE = 990; // Ten appends.
 
 export interface ReissuePorts {
@@ -38,13 +38,13 @@ export interface ReissuePorts {
   readonly feed: Pick<ModelsFeed, 'reached'>;
   readonly node: string;
   readonly nowMs: () => number;
-  /** Resolves after so long, or when the process stops. */
+  /** Resolves after the delay, or when the process stops. */
   readonly wait: (ms: number) => Promise<void>;
 }
 
 type Running = Extract<Reissue, { status: 'running' }>;
 
-/** Does a part of the work. False when there is nothing to do now. */
+/** Performs one unit of work. Returns false if there is nothing to do now. */
 export type ReissueStep = () => Promise<boolean>;
 
 export function reissueStep(ports: ReissuePorts): ReissueStep {
@@ -124,7 +124,7 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
     await ports.wait(Math.max(0, (part.length * 60_000) / plan.perMinute - (nowMs() - fromMs)));
   }
 
-  /** Not of who has no new one: partners still need it. True when there may be more. */
+  /** Skips users who got no new certificate, since partners still need the old one. Returns true if there may be more. */
   async function revokeOld({ plan }: Running, failed: readonly EnrolledPerson[]): Promise<boolean> {
     const kept = new Set(failed.map(({ address }) => address));
     const old = [...certificatesToRevoke(models, plan.scope, begunAt, nowMs(), issuedAt)].filter(

@@ -20,10 +20,10 @@ import { issuerFor, readAuthority } from './own-authority.ts';
 
 /** OpenPGP keys are renewed once a year, which leaves partners another year to replace their copy. */
 const OPENPGP_RENEW_BEFORE_MS = VALIDITY_MS / 2;
-/** Some ten milliseconds each; a company whose keys were all made in one week is through within days. */
+/** Per run. Each takes some tens of milliseconds; keys that were all created in one week are renewed within days. */
 const OPENPGP_KEYS_MAX = 300;
 
-/** To be called every hour or so, on one gateway. Gives how many were renewed. One that cannot be holds up no other. */
+/** Call about hourly, on one gateway. Returns the number of keys renewed. One failure does not block the others. */
 export async function renewOpenPgpKeys(
   models: Pick<ReadModels, 'people' | 'ownKeys'>,
   ports: CompanyKeyPorts,
@@ -40,21 +40,21 @@ export async function renewOpenPgpKeys(
     try {
       if (await renewOpenPgpKey(ports, [openPgp.keyId], own)) renewed += 1;
     } catch (error) {
-      if (isLogUnavailable(error)) throw error; // For all of them.
+      if (isLogUnavailable(error)) throw error; // This affects every key.
       onFailure(address, (error as Error).message);
     }
   }
   return renewed;
 }
 
-/** In one go, every hour: ten thousand people whose certificates end on one day are done within a day. */
+/** Per hourly run, so 10,000 certificates that expire on the same day are renewed within a day. */
 const PEOPLE_MAX = 500;
-/** Longer than a person's certificate lasts: none is cut short by the end of its authority. */
+/** Longer than a user certificate's validity, so that none is cut short by its CA's expiry. */
 const AUTHORITY_BEFORE_MS = 855 * DAY_MS;
 
 /**
- * Gives how many people have new certificates. One who gets none holds up nobody. Whose profile wants keys that withstand
- * quantum computers, and who has none, gets them beside the others.
+ * Returns the number of users who got new certificates. One failure does not block the others. Also adds post-quantum
+ * keys for users whose profile requires them.
  */
 export async function renewPeople(
   ports: Pick<CaPorts, 'ledger'>,
@@ -77,7 +77,7 @@ export async function renewPeople(
     const isDue = smime.notAfter < at + RENEW_BEFORE_MS || (signs && isIssuerRevoked(models, signs));
     if (!isDue && requested === 0) continue;
     const good = currentSmimeKeys(models, address, at, RENEW_BEFORE_MS);
-    if (good && (good.postQuantum?.length ?? 0) >= requested) continue; // An imported one serves, too.
+    if (good && (good.postQuantum?.length ?? 0) >= requested) continue; // An imported certificate also counts.
     const request = { address, name, atFirstNeed: true };
     const why = await authority.enrol(request, { ...meta, requestId: randomUUID() }).then(
       (done) => (done.kind === 'done' ? null : done.refusal),
@@ -89,7 +89,7 @@ export async function renewPeople(
   return renewed;
 }
 
-/** Makes the next authority below our root in time. One whose root's key is in a safe, or not ours, is left to an alarm. */
+/** Creates the next intermediate CA in good time. If the root is offline or external, an alert is raised instead. */
 export async function renewAuthorities(
   ports: CaPorts,
   authority: Pick<CertificateAuthority, 'createIssuing'>,
@@ -102,7 +102,7 @@ export async function renewAuthorities(
     const issuer = await issuerFor(ports, purpose);
     if (!issuer?.facts.purpose || issuer.certificate.issuer.key !== root.certificate.subject.key) continue;
     const { notAfter } = issuer.facts;
-    // A root that ends as soon has no better one to give.
+    // A root that expires no later cannot issue a longer-lived CA.
     if (notAfter >= meta.atMs + AUTHORITY_BEFORE_MS || notAfter >= root.facts.notAfter) continue;
     try {
       await authority.createIssuing(purpose, { ...meta, requestId: randomUUID() });

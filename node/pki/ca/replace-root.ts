@@ -1,9 +1,9 @@
 /**
- * A new root with new authorities below it, in the place of those of a try-out: a root's name and the address of its list
- * cannot be changed. Only for a root that no partner knows, since its revocation list ends here.
+ * Replaces the root and intermediate CAs of a demo installation, since a root's name and CRL URL cannot be changed.
+ * Only for a root that no partner knows, because its CRL is discontinued.
  *
- * All in one append. The authorities below the old root are revoked, so that everybody gets new certificates at the next need;
- * private keys of people stay, so that what was encrypted to them still opens.
+ * Everything is one append. The old intermediate CAs are revoked, so users get new certificates on demand. Their
+ * private keys are kept so that old mail can still be decrypted.
  */
 
 import type { Draft } from '#consensus/event-log.ts';
@@ -25,7 +25,7 @@ import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { readAuthority, readIssuing } from './own-authority.ts';
 import { ensureCrls } from './publish-crl.ts';
 
-/** False once somebody has put the root's key into a safe, or has an authority below another root. */
+/** False once the root's key has been taken offline, or there is a CA under another root. */
 export async function mayRootBeReplaced(ports: Pick<CaPorts, 'ledger'>): Promise<boolean> {
   const { state } = await readIssuing(ports);
   const [root, people] = await Promise.all([readAuthority(ports), readAuthority(ports, state.people)]);
@@ -33,7 +33,7 @@ export async function mayRootBeReplaced(ports: Pick<CaPorts, 'ledger'>): Promise
   return people.certificate.issuer.key === root.certificate.subject.key;
 }
 
-/** `issued`: fingerprints of the certificates that the old root and its authorities gave out. */
+/** `issued` lists the fingerprints of the certificates issued by the old root and its intermediate CAs. */
 export async function replaceRoot(
   ports: CaPorts,
   settings: CaSettings,
@@ -65,7 +65,7 @@ export async function replaceRoot(
   await add(trustAnchorDecider, anchorStream(old.facts.sha256), { type: 'RemoveTrustAnchor', at });
   const revoke = { type: 'RevokeCertificate', reason: 'superseded', at } as const;
   for (const sha256 of issued) await add(certificateDecider, certificateStream(sha256), revoke);
-  // It bears the name of the root, and is made anew when it is needed.
+  // The company key bears the root's name. A new one is created on demand.
   const companyKey = await loadState(ledger, companyKeyDecider, COMPANY_KEY_STREAM);
   if (companyKey !== null) await add(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
   await appendWithRetry(ledger, drafts, { stream: authorityStream(ROOT_AUTHORITY_ID), version: old.version });

@@ -1,6 +1,6 @@
 /**
- * Certificates with which this gateway answers OCSP in the name of our authorities: one of each, all for the same key, since
- * an answer counts only from somebody whom the issuer of the certificate has certified himself (RFC 6960 §4.2.2.2).
+ * This gateway's OCSP responder certificates: one from each of our CAs, all for the same key, because a responder must
+ * be certified directly by the certificate's issuer (RFC 6960 §4.2.2.2).
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -9,16 +9,16 @@ import { authoritySigner, readAuthority } from './own-authority.ts';
 import { type RequestPorts, startCertificateIssuer } from './process-certificates.ts';
 
 const VALIDITY_DAYS = 30;
-const RENEW_BEFORE_MS = 15 * DAY_MS; // As long as no changes may be possible without anybody noticing.
+const RENEW_BEFORE_MS = 15 * DAY_MS; // Covers the longest time that the log could stay read-only unnoticed.
 
 export interface ResponderCertificatesOptions extends RequestPorts {
   readonly folder: string;
 }
 
-/** Gives the function that stops it. */
+/** Returns a function that stops the renewal. */
 export function startResponderCertificates(options: ResponderCertificatesOptions): () => void {
   const { ports, models, node, folder, nowMs } = options;
-  /** Not a root whose key lies in a safe. */
+  /** Excludes an offline root. */
   const present = () =>
     [...models.authorities.authorities()].filter(
       ({ facts, keyIsAway }) => facts.notAfter > nowMs() && !keyIsAway,

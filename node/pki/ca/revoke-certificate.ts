@@ -1,6 +1,4 @@
-/**
- * Revokes a certificate: for good, and on the next CRL when an authority of our own issued it.
- */
+/** Revokes a certificate permanently. If one of our CAs issued it, it appears on that CA's next CRL. */
 
 import { BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -20,7 +18,7 @@ export type RevokeResult =
   | { readonly kind: 'done' }
   | { readonly kind: 'refused'; readonly refusal: CertificateRefusal };
 
-/** Asked twice, recorded once. The events of both streams stand or fall together. */
+/** Idempotent. The certificate's and the CA's events are appended atomically. */
 export async function revokeCertificate(
   ports: CaPorts,
   sha256: string,
@@ -42,7 +40,7 @@ export async function revokeCertificate(
     const { authorityId } = certificate;
     const own = authorityId === null ? null : await readAuthority(ports, authorityId);
     if (own) {
-      // The authority's stream puts all its revocations and CRLs in one order.
+      // The CA's stream orders all its revocations and CRLs.
       const { serial, notAfter } = certificate.facts;
       const command = { type: 'RevokeSerial', serial, reason, notAfter, at: meta.atMs } as const;
       const listed = authorityDecider.decide(command, own.state);
@@ -57,7 +55,7 @@ export async function revokeCertificate(
   }
 }
 
-/** Revokes many certificates of our own authorities, a hundred events at a time; the lists are issued by the caller. */
+/** Revokes many certificates of our own CAs in batches of a hundred events. The caller issues the CRLs. */
 export async function revokeMany(
   ports: Pick<CaPorts, 'ledger'>,
   certificates: readonly KnownCertificate[],

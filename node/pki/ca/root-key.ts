@@ -1,8 +1,8 @@
 /**
- * The root's private key goes to a safe, and comes back for an hour when something has to be signed with it.
+ * Takes the root's private key offline, and lends it back for an hour when something has to be signed with it.
  *
- * It is destroyed here only when the file that was saved has been shown to hold it. Meanwhile the root's list must last:
- * it is good for almost a year, and whatever the root did from day to day is done by authorities below it.
+ * The key is destroyed here only after the saved file has been shown to contain it. While it is offline, the root's CRL
+ * is valid for almost a year and the intermediate CAs do the daily work.
  */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -29,7 +29,7 @@ export interface KeyFile {
 
 const refused = (refusal: RootKeyRefusal) => ({ kind: 'refused', refusal }) as const;
 
-/** PKCS#12 under the password; recorded before it is given. The key stays here. */
+/** Exports the key as a password-protected PKCS#12 file, after recording the export. The key stays on the gateway. */
 export async function saveRootKey(
   ports: CaPorts,
   password: string,
@@ -46,7 +46,7 @@ export async function saveRootKey(
   return { kind: 'done', value };
 }
 
-/** Destroys the key on all gateways, when `file` holds it. Rejects with KeysError `wrong-password`, `malformed`. */
+/** Destroys the key on all gateways, provided that `file` contains it. Rejects with KeysError `wrong-password` or `malformed`. */
 export async function removeRootKey(
   ports: CaPorts,
   settings: CaSettings,
@@ -70,12 +70,12 @@ export async function removeRootKey(
     const command = { type: 'RemoveAuthorityKey', at: meta.atMs } as const;
     await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
   }
-  // Also when it was recorded before: the erasure may have broken off.
+  // Also if the removal was already recorded, since the erasure may have been interrupted.
   await ports.keys.eraseAuthorityKeys({ authorityId: ROOT_AUTHORITY_ID, keyId: root.facts.keyId });
   return { kind: 'done', value: null };
 }
 
-/** In the memory of this gateway alone. Its list is renewed at once. Gives the end of the hour. */
+/** Loads the key into this gateway's memory only and renews the root's CRL. Returns when the loan expires. */
 export async function lendRootKey(
   ports: CaPorts,
   { p12, password }: KeyFile,
@@ -87,7 +87,7 @@ export async function lendRootKey(
   const command = { type: 'LendAuthorityKey', until, at: meta.atMs } as const;
   if (!root.state.keyIsAway) return refused('key-is-here');
   if (!(await holdsKeyOf(ports, root, { p12, password }))) return refused('another-key');
-  // First the record: nobody has the key without it.
+  // Record first, so that the key is never available without a record.
   await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
   await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, forMs: LENT_MS });
   await ensureCrls(ports, stepOf(meta, 'lists'));

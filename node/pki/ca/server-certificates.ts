@@ -1,21 +1,19 @@
-/**
- * Certificates for our own TLS servers: for this gateway's host name, and no other one that a server might ask for.
- */
+/** Certificates for our own TLS servers. They always name this gateway's host name, whatever a server requests. */
 import { X509Certificate as NodeCertificate } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { authoritySigner, issuerFor, issuerUrls } from './own-authority.ts';
 import { type RequestPorts, startCertificateIssuer } from './process-certificates.ts';
 
-const VALIDITY_DAYS = 90; // Renewed by itself; a stolen key is worth little for long.
-const RENEW_BEFORE_MS = 30 * DAY_MS; // As long as a gateway may stand still without anybody noticing.
+const VALIDITY_DAYS = 90; // Renewal is automatic, and a short lifetime limits the use of a stolen key.
+const RENEW_BEFORE_MS = 30 * DAY_MS; // Covers the longest time that a gateway could be down unnoticed.
 
 export interface ServerCertificatesOptions extends RequestPorts {
   readonly hostname: string;
   readonly folders: readonly string[];
 }
 
-/** Gives the function that stops it. */
+/** Returns a function that stops the renewal. */
 export function startServerCertificates(options: ServerCertificatesOptions): () => void {
   const { ports, hostname, folders, log, nowMs } = options;
   if (!isHostName(hostname)) {

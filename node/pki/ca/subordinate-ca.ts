@@ -1,6 +1,6 @@
 /**
- * An authority for people's certificates below a root that is not ours: its request goes out, is signed elsewhere, and the
- * certificate comes in with those above it.
+ * An issuing CA for user certificates under an external root: we export a CSR, it is signed elsewhere, and the
+ * certificate is installed with its chain.
  */
 
 import { createPublicKey } from 'node:crypto';
@@ -25,7 +25,7 @@ import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
 import { generateKey } from './generate-key.ts';
 import { crlUrlOf, readIssuing } from './own-authority.ts';
 
-/** Its key is made here and never leaves. */
+/** The CA's key is generated here and never leaves. */
 export async function requestAuthority(
   ports: CaPorts,
   settings: CaSettings,
@@ -56,10 +56,10 @@ export async function requestAuthority(
 
 export type InstallResult =
   | { readonly kind: 'done'; readonly authorityId: string }
-  /** `why`: for the operator. */
+  /** `why` is for the operator. */
   | { readonly kind: 'refused'; readonly why: string };
 
-/** `certificates`: what the other authority gave, in any order. From now on the new one issues people's certificates. */
+/** `certificates` is what the external CA returned, in any order. The new CA then issues all user certificates. */
 export async function installAuthority(
   ports: CaPorts,
   settings: CaSettings,

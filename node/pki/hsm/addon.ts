@@ -1,8 +1,8 @@
 /**
- * The package `pkcs11js`, which speaks to PKCS#11 modules: it comes as C++ and is compiled on the machine that has a module.
+ * Builds the native part of `pkcs11js`, which is shipped as C++ and compiled on hosts that have a PKCS#11 module.
  *
- * By the compiler itself: no Python, no make, no headers from the Internet, as node-gyp would want. What it uses of Node is
- * Node-API, the same in every version, so a newer Node does not ask for it again.
+ * The compiler is invoked directly, because node-gyp would need Python, make and headers from the internet. The addon
+ * uses only the stable Node-API, so a Node upgrade needs no rebuild.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 const SOURCES = ['dl.cpp', 'common.cpp', 'main.cpp'];
 const BUILD_MS_MAX = 300_000;
 
-/** Why the package cannot be used, and what to do; the text is for the administrator. */
+/** Tells the administrator why the package cannot be used and what to do. */
 export class AddonError extends Error {}
 
 const require = createRequire(import.meta.url);
@@ -29,17 +29,17 @@ function packageFolder(): string {
 
 const builtFile = (folder: string): string => join(folder, 'build/Release/pkcs11.node');
 
-/** Compiles it when it is not there yet, as after an update. Throws AddonError when that is not possible. */
+/** Compiles the addon if it is missing, as after an update. Throws AddonError on failure. */
 export function ensureAddon(): void {
   if (!existsSync(builtFile(packageFolder()))) buildAddon();
 }
 
-/** Throws AddonError with this text when nobody has compiled it yet. */
+/** Throws AddonError with this message if the addon has not been compiled. */
 export function requireAddon(problem: string): void {
   if (!existsSync(builtFile(packageFolder()))) throw new AddonError(problem);
 }
 
-/** Compiles it, also when it is there. Throws AddonError with the compiler's first words. */
+/** Compiles the addon unconditionally. Throws AddonError with the first line of the compiler's output. */
 export function buildAddon(): string {
   const folder = packageFolder();
   const headers = join(dirname(dirname(process.execPath)), 'include/node');

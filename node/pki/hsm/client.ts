@@ -1,15 +1,15 @@
 /**
- * HsmPort for `keys`, and HsmConsolePort for status and PIN, over the sockets of the `hsm` process.
+ * Clients for the sockets of the `hsm` process: HsmPort for `keys`, and HsmConsolePort for the status and the PIN.
  *
- * A process that restarts is waited for, for RESTART_WAIT_MS at most; then a call rejects with `unavailable`. Every call may be made
- * twice: a key that is there already is not made again.
+ * A call waits up to RESTART_WAIT_MS for a restarting process and then rejects with `unavailable`. Every call is safe
+ * to repeat, since an existing key is not created again.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { retryingClient } from '#node/platform/ipc/retrying-client.ts';
 import type { HsmConsolePort, HsmPort } from './port.ts';
 import { HsmError } from './port.ts';
 
-/** Shorter than what the callers of `keys` wait: they shall hear what is missing. */
+/** Shorter than the timeout of the callers of `keys`, so that they see the real cause. */
 const RESTART_WAIT_MS = 5_000;
 
 const unavailable = (): HsmError => new HsmError('unavailable', 'the hsm process is not responding');

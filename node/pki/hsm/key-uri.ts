@@ -1,7 +1,7 @@
-/** Names of keys in tokens: `pkcs11:token=…;serial=…;id=…;type=private` (RFC 7512). */
+/** PKCS#11 key URIs: `pkcs11:token=…;serial=…;id=…;type=private` (RFC 7512). */
 import { HsmError } from './port.ts';
 
-/** Not the token: a copy of it, by which it was replaced, has another serial number, and the same keys. */
+/** Omits the token, because a replacement copy has the same keys but a different serial number. */
 export interface KeyName {
   /** `CKA_ID`. */
   readonly id?: Buffer;
@@ -9,7 +9,7 @@ export interface KeyName {
   readonly object?: string;
 }
 
-/** §2.3: what may stand as it is in a path attribute; fewer than allowed, so that a URI fits anywhere. */
+/** §2.3: the characters left unescaped in a path attribute. Stricter than the RFC, so that a URI is safe anywhere. */
 const PLAIN = /^[A-Za-z0-9._~-]$/;
 
 const escaped = (octets: Buffer): string =>
@@ -23,7 +23,7 @@ const escaped = (octets: Buffer): string =>
 export const keyUri = ({ token, serial, id }: { token: string; serial: string; id: Buffer }): string =>
   `pkcs11:token=${escaped(Buffer.from(token))};serial=${escaped(Buffer.from(serial))};id=${escaped(id)};type=private`;
 
-/** `malformed` when it is no such URI, or names no key. */
+/** Throws `malformed` if this is not a PKCS#11 URI that names a private key. */
 export function parseKeyUri(uri: string): KeyName {
   const wrong = (): HsmError => new HsmError('malformed', 'not a pkcs11: URI of a private key');
   const path = /^pkcs11:([^?#]*)/.exec(uri)?.[1];

@@ -1,55 +1,55 @@
 /**
- * What other processes may ask of the `hsm` process: operations with keys that live in a hardware security module (PKCS#11).
+ * The interface of the `hsm` process: operations on keys in a hardware security module (PKCS#11).
  *
- * `keys` asks through `HsmPort`; status and the PIN typed by an administrator go through `HsmConsolePort`, on a socket of its own.
- * Every method rejects with an Error whose `code` is one of `HsmErrorCode`. A failed decryption of a transported key is not an
- * error: it yields random octets of the expected length (implicit rejection).
+ * `keys` uses `HsmPort`. Status queries and the PIN entered by an administrator use `HsmConsolePort`, on a separate
+ * socket. Methods reject with an Error whose `code` is an `HsmErrorCode`. Failing to decrypt a transported key is not
+ * an error: it yields random bytes of the expected length (implicit rejection).
  *
- * Names: `id` is the caller's own (letters, digits, `-`, `_`, `.`, `/`; up to 64). Keys of one kind with the same `id` are the same
- * key: a `make…`, `take…` or `generate` that is called again answers with what is there.
+ * The caller chooses each `id` (up to 64 letters, digits, `-`, `_`, `.` and `/`). It identifies a key within its kind,
+ * so repeating `make…`, `take…` or `generate` returns the existing key.
  */
 
 import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 
 export type HsmErrorCode =
-  /** The token has no such key: removed, never made here, or the URI names another token. */
+  /** The key was removed or never created here, or the URI names another token. */
   | 'no-such-key'
-  /** The key is there and cannot do that. */
+  /** The key exists but does not support the operation. */
   | 'wrong-key-type'
-  /** The request, or what it should open, is not what it has to be. */
+  /** The request, or the data to decrypt, is invalid. */
   | 'malformed'
-  /** This module lacks what the operation needs; the message names the mechanism. It stays so. */
+  /** The module lacks a mechanism, which the message names. Permanent. */
   | 'not-supported'
   /** `wrapSealingKey`: the security officer has not marked that key as trusted on this token. */
   | 'not-trusted'
-  /** No token, no PIN, a refused PIN, or the process does not run. Passes when somebody mends it: try again later. */
+  /** No token, no PIN, a rejected PIN, or the process is not running. Retry later, once the cause is fixed. */
   | 'unavailable'
-  /** The token has not answered in time, and may still do it. Try again later. */
+  /** The token did not respond in time and may still complete the operation. Retry later. */
   | 'slow';
 
 export type HsmState =
   | 'ready'
-  /** The vendor's library is not there, or what speaks to it is not compiled: `missing` says which. */
+  /** The vendor's library is missing, or the addon is not compiled; `missing` says which. */
   | 'not-installed'
-  /** The module finds no such token, or none that is initialised. */
+  /** The module finds no initialised token of that name. */
   | 'absent'
-  /** No PIN is set, or it cannot be read: `sealgate hsm unlock`. */
+  /** No PIN is configured, or it cannot be read. See `sealgate hsm unlock`. */
   | 'no-pin'
-  /** The token refused the PIN. It is not tried a second time, since tokens lock themselves. */
+  /** The token rejected the PIN. It is not retried, because tokens lock after a few failures. */
   | 'wrong-pin'
-  /** The token has locked the PIN: only the security officer can set another. */
+  /** The token has locked the PIN. Only the security officer can set a new one. */
   | 'pin-locked'
-  /** It has not answered the last operations in time. */
+  /** The most recent operations timed out. */
   | 'slow'
-  /** The token is there, and its module answers plain questions with an error. */
+  /** The token is present, but its module fails on basic requests. */
   | 'failing';
 
 export interface HsmStatus {
   readonly state: HsmState;
-  /** Of `not-installed`: what, and how to get it. Of `absent`, `no-pin` and `failing`: what exactly is wrong. */
+  /** For `not-installed`, what is missing and how to get it. For `absent`, `no-pin` and `failing`, the exact problem. */
   readonly missing?: string;
-  /** What the module says of the token; null while there is none. */
+  /** The token's details as reported by the module, or null if it is absent. */
   readonly token: {
     readonly label: string;
     readonly serial: string;
@@ -57,12 +57,12 @@ export interface HsmStatus {
     readonly model: string;
     readonly firmware: string;
   } | null;
-  /** What Sealgate cannot do with this module, each with the mechanism that it lacks (`CKM_…`). */
+  /** The uses that this module does not support, each with the missing mechanism (`CKM_…`). */
   readonly lacks: readonly { readonly use: HsmUse; readonly mechanism: string }[];
   readonly sessions: { readonly inUse: number; readonly max: number };
 }
 
-/** What a module may be unable to do. */
+/** A capability that a module may lack. */
 export type HsmUse =
   | 'seal'
   | 'move-sealing-key'
@@ -73,14 +73,14 @@ export type HsmUse =
   | 'ecdh'
   | 'ed25519-sign';
 
-/** The attributes that keep a sealing key from whoever has the PIN. */
+/** The attributes that stop someone who has the PIN from extracting a sealing key. */
 export type KeyGuard = 'CKA_SENSITIVE' | 'CKA_WRAP_WITH_TRUSTED';
 
-/** Keys that the token makes: the others of `KeyAlgorithm` are `not-supported`. */
+/** A key generated by the token. Algorithms that it cannot generate are `not-supported`. */
 export interface HsmKey {
   /** SubjectPublicKeyInfo, DER. */
   readonly publicKey: Uint8Array;
-  /** RFC 7512. The key is found by its id, in this token and in a copy of it. */
+  /** RFC 7512. The key is found by its id, in this token or a copy of it. */
   readonly uri: string;
 }
 
@@ -88,77 +88,77 @@ export interface HsmPort {
   status(request: Record<never, never>): Promise<HsmStatus>;
 
   /**
-   * SubjectPublicKeyInfo of this token's own wrapping pair (RSA), which is made at the first question. Its private half never
-   * leaves the token and unwraps keys, nothing else.
+   * The SubjectPublicKeyInfo of this token's RSA wrapping key, generated on first use. The private key never leaves the
+   * token and is used only to unwrap keys.
    */
   wrappingKey(request: Record<never, never>): Promise<Uint8Array>;
   /** Whether the security officer has marked this key (SubjectPublicKeyInfo) as trusted on this token. */
   isTrusted(request: { publicKey: Uint8Array }): Promise<boolean>;
-  /** The guard that this token does not keep, tried with a key that is made for it and removed; null: it gives no key away. */
+  /** The protection attribute that this token fails to enforce, tested with a temporary key, or null if it enforces both. */
   ignoredGuard(request: Record<never, never>): Promise<KeyGuard | null>;
-  /** Makes an AES-256 key that leaves the token only wrapped for a trusted key. */
+  /** Generates an AES-256 key that can leave the token only when wrapped with a trusted key. */
   makeSealingKey(request: { id: string }): Promise<void>;
   /** Ids of the sealing keys on this token. */
   sealingKeys(request: Record<never, never>): Promise<string[]>;
-  /** `name` is bound: what is sealed under one does not open under another. */
+  /** The result is bound to `name` and cannot be opened under another. */
   seal(request: { id: string; name: string; secret: Uint8Array }): Promise<Uint8Array>;
-  /** `malformed` when it was not sealed by this key under this name. */
+  /** Rejects with `malformed` unless it was sealed with this key under this name. */
   open(request: { id: string; name: string; sealed: Uint8Array }): Promise<Uint8Array>;
-  /** The key for another token, whose `wrappingKey` is `forKey`. */
+  /** Wraps the key for another token, whose `wrappingKey` is `forKey`. */
   wrapSealingKey(request: { id: string; forKey: Uint8Array }): Promise<Uint8Array>;
   /**
-   * Puts a key into this token that was wrapped for its `wrappingKey`. `malformed` when it was not. Remove `wrapped` afterwards: who
-   * has it and the PIN of this token can unwrap it once more, as a key that the token does not guard.
+   * Imports a key that was wrapped for this token's `wrappingKey`; otherwise rejects with `malformed`. Delete `wrapped`
+   * afterwards: anyone who has it and this token's PIN can unwrap it again as an unprotected key.
    */
   takeSealingKey(request: { id: string; wrapped: Uint8Array }): Promise<void>;
-  /** For good. One that is not there is removed already. */
+  /** Permanent and idempotent. */
   removeSealingKey(request: { id: string }): Promise<void>;
 
   generate(request: { id: string; algorithm: KeyAlgorithm }): Promise<HsmKey>;
-  /** The URI of the private key with this id, whichever gateway has made it; null: the token has none. */
+  /** The URI of the private key with this id, whichever gateway generated it, or null if the token has none. */
   findKey(request: { id: string }): Promise<string | null>;
-  /** As `KeysPort.sign`: `tbs` is the message, an ECDSA signature is DER. */
+  /** Like `KeysPort.sign`: `tbs` is the message, and an ECDSA signature is DER. */
   sign(request: { uri: string; scheme: SignatureScheme; tbs: Uint8Array }): Promise<Uint8Array>;
-  /** As `KeysPort.unwrapRsa`: always `lengthBytes` octets, random when the padding was wrong. */
+  /** Like `KeysPort.unwrapRsa`: always returns `lengthBytes` bytes, which are random if the padding is invalid. */
   unwrapRsa(request: {
     uri: string;
     transport: KeyTransport;
     ciphertext: Uint8Array;
     lengthBytes: number;
   }): Promise<Uint8Array>;
-  /** As `KeysPort.deriveSharedSecret`: the raw shared secret. */
+  /** Like `KeysPort.deriveSharedSecret`: returns the raw shared secret. */
   deriveSharedSecret(request: { uri: string; peerPublicKey: Uint8Array }): Promise<Uint8Array>;
-  /** Both halves, for good. One that is not there is removed already. */
+  /** Removes the private and the public key. Permanent and idempotent. */
   remove(request: { uri: string }): Promise<void>;
 }
 
 export interface HsmCheck {
-  /** `guard`: that the token gives a sealing key to nobody without the security officer's word. */
+  /** `guard` checks that the token exports a sealing key only with the security officer's approval. */
   readonly use: HsmUse | 'guard';
-  /** Null: it works. */
+  /** Null if the check passed. */
   readonly problem: string | null;
   readonly tookMs: number;
 }
 
-/** For `web` and the commands on this machine. */
+/** For `web` and the local CLI. */
 export interface HsmConsolePort {
-  /** As it was last seen; at once. */
+  /** The last known state, without contacting the token. */
   state(request: Record<never, never>): Promise<HsmState>;
   status(request: Record<never, never>): Promise<HsmStatus>;
-  /** Tries this PIN once and keeps it in memory when the token takes it. The answer is the state after that. */
+  /** Tries this PIN once and keeps it in memory if the token accepts it. Returns the resulting status. */
   unlock(request: { pin: string }): Promise<HsmStatus>;
-  /** As `HsmPort.wrappingKey`. */
+  /** See `HsmPort.wrappingKey`. */
   wrappingKey(request: Record<never, never>): Promise<Uint8Array>;
   /** SubjectPublicKeyInfo of each RSA key that the security officer has marked as trusted. */
   trustedKeys(request: Record<never, never>): Promise<Uint8Array[]>;
-  /** Tries every use with keys that are made for it and removed. */
+  /** Tests every use with temporary keys. */
   check(request: Record<never, never>): Promise<HsmCheck[]>;
 }
 
-/** How the `hsm` process refuses: an Error whose `code` is one of the words documented in port.ts. */
+/** The error with which the `hsm` process rejects a call. */
 export class HsmError extends Error {
   readonly code: HsmErrorCode;
-  /** `message` is for operators; it names no secret and no PIN. */
+  /** `message` is for operators and must not contain a secret or PIN. */
   constructor(code: HsmErrorCode, message: string) {
     super(message);
     this.name = 'HsmError';

@@ -1,4 +1,4 @@
-/** What a key server or directory has for an address, unread: whoever takes it judges it. */
+/** The raw result of a key lookup. The caller parses and validates the keys. */
 import type { FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 
 export interface FoundKeys {
@@ -12,14 +12,14 @@ export type LookupResult =
   | {
       readonly kind: 'answered';
       readonly found: FoundKeys;
-      /** Why the domain is taken to have no Web Key Directory. */
+      /** Why the domain is assumed to have no Web Key Directory. */
       readonly note?: string;
       /** No web server could be reached. That is an outage if the domain is known to have a directory. */
       readonly isUnreachable?: true;
-      /** A part of the lookup failed, for this reason: there may be more keys. */
+      /** Why part of the lookup failed. There may be more keys. */
       readonly incomplete?: string;
     }
-  /** `silent`: it can be tried again; `refused`: something has to be set otherwise. */
+  /** `silent`: a temporary failure. `refused`: the configuration must be changed. */
   | {
       readonly kind: 'silent' | 'refused';
       readonly why: string;
@@ -28,17 +28,17 @@ export type LookupResult =
       readonly isIsolated?: true;
     };
 
-/** Whom a question goes to, by what it may ask, and how long it has. */
+/** The parameters of one lookup. */
 export interface LookupRequest {
   readonly fetch: FetchPort;
   /** Canonical. */
   readonly address: string;
-  /** Of a known OpenPGP key of the address: key servers are asked for it instead. */
+  /** The fingerprint of a known OpenPGP key, to query key servers by instead of the address. */
   readonly fingerprint?: string | undefined;
   readonly timeoutMs: number;
 }
 
-/** A key with many subkeys has some 20 KB; a server may have several of one person, with signatures of others. */
+/** A key with many subkeys is about 20 KB. A server may return several, with third-party signatures. */
 export const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
 
 export const NOT_FOUND: LookupResult = { kind: 'answered', found: { certificates: [], openPgp: [] } };

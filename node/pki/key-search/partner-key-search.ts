@@ -1,8 +1,9 @@
 /**
- * Asks key servers and directories about partners whose key is not known, and remembers what they said.
+ * Looks up unknown keys of external users on key servers and in directories, and caches the results.
  *
- * An answer is remembered for CACHE_MS. A server that fails gets no requests for a minute, or as its `Retry-After` says; until
- * then every lookup reports that failure at once. An answer that comes too late for its message is kept for the next attempt.
+ * A result is cached for CACHE_MS. A server that fails gets no requests for a minute, or until its `Retry-After`;
+ * meanwhile lookups report that failure immediately. A result that arrives too late for its message is kept for the
+ * next attempt.
  */
 
 import { createHash } from 'node:crypto';
@@ -23,26 +24,26 @@ import { isKeyServer, querySource } from './sources.ts';
 const CACHE_MS = 3_600_000; // A key that a partner publishes on request is found within the hour.
 const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.
 const RETRY_WAIT_MS = 2000; // Messages that wait for a failing server must not occupy the workers.
-const REFRESH_MS = 20 * CACHE_MS; // With the time until a key comes round, a partner's revocation reaches us within a day.
+const REFRESH_MS = 20 * CACHE_MS; // Including the wait for a key's turn, a revocation reaches us within a day.
 const REQUEST_MS = 60_000; // Longer than a message waits: a slow server's answer serves the next attempt.
 const REFRESH_RETRY_MS = 60_000; // Doubles with each failed refresh, up to CACHE_MS.
-const DIRECTORY_KNOWN_MS = 72 * CACHE_MS; // An outage over a weekend. After that the directory may have been given up.
-const ENTRIES_MAX = 50_000; // Addresses of a busy hour; an entry is some hundred octets.
+const DIRECTORY_KNOWN_MS = 72 * CACHE_MS; // Covers an outage over a weekend. After that the directory may have been discontinued.
+const ENTRIES_MAX = 50_000; // A busy hour's addresses, at a few hundred bytes each.
 
 type Failure = Exclude<LookupResult, { kind: 'answered' }>;
 
 interface CacheEntry {
-  /** Until then nobody asks again, and an answer that was not used serves. */
+  /** Until then there is no new request, and an unused result is served. */
   untilMs: number;
   /** In progress, failed, or not used yet. */
   answer: Promise<LookupResult> | null;
-  /** In words, for the trace. */
+  /** For the message trace. */
   summary: Message;
-  /** Of the keys that a mail has had already: the same again are no news. */
+  /** A digest of the keys already delivered to a message, to detect unchanged results. */
   seen: string;
 }
 
-/** What a source has for a key in use. */
+/** A source's copy of a key that is in use. */
 export interface Refreshed {
   readonly source: string;
   readonly files: readonly Uint8Array[];
@@ -63,15 +64,15 @@ export interface PartnerKeySearch {
   /** Fetches a known OpenPGP key from the sources that are due; returns only what has changed since the last time. */
   refresh(fingerprint: string, addresses: readonly string[]): Promise<Refreshed[]>;
   /**
-   * `silent` when it has said nothing after `withinMs`; it may still answer, for the next mail. The same answer is given
-   * until it is `used`: a mail that has to try again needs it once more.
+   * Returns `silent` after `withinMs`; a late result is kept for the next message. The same result is returned until
+   * `used` is called, because a message that is retried needs it again.
    */
   ask(source: string, address: string, withinMs: number): Promise<LookupResult>;
-  /** What was found is recorded, or was of no use. */
+  /** Call once the result has been recorded or discarded. */
   used(source: string, address: string): void;
-  /** What was said about this address lately; empty: nobody was asked. */
+  /** A summary of the recent lookups for this address. Empty if there were none. */
   summaryFor(address: string): Reason;
-  /** For a mail that waits: asks whoever is to be asked again; true when there is something to look at. */
+  /** For a waiting message: repeats the lookups that are due, and returns true if they found something new. */
   hasNewKeys(address: string, methods: readonly SignMethod[]): Promise<boolean>;
 }
 
@@ -85,11 +86,11 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
   /** By server: when it last returned a key. */
   const servedAtMs = new Map<string, number>();
   const keyOf = (source: string, address: string): string => `${source}\n${addressKey(address)}`;
-  /** Tags are the partner's own: servers know him without. */
+  /** Servers know an address without its subaddress tag. */
   const known = (address: string): string => models.reach.namesOf(address).at(-1) ?? address;
   const search = () => models.keySearch.search;
 
-  /** The partner's own server is another one for each domain. */
+  /** WKD and DANE use a different server for each domain. */
   const serverOf = ({ name, kind }: KeySource, address: string): string =>
     kind === 'wkd' || kind === 'dane' ? `${name}\n${address.slice(address.lastIndexOf('@') + 1)}` : name;
 
@@ -169,7 +170,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
       response.note ||
       (response.incomplete && response.found.openPgp.length === 0)
     ) {
-      // With few keys, each one comes round every few seconds.
+      // Back off: with few keys, each gets its turn every few seconds.
       const { seen = '', failures = 0 } = before ?? {};
       const untilMs = nowMs() + Math.min(REFRESH_RETRY_MS * 2 ** failures, CACHE_MS);
       remember(refreshed, key, { untilMs, seen, failures: failures + 1 });
@@ -209,7 +210,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     },
     used(name, recipient) {
       const entry = cache.get(keyOf(name, known(recipient)));
-      // Not a failure or a new request that has taken the place of the answer meanwhile.
+      // Keep a failure or a new request that has replaced the result meanwhile.
       if (entry?.summary.code === 'lookup.found') entry.answer = null;
     },
     summaryFor(recipient) {
@@ -232,7 +233,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
   };
 }
 
-/** The oldest goes when there are too many. */
+/** Stores a value, evicting the oldest entry when the map is full. */
 function remember<T>(all: Map<string, T>, key: string, value: T): void {
   all.delete(key);
   all.set(key, value);

@@ -1,4 +1,4 @@
-/** One question to one source, by its protocol. Never rejects for the network's sake. */
+/** Queries one key source using its protocol. Never rejects for network errors. */
 
 import { createHash } from 'node:crypto';
 import type { KeySource } from '#domain/pki/partners/key-search.ts';
@@ -85,7 +85,7 @@ async function wkdFailureResult(
   if (response.isNoName) return NOT_FOUND;
   if (response.kind === 'timeout') return failed(response);
   if (response.kind === 'too-large') return noDirectory(response.detail);
-  // Did the named host fail, or one that it redirects to?
+  // Find out whether the host itself failed, or a redirect target.
   const first = await request(url, { redirects: 'none' });
   if (first.kind === 'ok') {
     const target = URL.parse(first.headers.location?.[0] ?? '', url);
@@ -103,7 +103,7 @@ async function wkdFailureResult(
 
 const isRedirect = (status: number): boolean => status >= 300 && status < 400;
 
-// Servers of OpenPGP keys: HKP (draft-ietf-openpgp-hkp) and the verifying ones as keys.openpgp.org (VKS).
+// OpenPGP key servers: HKP (draft-ietf-openpgp-hkp) and verifying servers such as keys.openpgp.org (VKS).
 
 const HKP_PORT = 11_371;
 
@@ -147,25 +147,25 @@ async function send(url: string, { authority }: Server, lookup: LookupRequest): 
     : openPgpFile(response.bytes);
 }
 
-/** `hkps` is HTTPS on its usual port, `hkp` HTTP on a port of its own. */
+/** `hkps` is HTTPS on the default port; `hkp` is HTTP on its own port. */
 function webAddress(server: string): string {
   const url = new URL(server.replace(/^hkps:/, 'https:').replace(/^hkp:/, 'http:'));
   if (server.startsWith('hkp:') && !/:\d+\/?$/.test(server)) url.port = String(HKP_PORT);
   return url.origin;
 }
 
-// Keys in the partner's zone of DNS, by DNSSEC: OPENPGPKEY (RFC 7929) and SMIMEA (RFC 8162).
+// Keys in the partner's DNSSEC-signed zone: OPENPGPKEY (RFC 7929) and SMIMEA (RFC 8162).
 //
-// What the resolver has not validated does not count. Of SMIMEA only records that hold a whole certificate of a person
-// help to encrypt (usages 1 and 3, selector 0, matching type 0).
+// Records that the resolver has not validated are ignored. Only SMIMEA records that hold a complete end-entity
+// certificate are usable for encryption (usage 1 or 3, selector 0, matching type 0).
 
 const OPENPGPKEY = 61;
 const SMIMEA = 53;
-const NAME_OCTETS = 28; // RFC 7929 §3, RFC 8162 §3: a label has 63 letters at most.
+const NAME_OCTETS = 28; // RFC 7929 §3, RFC 8162 §3: a label has at most 63 characters.
 
 async function queryDane({ fetch, address, timeoutMs }: LookupRequest): Promise<LookupResult> {
   const { local, domain } = splitAddress(address);
-  // The standard leaves upper case as it is; whoever publishes names people in lower case.
+  // The RFCs preserve case, but in practice records are published for lower-case names.
   const name = createHash('sha256')
     .update(local.toLowerCase())
     .digest()
@@ -193,18 +193,18 @@ function certificateOf(record: Uint8Array): Uint8Array | null {
   return (usage === 1 || usage === 3) && selector === 0 && matching === 0 ? record.subarray(3) : null;
 }
 
-// A directory with LDAP: certificates of people (RFC 4523, RFC 2798), and OpenPGP keys as GnuPG and PGP keep them there.
+// LDAP directories: user certificates (RFC 4523, RFC 2798), and OpenPGP keys as GnuPG and PGP store them.
 
-const ENTRIES_MAX = 10; // Of one address; who has more is a search for everybody.
+const ENTRIES_MAX = 10; // Per address. More means that the filter matches everyone.
 const CERTIFICATES = ['usercertificate', 'usersmimecertificate'];
-/** Active Directory knows no `;binary`; others send it where it belongs (RFC 4522 §5). */
+/** Active Directory does not support `;binary`, and other servers add it where needed (RFC 4522 §5). */
 const ATTRIBUTES = ['userCertificate', 'userSMIMECertificate', 'pgpKey'];
 /** Attributes that a directory does not know match nothing. */
 const USUAL_FILTER = '(|(mail=%a)(proxyAddresses=smtp:%a)(gpgMailbox=%a)(pgpUserID=*<%a>*))';
 
 type Directory = Extract<KeySource, { kind: 'ldap' }>;
 
-/** `password`: of `user`, in clear. */
+/** `password` is the decrypted password of `user`. */
 async function queryLdap(
   directory: Directory,
   password: string | null,
@@ -238,7 +238,7 @@ async function queryLdap(
   return { kind: 'answered', found: { certificates: values(CERTIFICATES), openPgp: values(['pgpkey']) } };
 }
 
-/** Whether it can be asked for an OpenPGP key by fingerprint. */
+/** Whether the source can look up an OpenPGP key by fingerprint. */
 export const isKeyServer = ({ kind }: KeySource): boolean => kind === 'hkp' || kind === 'vks';
 
 export async function querySource(

@@ -1,7 +1,7 @@
 /**
- * What the own mail program of one of our people opens: a certificate or OpenPGP key that an operator has imported, trusted or
- * assigned for this address, or a certificate that a directory of the company has for the person, and whose private key the gateway
- * does not hold. One that only came with a mail does not count: nobody here knows whether its owner still has it.
+ * The keys with which a user's own mail client can decrypt, and whose private part the gateway does not hold:
+ * certificates and OpenPGP keys that an operator imported, trusted or assigned for the address, and certificates from a
+ * company directory. A key that merely arrived in a message does not count, since its owner may no longer have it.
  */
 
 import type { ClientKeys } from '#domain/mail/classify.ts';
@@ -15,7 +15,7 @@ import { type EncryptionValidator, encryptionCertificate, encryptionKey } from '
 
 const NO_CLIENT_KEY = reason('cause.noClientKey');
 
-/** First those of the address itself: what looks like a tag may be a part of another person's name. */
+/** Tries the exact address first, since an apparent subaddress tag may be part of another user's name. */
 export async function clientKeysOf(
   models: ReadModels,
   address: string,
@@ -51,7 +51,7 @@ async function keysOf(
   };
 }
 
-/** Trusted by an operator's word, not by a path: `assigned` is such a word, too. That of a directory stands behind them. */
+/** Only explicit trust or assignment counts, not a valid path. Certificates from a directory rank below those. */
 function clientCertificates(
   models: ReadModels,
   names: readonly string[],

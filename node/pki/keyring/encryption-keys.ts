@@ -1,4 +1,4 @@
-/** Which of the certificates and keys known of a partner is used to encrypt to it, and why not when none is. */
+/** Selects the certificate or key for encrypting to an external user, or explains why there is none. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type Candidate, chooseCandidate } from '#domain/pki/certificates/certificate-selection.ts';
@@ -21,8 +21,8 @@ export interface Found {
 }
 
 /**
- * First what is known for the address itself, then for the one without its tag; what is assigned to the domain stands
- * behind both. Who has a key of whatever technology for just this address wants mail to it in that, not by the other's key.
+ * Tries the exact address, then the address without its tag, then keys assigned to the domain. If the exact address has
+ * a key of either technology, there is no fallback to another address's key.
  */
 async function firstFound(
   models: ReadModels,
@@ -72,10 +72,10 @@ export function certificateFor(
     const named = models.certificates.ofAddress(name);
     const vouched = assigned.flatMap(({ key, since }): KnownCertificate[] => {
       const known = models.certificates.get(key.replace(/^smime\//, ''));
-      // An authority is assigned for what it issues: nobody is written to with it.
+      // A CA is assigned for the certificates that it issues, never to encrypt to.
       if (!known || known.trust === 'distrusted' || known.facts.usages.includes('ca')) return [];
       if (known.trust === 'trusted' && isIn(named, known)) return [];
-      return [{ ...known, trust: 'trusted', trustSince: since }]; // Whoever assigns it vouches for it.
+      return [{ ...known, trust: 'trusted', trustSince: since }]; // Assigning a certificate implies trusting it.
     });
     const others = named.filter((item) => !isIn(vouched, item));
     const known = [...others, ...vouched];
@@ -87,7 +87,7 @@ export function certificateFor(
   });
 }
 
-/** The same for OpenPGP. */
+/** The OpenPGP key to encrypt to. */
 export function openPgpKeyFor(models: ReadModels, address: string, nowMs: number): Promise<Found> {
   return firstFound(models, address, nowMs, async (name, assigned) => {
     const named = models.partnerKeys.ofAddress(name);

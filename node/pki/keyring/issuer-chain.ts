@@ -1,7 +1,7 @@
 /**
- * Who issued a certificate, up to the root, as far as it is known here: what others want beside it.
+ * Builds a certificate's issuer chain, as far as it is known, to send along with it.
  *
- * By signature, not by name alone: an authority with a new key keeps its name, and anybody can take that of another.
+ * Issuers are matched by signature, not just by name: a re-keyed CA keeps its name, and anyone can copy one.
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -10,7 +10,7 @@ import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 const ISSUERS_MAX = 8; // Real chains have two or three.
-const CHAINS_MAX = 20_000; // Our people's certificates that mails use between two changes of authorities.
+const CHAINS_MAX = 20_000; // The user certificates that messages use between two changes of CAs.
 
 type Models = Pick<ReadModels, 'authorities' | 'certificates'>;
 
@@ -21,7 +21,7 @@ interface Chains {
 
 const remembered = new WeakMap<Models['certificates'], Chains>();
 
-/** The nearest first, a root at the end. */
+/** The direct issuer comes first and the root last. */
 export function issuersAbove(models: Models, certificate: X509Certificate): readonly X509Certificate[] {
   const { authorities, certificates } = models;
   const revision = `${authorities.revision} ${certificates.authoritiesRevision}`;

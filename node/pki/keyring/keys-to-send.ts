@@ -1,4 +1,4 @@
-/** The keys and certificates that partners need of one of our people, with the authorities above them. */
+/** A user's public keys and certificates, with their CAs, for sending to external users. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
@@ -9,12 +9,12 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { issuersAbove } from './issuer-chain.ts';
 import { type SigningPorts, signingKeys } from './signing-keys.ts';
 
-/** What goes along with a mail that sends keys; empty where the person has none. */
+/** What is attached to a message that sends keys. Empty if the user has none. */
 export interface KeysToSend {
-  /** DER: the person's own, then the issuers up to the root. */
+  /** DER: the user's own, then the issuers up to the root. */
   readonly certificates: readonly Uint8Array[];
   readonly openPgp: readonly {
-    /** Whose it is, for the name of its file. */
+    /** Used in the file name. */
     readonly owner: string;
     /** Binary transferable public key. */
     readonly publicKey: Uint8Array;
@@ -47,7 +47,7 @@ export async function keysToSend(
   };
 }
 
-/** Those that sign for everybody in the domain and open their mail, as long as they are good. */
+/** The domain's signing and decryption keys that are still valid. */
 function keysOfDomain({ models, nowMs }: SigningPorts, domain: string): KeysToSend {
   const name = domainKeysAddress(domain);
   const own = models.people.person(name);
@@ -56,7 +56,8 @@ function keysOfDomain({ models, nowMs }: SigningPorts, domain: string): KeysToSe
     own?.smime?.encryption.certificate,
     own?.openPgp?.fingerprint,
   ];
-  // One with the domain's own name is in use or retired, also where it was assigned to the domain.
+  // A key that names the domain's reserved address is sent only while in use, even if it is also assigned to the
+  // domain.
   const isNamed = (id: string): boolean =>
     models.certificates.ofAddress(name).some(({ facts }) => facts.sha256 === id) ||
     models.ownKeys.ofAddress(name).some(({ facts }) => facts.fingerprint === id);
@@ -75,7 +76,7 @@ function keysOfDomain({ models, nowMs }: SigningPorts, domain: string): KeysToSe
   return { certificates, openPgp };
 }
 
-/** Each once, the issuers behind; the root as well, which a partner has to trust. */
+/** Appends the issuers, without duplicates. Includes the root, which the recipient has to trust. */
 function withIssuers(own: readonly X509Certificate[], models: ReadModels): X509Certificate[] {
   const all = [...own, ...own.flatMap((item) => issuersAbove(models, item))];
   return [...new Map(all.map((item) => [item.sha256, item])).values()];

@@ -1,17 +1,17 @@
-/** The OpenPGP keys that may have made a signature of somebody: the gateway's of the domain, the partner's, our people's. */
+/** The OpenPGP keys that may have signed for an address: its domain gateway's, the external user's and our own users'. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress, domainSignerAddress } from '#domain/users/domain-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { ownOpenPgpKeys } from './own-keys.ts';
 
-/** OpenPGP keys that may have made a signature: by key id or fingerprint, and whether an operator trusts them. */
+/** The candidate keys, and whether each is trusted. */
 export interface OpenPgpSigners {
   readonly keys: readonly {
     readonly publicKey: Uint8Array;
     readonly fingerprint: string;
     readonly trusted: boolean;
-    /** The mail domain for whose people it signs, as the key of their gateway; absent: it is a person's. */
+    /** For a gateway's key, the mail domain that it signs for. Absent for a personal key. */
     readonly gatewayOf?: string;
   }[];
 }
@@ -39,7 +39,7 @@ export function openPgpSigners(
   return { keys };
 }
 
-/** Keys with the name of the domain's gateway; `gatewayOf` only where they are assigned to it, or ours. */
+/** Keys that name the domain's gateway. `gatewayOf` is set only if they are assigned to the domain or are our own. */
 function gatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['keys'] {
   const { partnerKeys, reach } = models;
   const assigned = new Set(reach.of(domain).keys.map(({ key }) => key));

@@ -1,4 +1,4 @@
-/** The keys of our people, as the worker of a mail needs them: to open with, to sign with, to verify by. */
+/** Our users' keys, as a mail worker needs them to decrypt, sign and verify. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
@@ -8,13 +8,13 @@ import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { issuersAbove } from './issuer-chain.ts';
 
-/** A certificate of ours and the key behind it. */
+/** One of our certificates and its key. */
 export interface OwnCertificate {
   readonly keyId: string;
   readonly certificate: Uint8Array;
-  /** Issuers above it, without the root. */
+  /** Its issuers, excluding the root. */
   readonly chain: readonly Uint8Array[];
-  /** Where answers are to be encrypted to, when that is another certificate (key separation). */
+  /** The certificate for encrypting replies, if that is a different one (key separation). */
   readonly encryptionCertificate: Uint8Array | null;
 }
 
@@ -25,9 +25,8 @@ export interface OwnOpenPgpKey {
 }
 
 /**
- * Every certificate whose private key is here and belongs to this address; old ones still read old mail. Those that an
- * operator assigned to it belong to it, too: partners go on with the certificate of somebody whose name has changed. And those
- * of its whole mail domain.
+ * Every certificate with which this address can decrypt: its own, including old ones; those that an operator assigned
+ * to it, since partners keep using a renamed user's old certificate; and those of its mail domain.
  */
 export function decryptCertificates(models: ReadModels, address: string): OwnCertificate[] {
   const assigned = assignedKeys(models, address, 'smime').flatMap((sha256) => {
@@ -61,12 +60,12 @@ export function ownCertificate(
   keyId: string,
 ): OwnCertificate {
   const certificate = fromBase64Url(facts.der);
-  // What a partner needs besides the root.
+  // The intermediate CAs, which the recipient needs.
   const above = issuersAbove(models, cachedCertificate(certificate)).filter((item) => !item.isSelfIssued);
   return { keyId, certificate, chain: above.map(({ der }) => der), encryptionCertificate: null };
 }
 
-/** Those of the address and of its domain, and those that an operator assigned to it. */
+/** The keys of the address and its domain, and those that an operator assigned to it. */
 export function decryptOpenPgpKeys(models: ReadModels, address: string): OwnOpenPgpKey[] {
   const assigned = assignedKeys(models, address, 'openpgp').flatMap(
     (fingerprint) => models.ownKeys.ofFingerprint(fingerprint) ?? [],

@@ -1,7 +1,7 @@
 /**
- * Makes what a person needs to sign, at first need: S/MIME by the own CA, or an OpenPGP key.
+ * Provisions a user's signing keys on demand: S/MIME from the built-in CA, or OpenPGP.
  *
- * Several mails of one person at once lead to one making; it resolves when the read models show it.
+ * Concurrent requests for one user are coalesced, and resolve once the read models show the keys.
  */
 import { randomUUID } from 'node:crypto';
 import { LogError } from '#consensus/event-log.ts';
@@ -33,7 +33,7 @@ export function keyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
     const person = ports.models.people.person(address);
     if (!domain || (!person && !domain.settings.enrolAtFirstNeed)) return; // The pipeline then reports that the sender has no key.
     const { writable, reason } = await ports.ledger.status();
-    if (!writable) throw new LogError('no-quorum', reason); // Before a key is made that could not be recorded.
+    if (!writable) throw new LogError('no-quorum', reason); // Fail before generating a key that could not be recorded.
     const name = person?.name ?? domainOfKeys(address) ?? '';
     const meta = {
       requestId: randomUUID(),

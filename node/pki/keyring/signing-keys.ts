@@ -9,17 +9,17 @@ import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type OwnCertificate, type OwnOpenPgpKey, ownCertificate } from './own-keys.ts';
 
-/** Keys to sign with, made at first need. */
+/** Signing keys, provisioned on demand. */
 export interface SigningKeys {
   readonly smime: OwnCertificate | null;
-  /** For partners who read ML-DSA and ML-KEM; absent: the same as for all others. */
+  /** For recipients who support ML-DSA and ML-KEM. If absent, they get `smime` too. */
   readonly postQuantum?: OwnCertificate | undefined;
   readonly openpgp: OwnOpenPgpKey | null;
 }
 
-const RENEW_BEFORE_MS = 30 * DAY_MS; // A month: a partner's cached certificate is replaced before it ends.
+const RENEW_BEFORE_MS = 30 * DAY_MS; // A month, so that recipients' cached copies are replaced before they expire.
 
-/** Makes what a person needs to sign, at first need. Resolves when it is in the log and in the read models. */
+/** Provisions a user's signing keys. Resolves once they are in the log and the read models. */
 export type ProvisionKeys = (address: string, method: 'smime' | 'openpgp') => Promise<void>;
 
 const NONE: SigningKeys = { smime: null, openpgp: null };
@@ -38,24 +38,24 @@ export interface SigningPorts {
   readonly nowMs: () => number;
 }
 
-/** Of whom the rule says: the author, or the domain of the author. */
+/** The keys of the author or of the author's domain, as the rule specifies. */
 export async function signingKeysOf(
   ports: SigningPorts,
   { address, method, signAs, byStranger = false }: SigningKeysRequest,
 ): Promise<SigningKeys> {
   const person = ports.models.people.person(address);
   const domain = ports.models.people.domainOf(address);
-  // Each of them would take a seat.
+  // Every made-up address would take a seat.
   if (byStranger && person === null && domain?.recipientCheck === 'none') return NONE;
   const hasOwn = Boolean(person?.[method === 'smime' ? 'smime' : 'openPgp']);
-  // None are made for somebody who can do without.
+  // Do not provision keys for a user who can use the domain's.
   const own = signAs === undefined || (signAs === 'domain-if-needed' && hasOwn);
   const keys = own ? await signingKeys(ports, address, method) : NONE;
   if (signAs === undefined || keys[method]) return keys;
   return signingKeys(ports, domainKeysAddress(address.slice(address.lastIndexOf('@') + 1)), method);
 }
 
-/** Nothing for an address that is not ours. */
+/** Returns no keys for an address outside our domains. */
 export async function signingKeys(
   ports: SigningPorts,
   address: string,
@@ -70,7 +70,8 @@ export async function signingKeys(
   try {
     await provision(address, method);
   } catch (error) {
-    // Due to be renewed, but good today: no mail waits for it. The hourly renewal tells what is wrong.
+    // The keys are due for renewal but still valid, so do not delay the message. The hourly renewal reports the
+    // problem.
     const today = goodFor(0);
     if (today) return today;
     throw error;
@@ -96,7 +97,7 @@ function smimeFor(
   return smime && { smime, ...(other && { postQuantum: other }), openpgp: null };
 }
 
-/** What signs, with where answers are to be encrypted to. */
+/** The signing certificate, with the certificate for encrypting replies. */
 function pairOf(models: ReadModels, signs: CertifiedKey, opens: CertifiedKey): OwnCertificate | null {
   const certificate = models.certificates.get(signs.certificate);
   if (!certificate) return null;
@@ -105,7 +106,7 @@ function pairOf(models: ReadModels, signs: CertifiedKey, opens: CertifiedKey): O
   return { ...ownCertificate(models, certificate, signs.keyId), encryptionCertificate };
 }
 
-/** Of one of our people who has a key that is good at that time. Nothing is made. */
+/** A user's OpenPGP key if it is valid at that time. Never provisions one. */
 export function presentOpenPgpKey(models: ReadModels, address: string, atMs: number): Uint8Array | null {
   return openPgpUntil(models, address, atMs)?.openpgp?.publicKey ?? null;
 }

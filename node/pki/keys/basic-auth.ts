@@ -1,13 +1,13 @@
-/** Signs in at somebody else's HTTP server, with a password that only `keys` opens (RFC 7617). */
+/** HTTP Basic authentication (RFC 7617) with a password that only the `keys` process can decrypt. */
 import type { KeysPort } from './port.ts';
 
 interface ServerUser {
   readonly name: string;
-  /** A token. */
+  /** A sealed token. */
   readonly password: string;
 }
 
-/** The header field; none without a user. */
+/** The Authorization header, or no headers if there is no user. */
 export async function basicAuthHeader(
   keys: Pick<KeysPort, 'openToken'>,
   user: ServerUser | null,

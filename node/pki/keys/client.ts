@@ -1,8 +1,8 @@
 /**
- * KeysPort for the other processes of this gateway, over the socket of the `keys` process.
+ * The KeysPort client for this gateway's other processes, over the socket of the `keys` process.
  *
- * A call that breaks because that process restarts is made again, for RESTART_WAIT_MS at most; then it rejects with
- * `unavailable`. Making a call twice is harmless: a key that was made and never recorded is forgotten.
+ * A call interrupted by a restart of that process is retried for up to RESTART_WAIT_MS, and then rejects with
+ * `unavailable`. Retrying is harmless, because a key that is generated but never recorded is discarded.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type RetryingClient, retryingClient } from '#node/platform/ipc/retrying-client.ts';
@@ -10,13 +10,13 @@ import { KeysError } from './keys-error.ts';
 import type { KeysPort } from './port.ts';
 import type { DecisionKeysPort, PdfKeysPort } from './restricted-ports.ts';
 
-const RESTART_WAIT_MS = 15_000; // The supervisor's first back-offs and the start of the process fit into it.
+const RESTART_WAIT_MS = 15_000; // Covers the supervisor's first back-offs and the process's start-up.
 
 export interface KeysClient extends KeysPort {
   close(): void;
 }
 
-/** Calls over one of the sockets of the `keys` process, repeated while it restarts. */
+/** A client for one socket of the `keys` process that retries during a restart. */
 const keysCaller = <Method extends string>(
   socketPath: string,
   restartWaitMs: number = RESTART_WAIT_MS,
@@ -77,7 +77,7 @@ export function keysClient(layout: Layout, restartWaitMs: number = RESTART_WAIT_
   };
 }
 
-/** DecisionKeysPort over its socket; only a process that may read that socket's token has a way in. */
+/** The DecisionKeysPort client. Only processes that can read the socket's token can connect. */
 export function decisionKeysClient(
   layout: Pick<Layout, 'keysDecisionsSocket'>,
 ): DecisionKeysPort & { close(): void } {
@@ -88,7 +88,7 @@ export function decisionKeysClient(
   };
 }
 
-/** PdfKeysPort over its socket; only a process that may read that socket's token has a way in. */
+/** The PdfKeysPort client. Only processes that can read the socket's token can connect. */
 export function pdfKeysClient(layout: Layout): PdfKeysPort & { close(): void } {
   const caller = keysCaller<keyof PdfKeysPort>(layout.keysPdfSocket);
   return {

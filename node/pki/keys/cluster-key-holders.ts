@@ -1,4 +1,4 @@
-/** Which gateways may know the cluster key, and what each is given it by. */
+/** The gateways that may hold the cluster key, and the keys that it is wrapped with for each. */
 
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import type { KeyStoreState } from '#domain/cluster/master-key-store.ts';
@@ -10,7 +10,7 @@ export const tokenKeyOf = ({ tokens }: KeyStoreState, node: string): Uint8Array 
   return published && fromBase64Url(published.wrappingKey);
 };
 
-/** All members but the witness, which reads no mail. */
+/** All members except the witness, which handles no mail. */
 export const clusterKeyHolders = (
   members: readonly Pick<ClusterMemberState, 'node' | 'nodeKey' | 'role'>[],
   home: KeyStoreState,

@@ -1,15 +1,14 @@
 /**
- * Operations with keys that live in a hardware security module (HSM), between gateways: one that does not reach a key asks
- * another that does.
+ * Forwards HSM operations between gateways: one that cannot reach a key calls another that can.
  *
- * `peer` of the gateway that is asked calls this port, on a socket of its own. No key that is sealed in the log is used for it, and
- * nothing is passed on to a third gateway.
+ * The `peer` process of the receiving gateway calls this port on a dedicated socket. It never uses keys that are sealed
+ * in the log, and never forwards to a third gateway.
  */
 
 import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { KeyAlgorithm, MadeInHsm } from './port.ts';
 
-/** As the methods of KeysPort with these names. */
+/** These mirror the KeysPort methods of the same names. */
 export type HsmOperation =
   | {
       readonly do: 'sign';
@@ -25,29 +24,29 @@ export type HsmOperation =
       readonly lengthBytes: number;
     }
   | { readonly do: 'deriveSharedSecret'; readonly keyId: string; readonly peerPublicKey: Uint8Array }
-  /** Gives a MadeInHsm. `keyId` is new. */
+  /** Returns a MadeInHsm. `keyId` is new. */
   | { readonly do: 'generate'; readonly keyId: string; readonly algorithm: KeyAlgorithm };
 
-/** What an operation gives, but for `generate`: a signature, a key, a shared secret. */
+/** A signature, key or shared secret, or the new key for `generate`. */
 export type HsmResult = Uint8Array | MadeInHsm;
 
 export interface ForwardedOperationsPort {
   /**
-   * For `gateway`, a member of the cluster by its certificate. Errors: `no-such-key` when this gateway does not reach it,
-   * `unavailable`, `wrong-key-type`, `malformed`.
+   * Performs an operation for `gateway`, a cluster member authenticated by its certificate. Errors: `no-such-key` if
+   * this gateway cannot reach the key, `unavailable`, `wrong-key-type`, `malformed`.
    */
   operateFor(request: { gateway: string; operation: HsmOperation }): Promise<HsmResult>;
 }
 
-/** What `keys` asks of its own gateway's `peer` (`hsmKeyRef`): one of these gateways does it; null: any other. */
+/** The request from `keys` to the local `peer` (`hsmKeyRef`). One of `gateways` performs it, or any other gateway if null. */
 export interface ForwardRequest {
   readonly gateways: readonly string[] | null;
   readonly operation: HsmOperation;
 }
 
 /**
- * For all gateways together. Modules that take two seconds for an operation are in time; the mail waits, and is not lost. Small ones take a
- * minute to make a key, and who gives up leaves it in the token.
+ * The total across all gateways. It allows for modules that take two seconds per operation; on a timeout the message is
+ * deferred, not lost. Small modules take a minute to generate a key, and giving up would orphan it in the token.
  */
 export const operationTimeoutMs = (operation: HsmOperation): number =>
   operation.do === 'generate' ? 180_000 : 15_000;

@@ -1,4 +1,4 @@
-/** How the `keys` process refuses: an Error whose `code` is one of the words documented in port.ts. */
+/** The error codes of the `keys` process, documented in port.ts. */
 type KeysErrorCode =
   | 'no-such-key'
   | 'wrong-key-type'
@@ -7,12 +7,12 @@ type KeysErrorCode =
   | 'unavailable'
   | 'key-stays';
 
-/** Ends the message of `unavailable` when no gateway says that its token has the key: waiting alone will not bring it back. */
+/** The end of an `unavailable` message when no gateway's token has the key, so that waiting will not help. */
 export const IN_NO_TOKEN = 'no gateway has a token with it';
 
 export class KeysError extends Error {
   readonly code: KeysErrorCode;
-  /** `message` is for operators; it names no secret and no password. */
+  /** `message` is for operators and must not contain a secret or password. */
   constructor(code: KeysErrorCode, message: string) {
     super(message);
     this.name = 'KeysError';

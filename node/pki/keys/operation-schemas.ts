@@ -1,4 +1,4 @@
-/** Shapes of what is asked of a private key, wherever the key lives. */
+/** The schemas of private key operations, shared by software and HSM keys. */
 import { z } from 'zod';
 
 const octets = z.instanceof(Uint8Array);

@@ -1,12 +1,13 @@
 /**
- * What other processes may ask of the `keys` process: operations with private keys, never a private key.
+ * The interface of the `keys` process. Other processes get operations on private keys, never the keys themselves.
  *
- * A key is named by `keyId`: the caller chooses it at random and names it in the place of its first event, the stream
- * `key/<keyId>`. Every method rejects with an Error whose `code` is one of
- * `no-such-key`, `wrong-key-type`, `wrong-password`, `malformed`, `unavailable`, `key-stays`.
- * A failed decryption is not an error: it yields random bytes of the expected length (implicit rejection).
- * Whether a key is sealed in the log or lives in a hardware security module shows in `unavailable` and in its export alone: such a
- * key is never given out (`key-stays`).
+ * A key is identified by `keyId`, which the caller chooses at random and passes in the place of the key's first event,
+ * as the stream `key/<keyId>`. Methods reject with an Error whose `code` is `no-such-key`, `wrong-key-type`,
+ * `wrong-password`, `malformed`, `unavailable` or `key-stays`. A failed decryption is not an error: it yields random
+ * bytes of the expected length (implicit rejection).
+ *
+ * HSM keys behave like keys sealed in the log, except that they can be `unavailable` and cannot be exported
+ * (`key-stays`).
  */
 
 import type { PasswordForm } from '#domain/partners/pdf/password-form.ts';
@@ -29,22 +30,22 @@ export interface GeneratedKey {
   readonly secret: SealedSecret;
 }
 
-/** What the key record of a new key holds. */
+/** The data for a new HSM key's record. */
 export interface MadeInHsm {
   readonly keyId: string;
   /** SubjectPublicKeyInfo, DER. */
   readonly publicKey: Uint8Array;
-  /** The gateway that reaches it, and by which PKCS#11 URI. */
+  /** The gateway that can reach the key, and its PKCS#11 URI there. */
   readonly gateway: string;
   readonly uri: string;
 }
 
 export type HandleProof =
-  /** By this PKCS#11 URI it has made a signature that fits the recorded public key. */
+  /** The key at this PKCS#11 URI made a signature that matches the recorded public key. */
   | { readonly kind: 'proved'; readonly uri: string }
-  /** There is no module, or it has no key of that name, or another one. */
+  /** There is no module, or its key of that name is missing or different. */
   | { readonly kind: 'lacking' }
-  /** It has a key of that name, and does not sign with it. It may open mail all the same. */
+  /** The module has a key of that name but does not sign with it. It may still decrypt. */
   | { readonly kind: 'unproved' };
 
 interface CountedOperations {
@@ -52,34 +53,34 @@ interface CountedOperations {
   readonly failed: number;
 }
 
-/** Operations with keys in hardware security modules since this process began. */
+/** Counts of HSM key operations since this process started. */
 export interface ResidentUse {
-  /** Of this gateway, that others were asked for. */
+  /** Operations that this gateway forwarded to others. */
   readonly forwarded: CountedOperations;
-  /** What other gateways asked of this one. */
+  /** Operations that other gateways forwarded to this one. */
   readonly asked: readonly (CountedOperations & { readonly gateway: string })[];
 }
 
-/** An OpenPGP key as generated or imported: the public part armoured-free, and one sealed secret for all its packets. */
+/** A generated or imported OpenPGP key: the binary public key, and one sealed secret for all its packets. */
 export interface GeneratedOpenPgpKey {
   readonly keyId: string;
   /** Binary transferable public key. */
   readonly publicKey: Uint8Array;
   /** Hex, lower case, primary key. */
   readonly fingerprint: string;
-  /** Of the primary key and the subkeys whose secret is there: a smartcard or an offline primary key leaves some out. */
+  /** The primary key and subkeys whose secret is present. A smartcard or an offline primary key omits some. */
   readonly secretParts: readonly string[];
   readonly secret: SealedSecret;
 }
 
-/** The cluster's own authorities: of gateways among each other, of the engine's members, of the engine's clients. */
+/** The cluster's internal CAs: for gateway-to-gateway connections, etcd members and etcd clients. */
 export type NodeAuthorityName = 'gateway' | 'peer' | 'client';
 
 /** What a PKCS#12 file holds, without its secrets. */
 export interface Pkcs12Listing {
-  /** In the order that `keyIndex` counts. */
+  /** Indexed by `keyIndex`. */
   readonly keys: readonly {
-    /** For people only; empty when the file names none. */
+    /** For display only. Empty if the file has none. */
     readonly friendlyName: string;
     /** DER; null when the file has none for this key. */
     readonly certificate: Uint8Array | null;
@@ -88,32 +89,29 @@ export interface Pkcs12Listing {
     /** Why it cannot be used. */
     readonly problem: string | null;
   }[];
-  /** DER, all of the file. */
+  /** All certificates in the file, DER. */
   readonly certificates: readonly Uint8Array[];
 }
 
 export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, PasswordsPort {
-  /** Makes a key pair; it is usable at once, and for good when the event that carries `secret` is in the log. */
+  /** Generates a key pair. It is usable at once, and permanent once the event that carries `secret` is in the log. */
   generate(request: { algorithm: KeyAlgorithm; subject: string; place: SecretPlace }): Promise<GeneratedKey>;
-  /** The same in a hardware security module, where it stays. `wrong-key-type`: the module cannot make such a key. */
+  /** Generates a key pair in an HSM. Rejects with `wrong-key-type` if the module does not support the algorithm. */
   generateInHsm(request: { algorithm: KeyAlgorithm; place: SecretPlace }): Promise<MadeInHsm>;
-  /** Whether this gateway's module has a key that lives in modules. `unavailable` while the module is away. */
+  /** Tests whether this gateway's module has a given HSM key. Rejects with `unavailable` while the module is unreachable. */
   proveHandle(request: { keyId: string }): Promise<HandleProof>;
   residentUse(request: Record<never, never>): Promise<ResidentUse>;
   generateOpenPgp(request: {
     userId: { name: string; address?: string };
     algorithm: 'curve25519' | 'rsa3072' | 'rsa4096';
-    /** Without a subkey to encrypt to. */
+    /** Omit the encryption subkey. */
     certifiesOnly?: boolean;
     subject: string;
     place: SecretPlace;
-    /** 0 = never ends. */
+    /** 0 means that it never expires. */
     expiresInSeconds: number;
   }): Promise<GeneratedOpenPgpKey>;
-  /**
-   * Seals an imported private key: DER, or PEM as OpenSSL writes it, which a password may protect. Checks that it is a key
-   * at all.
-   */
+  /** Validates and seals an imported private key: DER, or OpenSSL-style PEM, optionally password-protected. */
   importPrivateKey(request: {
     pkcs8: Uint8Array;
     password?: string;
@@ -128,22 +126,22 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
     place: SecretPlace;
   }): Promise<GeneratedOpenPgpKey>;
   /**
-   * An OpenPGP key with one more subkey to encrypt to, for partners the same key: all its secrets are sealed anew, once for
-   * each of `destinations`. `no-such-key` when the secret of the primary key is not here.
+   * Adds an encryption subkey to an OpenPGP key, which keeps its identity. All its secrets are sealed again, once for
+   * each destination. Rejects with `no-such-key` if the primary secret key is not available.
    */
   extendOpenPgp(request: {
     keyId: string;
     destinations: readonly { readonly subject: string; readonly place: SecretPlace }[];
   }): Promise<{
-    /** Packets to append to the public key: the subkey, and the signature that binds it. */
+    /** Packets to append to the public key: the subkey and its binding signature. */
     readonly subkey: Uint8Array;
     readonly secrets: readonly SealedSecret[];
   }>;
-  /** `wrong-password` as below. */
+  /** Rejects with `wrong-password` if `p12` cannot be opened. */
   listPkcs12(request: { p12: Uint8Array; password: string }): Promise<Pkcs12Listing>;
   /**
-   * `code: wrong-password` when `p12` cannot be opened; certificates are DER, the key's own first where the file has it.
-   * A file may hold several keys (`keyCount`): one for each call, `keyIndex` from 0.
+   * Imports one of the file's `keyCount` keys, selected by the 0-based `keyIndex`. The certificates are DER, with the
+   * key's own first if present. Rejects with `wrong-password` if `p12` cannot be opened.
    */
   importPkcs12(request: {
     p12: Uint8Array;
@@ -152,32 +150,35 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
     subject: string;
     place: SecretPlace;
   }): Promise<GeneratedKey & { certificates: Uint8Array[]; keyCount: number }>;
-  /** PKCS#12 under a password (AES-256, PBKDF2); for the operator's export. */
+  /** Exports keys for an operator as password-protected PKCS#12 (AES-256, PBKDF2). */
   exportPkcs12(request: {
-    /** Each with its certificates, the present one first; DER. */
+    /** Each key with its certificates (DER), the current one first. */
     keys: readonly { keyId: string; certificates: readonly Uint8Array[]; friendlyName: string }[];
     authorities: readonly Uint8Array[];
     password: string;
   }): Promise<Uint8Array>;
-  /** Transferable secret key, binary, locked with the passphrase; for the operator's export. `publicKey`: as it is now. */
+  /** Exports a binary, passphrase-protected transferable secret key for an operator. `publicKey` is the current public key. */
   exportOpenPgp(request: { keyId: string; publicKey: Uint8Array; passphrase: string }): Promise<Uint8Array>;
   /**
-   * Puts a key that was erased here back into the memory of this process, for `forMs` at most: the one in `p12` that the log
-   * knows as `keyId`. Errors: `wrong-password`; `malformed` when the file does not hold it.
+   * Loads the erased key `keyId` from `p12` into this process's memory for at most `forMs`. Errors: `wrong-password`;
+   * `malformed` if the file does not contain the key.
    */
   lendKey(request: { keyId: string; p12: Uint8Array; password: string; forMs: number }): Promise<void>;
-  /** Erases the private keys of an authority for good, on all gateways. Elsewhere they may be in memory for ten minutes. */
+  /** Permanently erases a CA's private keys on all gateways. Other gateways may keep them in memory for ten minutes. */
   eraseAuthorityKeys(request: { authorityId: string; keyId: string }): Promise<void>;
-  /** Erases the data key of a person or partner for good, on all gateways, and with it all that it seals; forgets `keyIds`. */
+  /**
+   * Permanently erases a user's or external user's data key on all gateways, and thus everything it seals. Evicts
+   * `keyIds` from memory.
+   */
   eraseDataKey(request: { subject: string; keyIds: readonly string[] }): Promise<void>;
   sign(request: { keyId: string; scheme: SignatureScheme; tbs: Uint8Array }): Promise<Uint8Array>;
-  /** The public half that `receive` seals spooled mails to, and opening one mail's key (sealed-file.ts). */
+  /** Decrypts the key of one spooled message, which `receive` sealed to the spool's public key (sealed-file.ts). */
   openSealedKey(request: { box: Uint8Array }): Promise<Uint8Array>;
-  /** Opens this box, and all others that its maker has sealed within the same second (sealed-box.ts). */
+  /** Returns the secret that opens this box and all others that the same sender sealed within that second (sealed-box.ts). */
   sealedKeySecret(request: { box: Uint8Array }): Promise<BoxSecret>;
-  /** MAC for our status header, HMAC-SHA-256 under a key of the cluster. */
+  /** The MAC for our status header: HMAC-SHA-256 under a cluster-wide key. */
   mac(request: { purpose: 'status-header'; data: Uint8Array }): Promise<Uint8Array>;
-  /** SubjectPublicKeyInfo of an authority of the cluster; its key is made when it is first asked for. */
+  /** The SubjectPublicKeyInfo of a cluster CA. Its key is generated on first use. */
   nodeAuthorityKey(request: { authority: NodeAuthorityName; series: number }): Promise<Uint8Array>;
   signAsNodeAuthority(request: {
     authority: NodeAuthorityName;
@@ -187,14 +188,14 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
   }): Promise<Uint8Array>;
 }
 
-// Secrets that stand in events, sealed: private keys and passwords.
+// Sealed secrets in events: private keys and passwords.
 
-/** A secret as it stands in an event: AES-256-GCM under its subject's data key. */
+/** A secret as stored in an event, encrypted with AES-256-GCM under its subject's data key. */
 export interface SealedSecret {
   readonly v: 1;
   /**
-   * Whose data key: `person/<address>`, `authority/<id>`, `partner/<address>`, `connection/<id>`; `import/<keyId>` where
-   * only the imported file says whose key it is.
+   * The owner of the data key: `person/<address>`, `authority/<id>`, `partner/<address>`, `connection/<id>`, or
+   * `import/<keyId>` if only the imported file identifies the owner.
    */
   readonly subject: string;
   /** Additional data is `stream|version|kind` of the event that will carry it. */
@@ -209,46 +210,46 @@ export interface SecretPlace {
   readonly kind: string;
 }
 
-// The part of KeysPort about the cluster key: who is given it, and its replacement. Errors as in port.ts.
+// The part of KeysPort that distributes and rotates the cluster key. Errors are as described above.
 
-/** A gateway that may know the cluster key. */
+/** A gateway that may hold the cluster key. */
 export interface ClusterKeyHolder {
   readonly node: string;
   /** Raw X25519. */
   readonly nodeKey: Uint8Array;
-  /** SubjectPublicKeyInfo of its security module's wrapping key; none: it has no security module. */
+  /** The SubjectPublicKeyInfo of its HSM's wrapping key. Absent if it has no HSM. */
   readonly tokenKey?: Uint8Array | undefined;
 }
 
 export interface ClusterKeyPort {
-  /** This gateway's raw X25519 public key: what another one seals the cluster key to. */
+  /** This gateway's raw X25519 public key, to which other gateways seal the cluster key. */
   nodeKey(request: Record<never, never>): Promise<Uint8Array>;
-  /** Gives a gateway the cluster key: sealed to its node key, in the vault. Done again it is the same. */
+  /** Stores the cluster key in the vault, sealed to a gateway's node key. Idempotent. */
   giveClusterKey(request: ClusterKeyHolder): Promise<void>;
   /**
-   * Replaces the cluster key, so that a removed gateway knows none that is in use; `holders` are all others. Asked again
-   * with the same name it goes on where it broke off. Resolves when every value is wrapped with the new key, and series
-   * `series` of the keys that every gateway knew (spool, status header) is begun.
+   * Rotates the cluster key so that a removed gateway knows no key in use. `holders` are the remaining gateways.
+   * Calling again with the same name resumes an interrupted rotation. Resolves once every value is wrapped with the new
+   * key and series `series` of the shared keys (spool, status header) has begun.
    */
   replaceClusterKey(request: {
     replacement: string;
     series: number;
     holders: readonly ClusterKeyHolder[];
   }): Promise<{ wrapped: number }>;
-  /** Another gateway has begun this series: mails are sealed to it from now on. */
+  /** Another gateway has begun this series. Messages are sealed with it from now on. */
   refreshSecrets(request: { series: number }): Promise<void>;
-  /** Why this gateway does not get the cluster key to where the log says; empty: nothing is in its way. */
+  /** Why this gateway cannot move the cluster key to where the log says it belongs. Empty if there is no problem. */
   masterKeyProblem(request: Record<never, never>): Promise<string>;
-  /** How far a replacement is that runs here; null when none does. */
+  /** The progress of a rotation running on this gateway, or null if there is none. */
   replacementProgress(request: Record<never, never>): Promise<{ done: number; of: number } | null>;
 }
 
-// The part of KeysPort about partners' passwords, and the links and orders that carry them. Errors as in port.ts.
+// The part of KeysPort for external users' passwords, and the links and orders that carry them. Errors are as described
+// above.
 
 /**
- * What a token is for: answering a PDF, choosing a password after an invitation, a session of the portal; the gateway's own
- * password for a server, which stands in the log as a token; the same for the sign-in of operators, and what their browsers
- * hold between two steps of it.
+ * A token's purpose: replying to a PDF, accepting an invitation, a portal session, a stored secret for operator
+ * sign-in, a browser's ticket between two sign-in steps, or a stored password for another server.
  */
 export type TokenPurpose =
   | 'pdf-reply'
@@ -258,14 +259,14 @@ export type TokenPurpose =
   | 'sign-in-ticket'
   | 'server-password';
 
-/** A first password, or another one, with the account's private key locked by it. */
+/** An initial or reset password, and the account's private key locked with it. */
 export interface ResetWebmailPassword {
   readonly password: SealedSecret;
   readonly lock: PasswordLock;
 }
 
 export interface OpenedWebmailAccount extends ResetWebmailPassword {
-  /** What the webmail servers know the account by. */
+  /** The account's name on the webmail servers. */
   readonly name: string;
   /** Raw X25519. */
   readonly publicKey: Uint8Array;
@@ -273,29 +274,29 @@ export interface OpenedWebmailAccount extends ResetWebmailPassword {
 }
 
 export interface PasswordsPort {
-  /** Makes a password for a PDF pair; only its sealed form leaves. `place` names the event that will carry it. */
+  /** Generates a password for a PDF pair and returns it only in sealed form. `place` names the event that will carry it. */
   makePdfPassword(request: {
     form: PasswordForm;
     bits: number;
     subject: string;
     place: SecretPlace;
   }): Promise<SealedSecret>;
-  /** Seals a password that a person chose; the caller has checked it against the policy. */
+  /** Seals a password that a user chose. The caller has checked it against the policy. */
   sealPdfPassword(request: { password: string; subject: string; place: SecretPlace }): Promise<SealedSecret>;
-  /** Whether that is the password of the event `version`; counting wrong ones is the caller's. */
+  /** Whether this is the password in event `version`. The caller counts failed attempts. */
   checkPdfPassword(request: { stream: string; version: number; password: string }): Promise<boolean>;
-  /** For an operator: only behind the event `showing` (PdfPasswordShown) with a reason, recorded just now. */
+  /** Reveals a password to an operator. Requires a just-recorded PdfPasswordShown event (`showing`) with a reason. */
   showPdfPassword(request: { stream: string; showing: number }): Promise<string>;
-  /** What the webmail servers call the mailbox for the letters of this password; also when it was erased. */
+  /** The webmail servers' name for the mailbox that belongs to this password. Works even after the password is erased. */
   pdfMailboxName(request: { stream: string; version: number }): Promise<string>;
-  /** Makes the key and the first password of a partner's mailbox. `place` names the event that will carry both. */
+  /** Generates the key and initial password of an external user's mailbox. `place` names the event that will carry both. */
   openWebmailAccount(request: {
     address: string;
     form: PasswordForm;
     bits: number;
     place: SecretPlace;
   }): Promise<OpenedWebmailAccount>;
-  /** Another password for the same key, which the event `opened` carries. */
+  /** Generates a new password for the key in event `opened`. */
   resetWebmailPassword(request: {
     stream: string;
     opened: number;
@@ -303,12 +304,12 @@ export interface PasswordsPort {
     bits: number;
     place: SecretPlace;
   }): Promise<ResetWebmailPassword>;
-  /** For the operator who has had it reset: only that of an event of this moment, by an operator, with a reason. */
+  /** Reveals a password to the operator who reset it. Requires that an operator just recorded the event, with a reason. */
   showWebmailPassword(request: { stream: string; version: number }): Promise<string>;
-  /** Encrypts and authenticates what a link carries; opened by every gateway of the cluster. */
+  /** Encrypts and authenticates a link's payload. Any gateway in the cluster can open it. */
   sealToken(request: { purpose: TokenPurpose; data: Uint8Array }): Promise<string>;
-  /** `malformed` for whatever was not sealed here for that purpose. */
+  /** Rejects with `malformed` unless this cluster sealed the token for this purpose. */
   openToken(request: { purpose: TokenPurpose; token: string }): Promise<Uint8Array>;
-  /** Signs an order to the external messenger (Ed25519); the public key, raw, is what the messenger knows. */
+  /** Signs an order to the external messenger (Ed25519), which knows the raw public key. */
   signOrder(request: { data: Uint8Array }): Promise<{ signature: Uint8Array; publicKey: Uint8Array }>;
 }

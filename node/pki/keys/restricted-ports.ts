@@ -1,36 +1,37 @@
 /**
- * What `protect` alone may ask of the `keys` process, on a socket of its own: external users' passwords in plaintext.
+ * The calls to the `keys` process that only `protect` may make, on a dedicated socket: external users' passwords in
+ * plaintext.
  *
- * The other processes never get a password in clear by this port: a login is compared inside `keys`
- * (`checkPdfPassword`), and an operator sees one only behind a recorded reason (`showPdfPassword`), both in `port.ts`.
- * Errors as there.
+ * Other processes cannot use this port. Logins are checked inside `keys` (`checkPdfPassword`), and an operator sees a
+ * password only after a reason is recorded (`showPdfPassword`). Both are in `port.ts`, which also documents the errors.
  */
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 
 export interface PdfMailbox {
-  /** What the webmail servers know it by. */
+  /** The mailbox's name on the webmail servers. */
   readonly name: string;
   /** Raw X25519. */
   readonly publicKey: Uint8Array;
-  /** The private key under the password. */
+  /** The private key, locked with the password. */
   readonly lock: PasswordLock;
 }
 
 export interface PdfKeysPort {
-  /** The password that the event `version` of the pair's stream carries. */
+  /** The password in event `version` of the pair's stream. */
   pdfPassword(request: { stream: string; version: number }): Promise<string>;
-  /** Where letters are read online that were sent with this password. */
+  /** The mailbox for reading online the messages sent with this password. */
   pdfMailbox(request: { stream: string; version: number }): Promise<PdfMailbox>;
-  /** The password from inside that the event `version` of a webmail account carries. */
+  /** The gateway-generated password in event `version` of a webmail account. */
   webmailPassword(request: { stream: string; version: number }): Promise<string>;
-  /** For the webmail servers, which name accounts with it. */
+  /** The key from which webmail servers derive account names. */
   webmailNameKey(request: Record<never, never>): Promise<Uint8Array>;
 }
 
-// What `web` alone may ask of the `keys` process, on a socket of its own: the key of a file with records of decisions. They
-// hold subjects and names of attachments, for replays and for a draft that is tried on old mail (node/storage/decisions/).
+// The call to the `keys` process that only `web` may make, on a dedicated socket: decrypting the key of a decision
+// record file. The records hold subjects and attachment names, for replays and for testing a draft on past mail
+// (node/storage/decisions/).
 
 export interface DecisionKeysPort {
-  /** `box`: in front of the file. `malformed` when it is not sealed to this cluster. */
+  /** `box` is the start of the file. Rejects with `malformed` if it is not sealed to this cluster. */
   openRecords(request: { box: Uint8Array }): Promise<Uint8Array>;
 }

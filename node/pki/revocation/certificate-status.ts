@@ -1,9 +1,9 @@
 /**
- * Whether one certificate is revoked, from all who may say it: our own authorities by the log, lists in a local folder, the
- * responder and the lists that the certificate names.
+ * Determines a certificate's revocation status from every source: the log for our own CAs, CRLs in a local folder, and
+ * the OCSP responders and CRLs that the certificate names.
  *
- * A responder is asked first, since its answer is small and of today; lists are fetched when it is slow or says nothing.
- * Who says "revoked" is believed whatever the others say. Nobody's silence is taken for "good".
+ * OCSP is tried first, because its response is small and fresh. CRLs are fetched if it is slow or inconclusive.
+ * "Revoked" from any source wins, and a missing response never counts as "good".
  */
 
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -26,7 +26,7 @@ import type { LocalCrls } from './local-crls.ts';
 import type { OcspClient } from './ocsp-client.ts';
 import type { CertificateStatus, ValidatePort } from './port.ts';
 
-// The question whether a certificate is revoked, and who may know it.
+// The sources of revocation status.
 
 export interface StatusPorts {
   readonly authorities: Pick<KnownAuthorities, 'statusOf' | 'pool'>;
@@ -39,17 +39,17 @@ export interface StatusPorts {
 export interface StatusQuery {
   readonly certificate: X509Certificate;
   readonly issuer: X509Certificate;
-  /** Of the path: who signs a list must stand below it, too. */
+  /** The path's trust anchor. A CRL's signer must chain to it too. */
   readonly anchor: X509Certificate;
   readonly others: readonly X509Certificate[];
 }
 
-/** A large list costs 40 ms for each key that it is tried with, and strangers send certificates of any name. */
+/** Verifying a large CRL costs 40 ms per candidate key, and outsiders can send certificates with any name. */
 const SIGNERS_MAX = 4;
 
 type Ports = Pick<StatusPorts, 'authorities' | 'lists' | 'local' | 'nowMs'>;
 
-/** Null for a list that nobody signed who may. */
+/** Returns null unless the CRL was signed by an authorised signer. */
 function signedFor(ports: Ports, request: StatusQuery, url: string, crl: Crl): VerifiedCrl | null {
   const byIssuer = verifiedCrl(crl, request.issuer);
   if (byIssuer) return byIssuer;
@@ -58,7 +58,7 @@ function signedFor(ports: Ports, request: StatusQuery, url: string, crl: Crl): V
   return verifiedCrl(crl, request.issuer, { signer: path[0] as X509Certificate, url });
 }
 
-/** Where lists about the signer are; none when the CA itself signed. */
+/** The CRL URLs for a delegated signer's path. Empty if the CA itself signed. */
 function signerCrlUrls(ports: Ports, request: StatusQuery, crl: Crl): readonly string[] {
   if (verifiedCrl(crl, request.issuer)) return [];
   const path = pathOfSigner(ports, request, crl) ?? [];
@@ -82,7 +82,10 @@ function pathOfSigner(
   return found.ok ? found.path : null;
 }
 
-/** By the lists that their own CAs signed. `url`: of the list in question, which cannot speak for its own signer. */
+/**
+ * Checks a signer's path against CRLs signed directly by its CAs. The CRL at `url` is excluded, since it cannot vouch
+ * for its own signer.
+ */
 function isGood({ authorities, lists, local, nowMs }: Ports, path: CertificatePath, url: string): boolean {
   return path.slice(0, -1).every((certificate, index) => {
     const issuer = path[index + 1] as X509Certificate;
@@ -92,17 +95,17 @@ function isGood({ authorities, lists, local, nowMs }: Ports, path: CertificatePa
     const found = [...lists.at(urls).map(({ crl }) => crl), ...local.of(issuer.subject.key)];
     const about = found.flatMap((crl) => verifiedCrl(crl, issuer) ?? []);
     const { kind } = crlVerdict(about, certificate, nowMs());
-    // Where nobody says anything about him, he may sign.
+    // A signer that names no other CRL is accepted.
     return kind === 'good' || (kind === 'unknown' && urls.length === 0);
   });
 }
 
-const HEAD_START_MS = 2_000; // A responder that is well answers within some hundred.
+const HEAD_START_MS = 2_000; // A healthy responder replies within a few hundred milliseconds.
 const REFRESH_TIMEOUT_MS = 3_000;
 
 type Definite = Exclude<CertificateStatus, { kind: 'unknown' }>;
 
-/** Never rejects for a server's sake. What is still under way after `timeoutMs` is known to the next question. */
+/** Never rejects for server errors. Fetches still running after `timeoutMs` benefit the next call. */
 export async function certificateStatus(
   ports: StatusPorts,
   request: StatusQuery,
@@ -129,7 +132,7 @@ export async function certificateStatus(
   if (here.kind === 'revoked') return here;
   const reasons: string[] = [];
   const pending = queryServers(ports, request, reasons, Math.min(HEAD_START_MS, timeoutMs / 2));
-  // While an earlier list is current, nobody waits long for a newer one.
+  // While a cached CRL is current, wait only briefly for a newer one.
   const waitMs = here.kind === 'good' ? Math.min(timeoutMs, REFRESH_TIMEOUT_MS) : timeoutMs;
   const definite = await within(waitMs, pending);
   if (definite) return definite;
@@ -160,7 +163,7 @@ async function queryServers(
   return firstDefinite([ocspResult, checkFetchedCrls(ports, request, crlUrlsOf(certificate))]);
 }
 
-/** The first that is not null; null when all are. */
+/** Resolves with the first non-null result, or null if there is none. */
 function firstDefinite(pending: readonly Promise<Definite | null>[]): Promise<Definite | null> {
   const definite = pending.map(async (item) => (await item) ?? Promise.reject(new Error('nothing definite')));
   return Promise.any(definite).catch(() => null);
@@ -180,7 +183,7 @@ async function checkOcsp(
     const { crlUrls } = result.delegate.extensions;
     const pending = { certificate: result.delegate, issuer, anchor, others };
     const delegate = crlUrls.length === 0 ? null : await checkFetchedCrls(ports, pending, crlUrls);
-    // One that names no list is vouched for by its short life (RFC 6960 §4.2.2.2.1).
+    // A responder certificate that names no CRL is accepted on account of its short life (RFC 6960 §4.2.2.2.1).
     if (crlUrls.length > 0 && delegate?.kind !== 'good') {
       reasons.push('the revocation status of the OCSP responder certificate is unknown');
       return null;
@@ -197,7 +200,7 @@ async function checkFetchedCrls(
   urls: readonly string[],
 ): Promise<Definite | null> {
   await ports.lists.refresh(urls);
-  // Lists say where changes to them are, and another signer than the CA may be revoked itself.
+  // CRLs point to their delta CRLs, and a delegated signer may itself be revoked.
   const found = ports.lists.at(urls);
   const more = found.flatMap(({ crl }) => [...crl.deltaUrls, ...signerCrlUrls(ports, request, crl)]);
   await ports.lists.refresh(more);
@@ -205,7 +208,7 @@ async function checkFetchedCrls(
   return result.kind === 'unknown' ? null : result;
 }
 
-/** What an administrator has put here stands for what is at the addresses of the certificate. */
+/** CRLs in the local folder stand in for those at the certificate's distribution points. */
 function checkLocalCrls(ports: StatusPorts, request: StatusQuery): CrlVerdict {
   const { issuer, extensions } = request.certificate;
   const [url = ''] = extensions.crlUrls;
@@ -213,7 +216,7 @@ function checkLocalCrls(ports: StatusPorts, request: StatusQuery): CrlVerdict {
   return crlVerdict(signed, request.certificate, ports.nowMs());
 }
 
-/** By what was fetched before. */
+/** Uses only CRLs that have already been fetched. */
 function checkCachedCrls(ports: StatusPorts, request: StatusQuery, urls: readonly string[]): CrlVerdict {
   const found = ports.lists.at(urls);
   const changes = ports.lists.at(found.flatMap(({ crl }) => crl.deltaUrls));
@@ -221,7 +224,7 @@ function checkCachedCrls(ports: StatusPorts, request: StatusQuery, urls: readonl
   return crlVerdict(signed, request.certificate, ports.nowMs());
 }
 
-/** ValidatePort from what is known here and what servers say. */
+/** Implements ValidatePort from local state and remote servers. */
 export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): ValidatePort {
   return {
     issuersOf: ({ certificate }) => fetchIssuers(certificate),
@@ -240,7 +243,7 @@ export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): Vali
   };
 }
 
-/** Material of strangers: what cannot be read does not help. */
+/** These certificates are untrusted input, so unparsable ones are ignored. */
 function readable(der: Uint8Array): X509Certificate[] {
   const certificate = tryParse(() => readCertificate(der));
   return certificate instanceof X509Error ? [] : [certificate];

@@ -1,8 +1,8 @@
 /**
- * ValidatePort over the socket of the `validate` process, which may restart or be away.
+ * The ValidatePort client, over the socket of the `validate` process.
  *
- * Whoever asks waits for a process that restarts, for RESTART_WAIT_MS from its end on. After that the answer is
- * `unavailable`, at once: mails must not queue up behind a process that somebody has stopped.
+ * Calls wait for a restart until RESTART_WAIT_MS after the process went down. After that they reject immediately with
+ * `unavailable`, so that messages do not queue up behind a stopped process.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
@@ -10,12 +10,12 @@ import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { pause } from '#node/storage/ledger/client.ts';
 import type { ValidatePort } from './port.ts';
 
-const RESTART_WAIT_MS = 10_000; // The supervisor's first back-offs and the start of the process fit into it.
+const RESTART_WAIT_MS = 10_000; // Covers the supervisor's first back-offs and the process's start-up.
 const POLL_MS = 100;
-const RESPONSE_TIMEOUT_MS = 30_000; // Twice what silent servers cost there: whoever needs longer hangs.
+const RESPONSE_TIMEOUT_MS = 30_000; // Twice the time that unresponsive servers can cost. Any longer means that the process hangs.
 
 export interface ValidateClient extends ValidatePort {
-  /** Another one whenever earlier answers may not count any more: something new is known there, or nobody is there. */
+  /** Changes whenever earlier results may be stale: the process has new information, or has gone down. */
   readonly revision: number;
   close(): void;
 }
@@ -35,7 +35,7 @@ export function validateClient(
         downSinceMs = null;
         revision += 1;
       });
-      await changes.done.catch(() => {}); // However it ended: it is away or on its way down.
+      await changes.done.catch(() => {}); // However the stream ended, the process is down or stopping.
       if (downSinceMs === null) {
         downSinceMs = performance.now();
         revision += 1;
@@ -56,7 +56,7 @@ export function validateClient(
         return await ipc.call<T>(method, request);
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'disconnected') throw error;
-        await pause(POLL_MS, closed.signal); // `follow` sees it, too.
+        await pause(POLL_MS, closed.signal); // Gives `follow` time to notice too.
       } finally {
         clearTimeout(hangs);
       }

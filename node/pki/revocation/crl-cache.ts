@@ -1,9 +1,9 @@
 /**
- * Revocation lists from where certificates say they are (RFC 5280 §4.2.1.13), by http, https and LDAP.
+ * Fetches and caches CRLs from their distribution points (RFC 5280 §4.2.1.13) over HTTP, HTTPS and LDAP.
  *
- * A CRL is requested again, conditionally, after an hour (a CA may publish early) and at its nextUpdate at the latest (§6.3.3 a).
- * A current one is used while a newer one cannot be fetched, also after a restart (crl-store.ts). A slow download continues in
- * the background.
+ * A CRL is requested again, conditionally, after an hour (a CA may publish early) and at its nextUpdate at the latest
+ * (§6.3.3 a). A current one is used while a newer one cannot be fetched, even after a restart (crl-store.ts). A slow
+ * download continues in the background.
  */
 
 import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
@@ -18,7 +18,7 @@ const SILENCE_MS = 30_000;
 const DOWNLOAD_MS = 30 * 60_000; // The largest CRL at 40 KB/s.
 const BYTES_MAX = 60 * 1024 * 1024; // The largest public CRLs have about 50 MB; it must fit into one IPC frame.
 const REFRESH_MS = 3_600_000;
-/** Strangers' certificates say where lists are. Of so many octets, the lists used last stay in memory. */
+/** The memory limit for the most recently used CRLs. Needed because untrusted certificates choose the URLs. */
 const HELD_BYTES_MAX = 128 * 1024 * 1024;
 const ENTRIES_MAX = 5000;
 
@@ -27,7 +27,7 @@ interface CacheEntry {
   /** What the server has now, if that is older than `list`. Both count: their signatures are not checked here. */
   older?: Crl | undefined;
   validators?: StoredCrl['validators'];
-  /** Why there is none, or no newer one; empty: there is; null: nobody has looked yet. */
+  /** Why there is no CRL or no newer one. Empty on success, and null before the first attempt. */
   problem: string | null;
   untilMs: number;
   /** Set during a download; resolves when that has ended or is no longer waited for. */
@@ -37,9 +37,9 @@ interface CacheEntry {
 export interface CrlCache {
   /** Resolves when each CRL is up to date, has failed, or continues to download in the background. */
   refresh(urls: readonly string[]): Promise<void>;
-  /** Of these addresses, with their own. */
+  /** The cached CRLs for these URLs. */
   at(urls: readonly string[]): readonly { readonly url: string; readonly crl: Crl }[];
-  /** For operators: what was wrong with each address. */
+  /** The problem with each URL, for operators. */
   problems(urls: readonly string[]): readonly string[];
 }
 
@@ -50,7 +50,7 @@ export function crlCache(
   heldBytesMax = HELD_BYTES_MAX,
   waitMs = WAIT_MS,
 ): CrlCache {
-  /** Used last, stands last. */
+  /** In LRU order, most recent last. */
   const entries = new Map<string, CacheEntry>();
 
   function evict(): void {
@@ -148,7 +148,7 @@ const sizeOf = ({ list, older }: CacheEntry): number => (list?.der.length ?? 0) 
 const dueTime = ({ nextUpdateMs }: Crl, fetchedAtMs: number): number =>
   Math.min(fetchedAtMs + REFRESH_MS, nextUpdateMs ?? Number.POSITIVE_INFINITY);
 
-/** The list, or what is wrong with the octets. */
+/** Returns the CRL, or an error message. */
 function readable(bytes: Uint8Array): Crl | string {
   const crl = tryParse(() => readCrl(dersIn(bytes)[0] ?? bytes));
   return crl instanceof X509Error ? `not a CRL: ${crl.message}` : crl;

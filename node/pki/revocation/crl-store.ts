@@ -1,7 +1,7 @@
 /**
- * Fetched revocation lists on disk. After a restart, or when memory was needed for others, they serve while the servers of
- * authorities are away. One file for each address, and one with its HTTP validators;
- * what was fetched longest ago goes first. OCSP responses that report a revocation are kept here too.
+ * Stores fetched CRLs on disk, so that they are available during a CA's outage even after a restart or eviction from
+ * memory. Each URL has one file, plus one for its HTTP validators. The least recently fetched are evicted first. OCSP
+ * responses that report a revocation are stored here too.
  */
 
 import { createHash } from 'node:crypto';
@@ -18,13 +18,13 @@ export interface StoredCrl {
   readonly validators?: GetRequest['validators'];
 }
 
-/** Never rejects: a list that cannot be kept is fetched again. */
+/** Never rejects: a CRL that cannot be stored is fetched again. */
 export interface CrlStore {
   read(url: string): Promise<StoredCrl | null>;
   write(url: string, octets: Uint8Array, validators?: StoredCrl['validators']): Promise<void>;
 }
 
-/** `onFault`: it cannot be written; the disk is full, for example. */
+/** `onError` is called if a write fails, for example because the disk is full. */
 export function crlStore(
   folder: string,
   onFault: (error: Error) => void,
@@ -53,13 +53,13 @@ export function crlStore(
   async function store(path: string, octets: Uint8Array, validators: StoredCrl['validators']): Promise<void> {
     await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
     await writeFile(`${path}.tmp`, octets, { mode: FILE_MODE });
-    await rm(`${path}.json`, { force: true }); // Validators must never describe another edition.
+    await rm(`${path}.json`, { force: true }); // Validators must never describe another version.
     await rename(`${path}.tmp`, path);
     if (validators) await writeFile(`${path}.json`, JSON.stringify(validators), { mode: FILE_MODE });
     await evict();
   }
 
-  let last = Promise.resolve(); // One after the other: room is made by what is there.
+  let last = Promise.resolve(); // Writes are serialised, because eviction depends on the folder's contents.
   return {
     /** Resolves when nothing is being written. */
     written: () => last,

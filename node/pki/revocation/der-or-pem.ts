@@ -1,7 +1,7 @@
-/** What stands at the address of a list or a certificate: DER as RFC 2585 wants it, or PEM as some authorities publish it. */
+/** Decodes a downloaded CRL or certificate: DER as RFC 2585 requires, or PEM as some CAs publish it. */
 const PEM = /-----BEGIN [A-Z0-9 ]+-----([A-Za-z0-9+/=\s]+)-----END/g;
 
-/** DER of each thing; what is neither stays as it is, for its reader to refuse. */
+/** Returns the DER of each object. Anything else is returned unchanged for the parser to reject. */
 export function dersIn(bytes: Uint8Array): readonly Uint8Array[] {
   if (bytes[0] === 0x30) return [bytes];
   const found = [...Buffer.from(bytes).toString('latin1').matchAll(PEM)];

@@ -1,6 +1,7 @@
 /**
- * Certificates of issuers from where a certificate says they are (RFC 5280 §4.2.2.1, caIssuers): one in DER or PEM, or
- * several in a P7C. They are material for a path and never more: whoever sent the certificate chose the address.
+ * Fetches issuer certificates from a certificate's caIssuers URLs (RFC 5280 §4.2.2.1): a single one in DER or PEM, or
+ * several in a P7C. They are only candidates for path building, never trusted, since the certificate's sender chose the
+ * URL.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -15,15 +16,15 @@ import { within } from '#node/platform/fetch/within.ts';
 import { dersIn } from './der-or-pem.ts';
 import { ISSUER_UNAVAILABLE } from './port.ts';
 
-const WAIT_MS = 5_000; // A later response is cached for the next question.
+const WAIT_MS = 5_000; // A later response is cached for the next call.
 const FETCH_MS = 60_000;
-const BYTES_MAX = 256 * 1024; // A P7C of a bridge with all its cross-certificates.
-const KEPT_MS = DAY_MS; // Authorities are not renewed by the hour.
+const BYTES_MAX = 256 * 1024; // Enough for a bridge CA's P7C with all its cross-certificates.
+const KEPT_MS = DAY_MS; // CA certificates change rarely.
 const ADDRESSES_MAX = 3;
 const ISSUERS_MAX = 20;
-const REMEMBERED_MAX = 500; // Authorities of all partners; some KB each.
+const REMEMBERED_MAX = 500; // The CAs of all partners, at a few KB each.
 
-/** A string: why the server could not be asked. */
+/** A string describes why the fetch failed. */
 type Issuers = readonly X509Certificate[] | string;
 
 interface Fetched {
@@ -31,7 +32,7 @@ interface Fetched {
   readonly issuers: Promise<Issuers>;
 }
 
-/** What stands at the first address that gives something. Rejects with ISSUER_UNAVAILABLE if a later attempt may succeed. */
+/** Returns the certificates from the first URL that has any. Rejects with ISSUER_UNAVAILABLE if a later attempt may succeed. */
 export type FetchIssuers = (certificate: Uint8Array) => Promise<readonly Uint8Array[]>;
 
 export function issuerCache(
@@ -78,7 +79,7 @@ export function issuerCache(
   };
 }
 
-/** Not a missing file, or an intranet address as company CAs often name them. */
+/** A missing file is permanent, as is an intranet address, which company CAs often use. */
 function isTemporary(url: string, { kind, isNoName, status }: FetchFailure): boolean {
   if (status !== undefined) return status >= 500 || [202, 403, 405, 406, 408, 429].includes(status);
   return kind === 'timeout' || (kind === 'failed' && !isNoName && /^https?:/i.test(url));

@@ -1,7 +1,7 @@
 /**
- * What the log says about authorities: our own with their revocations, and the CA certificates of others.
+ * The CAs in the log: our own with their revocations, and third-party CA certificates.
  *
- * Only that is kept of the log; a house with a hundred thousand partners has some hundred authorities.
+ * Nothing else from the log is kept. A company with 100,000 external users has only a few hundred CAs.
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
@@ -24,20 +24,20 @@ import type { CertificateStatus } from './port.ts';
 
 interface OwnAuthority {
   readonly list: VerifiedCrl | null;
-  /** By serial; newer than the list, which comes after them. */
+  /** Keyed by serial. May be newer than the CRL, which is issued afterwards. */
   readonly revoked: ReadonlyMap<string, { readonly atMs: number; readonly reason: RevocationReason }>;
 }
 
 export class KnownAuthorities {
   readonly #authorities = new AuthoritiesProjection();
-  /** CA certificates of others by fingerprint. */
+  /** Third-party CA certificates by fingerprint. */
   readonly #others = new Map<string, Certificate>();
   #own: ReadonlyMap<string, OwnAuthority> | null = null;
   #pool: CertificatePool | null = null;
-  /** By what OCSP calls them; filled for each hash when it is first asked for. */
+  /** CAs by their OCSP name and key hashes, built on first use of each hash algorithm. */
   readonly #named = new Map<string, Map<string, X509Certificate>>();
 
-  /** True when it changed something here. */
+  /** Returns true if the event changed anything. */
   apply(event: RecordedEvent): boolean {
     const before = this.#authorities.revision;
     this.#authorities.apply(event);
@@ -60,7 +60,7 @@ export class KnownAuthorities {
     return true;
   }
 
-  /** Null when no authority of ours issued it. */
+  /** Returns null unless one of our CAs issued the certificate. */
   statusOf(certificate: X509Certificate, issuer: X509Certificate, nowMs: number): CertificateStatus | null {
     this.#own ??= this.#readOwn();
     const own = this.#own.get(issuer.publicKeySha256);
@@ -72,7 +72,7 @@ export class KnownAuthorities {
     return { kind: 'unknown', why: 'the internal CA has no current CRL', noSource: false };
   }
 
-  /** Trust anchors, our own authorities, and those of others that nobody distrusts: who may have signed a list. */
+  /** The possible CRL signers: trust anchors, our own CAs, and third-party CAs that are not distrusted. */
   get pool(): CertificatePool {
     if (this.#pool) return this.#pool;
     const pool = new CertificatePool();
@@ -86,7 +86,7 @@ export class KnownAuthorities {
     return pool;
   }
 
-  /** The authority that an OCSP question names; null: it is not known here. */
+  /** The CA that an OCSP request names, or null if it is unknown. */
   issuerOf(id: CertificateId): { readonly certificate: X509Certificate; readonly isOwn: boolean } | null {
     const nameOf = ({ issuerName, issuerKey }: CertificateId): string =>
       Buffer.concat([issuerName, issuerKey]).toString('latin1');

@@ -1,6 +1,6 @@
 /**
- * Revocation lists in a folder of this machine: of authorities that no address leads to, put there by an administrator or
- * a script. Each file is one CRL, in DER or PEM; any other file is logged once.
+ * CRLs in a local folder, supplied by an administrator or a script for CAs without a reachable URL. Each file is one
+ * CRL in DER or PEM; any other file is logged once.
  */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,20 +9,20 @@ import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { dersIn } from './der-or-pem.ts';
 
-const POLL_MS = 10_000; // A list that was replaced counts after so long.
+const POLL_MS = 10_000; // A replaced CRL takes effect within this time.
 
 interface CrlFile {
-  /** Time and size: another one, another list. */
+  /** The modification time and size, to detect changes. */
   readonly state: string;
   readonly crl: Crl | null;
 }
 
 export interface LocalCrls {
-  /** Of this authority, by its name; and those that speak about several. */
+  /** The CRLs with this issuer name, plus all indirect CRLs. */
   of(issuerKey: string): readonly Crl[];
 }
 
-/** `folder`: null when none is set. */
+/** `folder` is null if none is configured. */
 export function localCrls(folder: string | null, log: Log, nowMs: () => number): LocalCrls {
   let files = new Map<string, CrlFile>();
   let scannedAtMs = Number.NEGATIVE_INFINITY;
@@ -59,6 +59,6 @@ function readFile(path: string, before: CrlFile | undefined, log: Log): CrlFile 
   } catch (error) {
     if (!(error instanceof X509Error)) throw error;
     log.warn({ path, problem: error.message }, 'not a CRL');
-    return { state, crl: before?.crl ?? null }; // Perhaps half written: the one before serves.
+    return { state, crl: before?.crl ?? null }; // It may be half written, so keep the previous one.
   }
 }

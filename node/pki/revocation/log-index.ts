@@ -1,8 +1,8 @@
 /**
- * What this process keeps of the log: the events about authorities, and where each certificate is.
+ * This process's index of the log: the events about CAs, and the position of each certificate.
  *
- * The read models of the mail line would hold the certificates of all partners in memory, for a question a day. Here one is
- * read from the log when somebody asks about it.
+ * The mail pipeline's read models would keep every external certificate in memory for perhaps one query a day. Here a
+ * certificate is read from the log on demand.
  */
 
 import { hash } from 'node:crypto';
@@ -14,32 +14,32 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
 import { KnownAuthorities } from './known-authorities.ts';
 
-// Keeps what is known of the log up to date; starts from what an earlier run has written down.
+// The index follows the log, starting from the snapshot of an earlier run.
 
-const SNAPSHOT = 'validate-1'; // The number grows when what is written changes its form.
-const SAVE_EVERY_EVENTS = 5000n; // Replay of so many takes less than a second.
+const SNAPSHOT = 'validate-1'; // Increment when the snapshot format changes.
+const SAVE_EVERY_EVENTS = 5000n; // Replaying this many takes less than a second.
 
 export interface FollowedLog {
   readonly index: LogIndex;
-  /** Rejects when the log cannot be followed any more. */
+  /** Rejects if the subscription fails. */
   readonly done: Promise<void>;
   stop(): void;
 }
 
-/** Resolves when all that is in the log now is known. `onChange` is called for later changes to CAs. */
+/** Resolves once the index has caught up with the log. `onChange` is called for later changes to CAs. */
 export async function followLog(
   ledger: Pick<LedgerPort, 'subscribe' | 'snapshots'>,
   onChange: () => void,
 ): Promise<FollowedLog> {
   const index = new LogIndex();
-  const saved = await ledger.snapshots.load(SNAPSHOT).catch(() => null); // Then all is read anew.
+  const saved = await ledger.snapshots.load(SNAPSHOT).catch(() => null); // Fall back to a full replay.
   if (saved) index.restore(deserialize(saved.data) as SavedLogIndex);
   let savedAt = index.position;
   const save = (at: Head): void => {
     savedAt = at.position;
     const { position, hash, generation } = at;
     const data = serialize(index.save());
-    ledger.snapshots.save(SNAPSHOT, { position, hash, generation }, data).catch(() => {}); // The next start reads more.
+    ledger.snapshots.save(SNAPSHOT, { position, hash, generation }, data).catch(() => {}); // The next start just replays more.
   };
   const first = Promise.withResolvers<void>();
   const subscription = ledger.subscribe(index.position + 1n, ({ events, caughtUp }) => {
@@ -64,10 +64,10 @@ export class LogIndex {
   readonly authorities = new KnownAuthorities();
   readonly certificates = new SerialIndex();
   position = 0n;
-  /** Raw, so that what is written down is read by every later version. */
+  /** Kept as raw events, so that every later version can read the snapshot. */
   #events: RecordedEvent[] = [];
 
-  /** True when it changed what is known of authorities. */
+  /** Returns true if the event changed the known CAs. */
   apply(event: RecordedEvent): boolean {
     this.position = event.position;
     if (event.kind === 'CertificateImported' || event.kind === 'CertificateIssued') {
@@ -76,10 +76,10 @@ export class LogIndex {
     }
     if (!this.authorities.apply(event)) return false;
     const { position, stream, version, kind, schema, atMs, actor, reason } = event;
-    // Each list holds all of the one before it.
+    // Each CRL supersedes the previous one.
     const stays = (before: RecordedEvent): boolean => before.kind !== 'CrlIssued' || before.stream !== stream;
     if (kind === 'CrlIssued') this.#events = this.#events.filter(stays);
-    // A copy: the octets of a whole batch stand behind those of one event.
+    // Copy the payload, which is a view that would keep the whole batch in memory.
     const payload = Uint8Array.from(event.payload);
     this.#events.push({ position, stream, version, kind, schema, atMs, actor, reason, payload });
     return true;
@@ -97,11 +97,10 @@ export class LogIndex {
   }
 }
 
-// Where in the log certificates are, by their serial numbers: 12 octets each, so that those of a hundred thousand partners
-// need two megabytes.
+// Maps certificate serial numbers to log positions in 12 bytes each, so 100,000 certificates need two megabytes.
 //
-// An open hash table. Serials of different authorities may be equal, and two serials may look alike here: whoever asks
-// reads the events and compares.
+// An open-addressing hash table. Different CAs may use the same serial and hashes may collide, so callers must read the
+// events and compare.
 
 const SLOTS_MIN = 1024; // A power of two.
 
@@ -112,7 +111,7 @@ export interface SavedSerialIndex {
 }
 
 export class SerialIndex {
-  /** 0: free. Positions of the log count from 1 and stay below 2^53. */
+  /** 0 marks a free slot. Log positions start at 1 and stay below 2^53. */
   #positions: Float64Array = new Float64Array(SLOTS_MIN);
   #marks: Uint32Array = new Uint32Array(SLOTS_MIN);
   #count = 0;
@@ -124,7 +123,7 @@ export class SerialIndex {
     this.#count += 1;
   }
 
-  /** Of all that may have it. */
+  /** The positions of all certificates that may have this serial. */
   *find(serial: string): Iterable<bigint> {
     const mark = hash('sha256', serial, 'buffer').readUInt32LE(0);
     const last = this.#positions.length - 1;

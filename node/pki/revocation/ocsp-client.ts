@@ -1,9 +1,9 @@
 /**
- * What OCSP responders say that certificates name (RFC 6960, appendix A).
+ * Queries the OCSP responders that certificates name (RFC 6960, appendix A).
  *
- * A response is refreshed after an hour, or at its nextUpdate if that is sooner. A revocation stands until a newer response
- * replaces it, also after a restart. A responder that fails is asked again after a minute, or as `Retry-After` says, whatever
- * the certificate.
+ * A response is refreshed after an hour, or at its nextUpdate if that is sooner. A revocation stands until a newer
+ * response replaces it, even after a restart. A responder that fails gets no requests, for any certificate, for a
+ * minute or until its `Retry-After`.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -17,17 +17,17 @@ import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import type { CrlStore } from './crl-store.ts';
 
-const WAIT_MS = 5_000; // A later response is cached for the next question.
+const WAIT_MS = 5_000; // A later response is cached for the next call.
 const RESPONSE_TIMEOUT_MS = 60_000;
 const RECHECK_WAIT_MS = 300; // For a known revocation: less than any caller waits before it turns to a CRL.
-const BYTES_MAX = 256 * 1024; // An answer with its certificates has 2 KB, one with post-quantum signatures 60.
+const BYTES_MAX = 256 * 1024; // A response with its certificates is about 2 KB, or 60 KB with post-quantum signatures.
 const NONCE_BYTES = 32; // RFC 9654 §2.1
 /** How responders without nonce support reject a request that has one (RFC 5019 §2.2.3, RFC 9654 §2.1). */
 const NONCE_REJECTIONS: readonly string[] = ['unauthorized', 'malformed request'];
 const REFRESH_MS = 3_600_000;
-const NO_NEXT_UPDATE_MS = 5 * 60_000; // "Newer information is there at any time" (§4.2.2.1).
+const NO_NEXT_UPDATE_MS = 5 * 60_000; // Without nextUpdate, newer information is available at any time (§4.2.2.1).
 const URLS_MAX = 3;
-const CACHE_MAX = 20_000; // Partners of a large house; an answer is some hundred octets.
+const CACHE_MAX = 20_000; // The external users of a large company, at a few hundred bytes each.
 
 type DefiniteVerdict = Exclude<OcspVerdict, { kind: 'none' }>;
 
@@ -41,7 +41,7 @@ export type OcspResult =
   | { readonly kind: 'none'; readonly why: string };
 
 export interface OcspClient {
-  /** The first definite answer of those that the certificate names. Never rejects. */
+  /** The first definite response from the responders that the certificate names. Never rejects. */
   ask(certificate: X509Certificate, issuer: X509Certificate): Promise<OcspResult>;
   /** The nextUpdate of the last response if that was "good", else 0. For use when no newer status is available. */
   goodUntil(certificate: X509Certificate, issuer: X509Certificate): number;

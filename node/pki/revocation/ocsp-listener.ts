@@ -1,5 +1,6 @@
 /**
- * OCSP by HTTP for programs of the own network, by POST and GET. Plain HTTP, since answers are signed and a program that checks TLS certificates must not need TLS for it.
+ * The OCSP listener for clients on the internal network, by POST and GET. It uses plain HTTP, because responses are
+ * signed and checking a TLS certificate must not itself require TLS.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -49,7 +50,7 @@ async function respond(request: IncomingMessage, response: ServerResponse, reply
   response.end(result.response);
 }
 
-/** The question, or the status for a request that is none. */
+/** Returns the OCSP request, or the HTTP status for an invalid one. */
 async function readRequest(request: IncomingMessage): Promise<Uint8Array | number> {
   if (request.method === 'GET') return requestInPath(request.url ?? '') ?? 400;
   if (request.method !== 'POST') return 405;

@@ -1,8 +1,8 @@
 /**
- * Answers OCSP questions (RFC 6960 §2, §4): about certificates of our own authorities from the log, about known ones of
- * others as their authorities say.
+ * The OCSP responder (RFC 6960 §2, §4). It answers for our own CAs from the log, and for known third-party certificates
+ * with the status from their CAs.
  *
- * Strangers get an answer about our own only: what the gateway knows of others would tell them who our partners are.
+ * External clients get answers only for our own CAs, since anything else would reveal who our partners are.
  */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -26,9 +26,9 @@ import type { LogIndex, SerialIndex } from './log-index.ts';
 import type { CertificateStatus } from './port.ts';
 import type { ResponderIdentity } from './responder-identity.ts';
 
-// What answers to OCSP questions need, from the log and from what other authorities say.
+// The responder's data sources: the log and third-party CAs.
 
-const TIMEOUT_MS = 10_000; // Of programs that ask: most give up after 15 seconds.
+const TIMEOUT_MS = 10_000; // Most clients give up after 15 seconds.
 
 export function responderPorts(
   ledger: Pick<LedgerPort, 'read' | 'readStream'>,
@@ -46,23 +46,23 @@ export function responderPorts(
   };
 }
 
-/** A revocation is seen by everybody within an hour, whatever keeps answers in between. */
+/** Every client sees a revocation within an hour, whatever caches responses in between. */
 const RESPONSE_VALIDITY_MS = 3_600_000;
 
 export interface ResponderPorts {
-  /** The authority that a question names, ours or one that is known here. */
+  /** The CA that a request names, if it is ours or otherwise known. */
   issuerOf(id: CertificateId): { readonly certificate: X509Certificate; readonly isOwn: boolean } | null;
-  /** Null: it is not known here; of our own authorities: they have not issued it. */
+  /** Null if the certificate is unknown, which for our own CAs means that they did not issue it. */
   recorded(issuer: X509Certificate, serial: string): Promise<RecordedCertificate | null>;
   statusOf(certificate: X509Certificate, issuer: X509Certificate): Promise<CertificateStatus>;
-  /** Who signs for this authority, or for one that is not ours; null: there is no certificate for it yet. */
+  /** The signer for this CA, or a fallback for a third-party CA. Null if there is no responder certificate yet. */
   signerFor(issuer: X509Certificate): Promise<OcspSigner | null>;
   readonly nowMs: () => number;
 }
 
 export interface OcspReply {
   readonly response: Uint8Array;
-  /** Until when it may be kept for others who ask the same; null: not at all. */
+  /** How long the response may be cached, or null if it must not be. */
   readonly untilMs: number | null;
 }
 
@@ -81,11 +81,11 @@ export async function answerOcsp(
   const issuers = query.ids.map((id) => ports.issuerOf(id));
   const [first] = issuers;
   if (!first || issuers.some((item) => !item || (client === 'stranger' && !item.isOwn))) {
-    return refused('unauthorized'); // RFC 5019 §2.2.3: not for us to say.
+    return refused('unauthorized'); // RFC 5019 §2.2.3: we are not authoritative.
   }
   const signer = await ports.signerFor(first.certificate);
   if (!signer) return refused('try-later');
-  // A root whose key lies in a safe has certified nobody: its word is its list.
+  // An offline root has certified no responder, so only its CRL speaks for it.
   if (client === 'stranger' && !signer.certificate.isSignedBy(first.certificate))
     return refused('unauthorized');
   const statements = await Promise.all(
@@ -115,16 +115,16 @@ async function certStatus(
   return status.kind === 'revoked' ? status : { kind: status.kind };
 }
 
-// A certificate of the log by its issuer and serial number, with what operators said of it.
+// Looking up a certificate and its recorded state in the log, by issuer and serial number.
 
-const SAME_SERIAL_MAX = 10; // Whoever issues more certificates of one number than this gets no answer.
+const SAME_SERIAL_MAX = 10; // Certificates beyond this many with the same serial are not examined.
 
 export interface RecordedCertificate {
   readonly certificate: X509Certificate;
   readonly state: Exclude<Certificate, { status: 'absent' }>;
 }
 
-/** Null when the log knows no such certificate. */
+/** Returns null if the log has no such certificate. */
 async function recordedCertificate(
   ledger: Pick<LedgerPort, 'read' | 'readStream'>,
   certificates: SerialIndex,

@@ -1,41 +1,41 @@
 /**
- * What other processes may ask of the `validate` process: whether certificates are revoked, and who issued them.
+ * The interface of the `validate` process: revocation status and issuer lookup.
  *
- * Shape:  certificates in DER. The caller has built the path and verified its signatures; nothing else is believed.
- * Errors: a status that cannot be had is `unknown`, with the reason in words. ISSUER_UNAVAILABLE, and `unavailable` from the
- *         client when the process is away.
+ * Shape: certificates are DER. The caller has built the path and verified its signatures; nothing else is trusted.
+ * Errors: a status that cannot be determined is `unknown`, with a reason. Calls can reject with ISSUER_UNAVAILABLE, and
+ * the client with `unavailable` while the process is down.
  */
 import type { Revocation } from '#node/formats/crypto/x509/revocation.ts';
 
-/** The error code of `issuersOf` while the server with the issuer's certificate cannot be asked. */
+/** The error code of `issuersOf` while the server that hosts the issuer's certificate is unreachable. */
 export const ISSUER_UNAVAILABLE = 'issuer-unavailable';
 
 export type CertificateStatus =
-  /** `untilMs`: when to ask again. */
+  /** `untilMs` is when to check again. */
   | { readonly kind: 'good'; readonly untilMs: number }
   | Revocation
   | {
       readonly kind: 'unknown';
       /** English, for operators. */
       readonly why: string;
-      /** The certificate names nobody who could say it, and no list that speaks about it is known. */
+      /** The certificate names no CRL or responder, and no known CRL covers it. */
       readonly noSource: boolean;
-      /** So it is with every certificate of this issuer that names nobody. */
+      /** The same result applies to every certificate of this issuer that names no CRL or responder. */
       readonly forAllOfIssuer?: true;
     };
 
 export interface PathQuery {
   /** Leaf first, anchor last. */
   readonly path: readonly Uint8Array[];
-  /** What else is known: one of them may have signed a list. */
+  /** Other known certificates, one of which may have signed a CRL. */
   readonly others: readonly Uint8Array[];
-  /** How long the caller waits for servers; then the answer is by what is known. */
+  /** How long to wait for servers before answering from the cache. */
   readonly timeoutMs: number;
 }
 
 export interface ValidatePort {
-  /** Of each certificate but the anchor, leaf first. */
+  /** The status of each certificate except the anchor, leaf first. */
   statusOf(request: PathQuery): Promise<readonly CertificateStatus[]>;
-  /** From where the certificate says that its issuer's is; not verified, and perhaps none. */
+  /** Fetches candidate issuers from the certificate's caIssuers URLs. They are not verified, and there may be none. */
   issuersOf(request: { readonly certificate: Uint8Array }): Promise<readonly Uint8Array[]>;
 }

@@ -1,6 +1,6 @@
 /**
- * With what this process signs OCSP answers: a key of its own, and a certificate for it by each of our authorities
- * (node/pki/ca/responder-certificates.ts). Asked for when there is a first question; most gateways never get one.
+ * The OCSP responder's identity: its own key, and a certificate for it from each of our CAs
+ * (node/pki/ca/responder-certificates.ts). They are requested on the first OCSP query, which most gateways never get.
  */
 import { createPrivateKey } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -10,15 +10,15 @@ import type { OcspSigner } from '#node/formats/crypto/x509/ocsp-response-writer.
 import { certificatesIn, followCertificate } from '#node/pki/tls/certificate-folder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const FIRST_WAIT_MS = 5_000; // `protect` looks for requests every second.
+const FIRST_WAIT_MS = 5_000; // `protect` polls for requests every second.
 
 export interface ResponderIdentity {
-  /** By the authority itself where it has certified us, else by any of ours: who asks has to trust that one then. */
+  /** The signer certified by this CA or, failing that, by any of ours, which the client must then trust. */
   signerFor(issuer: X509Certificate): Promise<OcspSigner | null>;
   stop(): void;
 }
 
-/** `authorities`: where the issuers of those certificates are. */
+/** `authorities` supplies the issuers of the responder certificates. */
 export function responderIdentity(
   folder: string,
   authorities: { readonly pool: CertificatePool },

@@ -1,6 +1,7 @@
 /**
- * The `validate` process: says whether certificates are revoked, to the other processes of the gateway and, by OCSP, to the
- * own network. It holds no mail and no key but the one for those answers; what it fetches comes through `fetch`.
+ * The `validate` process, which reports revocation status to the gateway's other processes and, by OCSP, to the
+ * internal network. It holds no mail and no key except the OCSP signing key, and reaches the network only through
+ * `fetch`.
  */
 
 import { EventEmitter, once } from 'node:events';
@@ -33,7 +34,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const followed = shutdown.add(await followLog(ledger, () => changes.emit('change')));
   followed.done.catch((error: Error) => {
     log.fatal({ error: error.message }, 'cannot follow the event log');
-    process.exit(1); // The supervisor starts it again.
+    process.exit(1); // The supervisor restarts it.
   });
   const { index } = followed;
   const { authorities } = index;
@@ -54,11 +55,11 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       issuersOf: (request: { certificate: Uint8Array }) => port.issuersOf(request),
     },
     streams: {
-      /** An item at once, and whenever an earlier answer may not count any more. */
+      /** Emits one item immediately, and another whenever earlier results may be stale. */
       changes: async (_: null, push, signal) => {
         for (;;) {
           const next = once(changes, 'change', { signal });
-          next.catch(() => {}); // Who asked has gone.
+          next.catch(() => {}); // The subscriber has disconnected.
           await push(null);
           await next;
         }

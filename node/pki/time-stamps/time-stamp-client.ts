@@ -1,6 +1,6 @@
 /**
- * Time stamps for signatures that are being made: of the first server that gives a good one. A server that failed is left
- * alone for a while, so that only few mails wait for it in vain.
+ * Obtains time stamps for new signatures from the first server that returns a valid one. A failed server is skipped for
+ * a while, so that few messages wait for it in vain.
  */
 
 import { createHash, randomBytes, X509Certificate } from 'node:crypto';
@@ -16,22 +16,21 @@ import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** Gets a time stamp for a signature from one of the servers that are set. */
+/** Gets a time stamp for a signature from one of the configured servers. */
 export type TimeStampProvider = (request: TimeStampRequest) => Promise<TimeStampResponse>;
 
-/** A time stamp for a signature that is being made. */
 export interface TimeStampRequest {
   readonly signature: Uint8Array;
-  /** Of the mail. */
+  /** When the message was received. */
   readonly receivedAtMs: number;
 }
 
 export type TimeStampResponse =
   | { readonly token: Uint8Array }
-  /** `isLate`: the mail has waited long enough. */
+  /** `isLate`: the message has waited too long to keep retrying. */
   | { readonly token: null; readonly why: string; readonly isLate: boolean };
 
-/** A restart or a short outage passes; then the sender learns that the mail has not left. */
+/** Outlasts a restart or a short outage. After that the sender is told that the message was not sent. */
 const WAIT_MS_MAX = 3_600_000;
 const BACKOFF_MIN_MS = 5_000;
 const BACKOFF_MAX_MS = 60_000;
@@ -49,7 +48,7 @@ interface TimeStampsPorts extends TimeStampPorts {
 
 export function timeStamps(ports: TimeStampsPorts): TimeStampProvider {
   const { models, log, nowMs } = ports;
-  /** By the version of the settings, too: what an operator has corrected is tried at once. */
+  /** The key includes the settings version, so that a corrected server is tried at once. */
   const backoffs = new Map<string, Backoff>();
 
   return async ({ signature, receivedAtMs }) => {
@@ -77,13 +76,13 @@ export function timeStamps(ports: TimeStampsPorts): TimeStampProvider {
   };
 }
 
-// Gets a time stamp from one server (RFC 3161 §3.4) and checks it before anybody relies on it: over these octets, an answer
-// to this question, of now, by an authority that we trust for it.
+// Requests a time stamp from one server (RFC 3161 §3.4) and verifies that it covers these bytes, answers this request,
+// is current, and comes from an authority trusted for time stamps.
 
-const TIMEOUT_MS = 10_000; // Usual ones answer within a tenth of a second; the mail waits for it.
-const RESPONSE_BYTES_MAX = 200 * 1024; // What a signature can carry (node/formats/crypto/cms/read-signed.ts).
+const TIMEOUT_MS = 10_000; // Servers usually respond within 100 ms, and the message is waiting.
+const RESPONSE_BYTES_MAX = 200 * 1024; // The most that a signature can carry (node/formats/crypto/cms/read-signed.ts).
 const NONCE_BYTES = 8;
-/** A stamp of another time would prove something wrong for years. */
+/** A stamp with the wrong time would be false evidence for years. */
 const CLOCK_SKEW_MS = 5 * 60_000;
 
 const CA_HINT = "add the CA of the server's TLS certificate to its trusted certificates (--trust)";
@@ -102,12 +101,12 @@ export type TimeStampResult =
       readonly atMs: number;
       readonly authority: string;
     }
-  /** `why`: in words for operators. */
+  /** `why` is for operators. */
   | { readonly kind: 'failed'; readonly why: string };
 
 const failed = (why: string): TimeStampResult => ({ kind: 'failed', why });
 
-/** Never rejects for what the server does; rejects as `keys` does. */
+/** Never rejects for server errors; rejects if `keys` does. */
 export async function requestTimeStamp(
   { fetch, keys, judge, nowMs }: TimeStampPorts,
   server: TimeStampServer,
@@ -145,7 +144,7 @@ export async function requestTimeStamp(
   const { certificate, certificates: others } = stamp;
   const request = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
   const { problem, identity } = await judge.validateSigner(request);
-  // Whoever reads the signature asks that himself, and perhaps years later.
+  // An unknown revocation status is acceptable: whoever verifies the signature checks it, perhaps years later.
   if (problem !== null && problem !== 'revocation-unknown') {
     return failed(
       `the certificate of ${identity.name} is not acceptable: ${PROBLEM_TEXTS[problem] ?? problem}`,

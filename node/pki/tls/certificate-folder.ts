@@ -1,10 +1,9 @@
 /**
- * A TLS server's key and the certificate that our own authority issues for it, in a folder of the process that serves.
+ * A TLS server's key and its certificate from our own CA, in a folder owned by the serving process.
  *
- * The process makes the key and never gives it away: `key.pem`, with the public part beside it in `public.pem` as the
- * request. `protect` answers it with `certificate.pem` (node/pki/ca/server-certificates.ts) and takes `public.pem` away when
- * a new key is wanted: before the end of the certificate, or when it was revoked. A certificate that does not fit the
- * key is none.
+ * The process generates `key.pem`, which it never shares, and writes the public key to `public.pem` as its request.
+ * `protect` responds with `certificate.pem` (node/pki/ca/server-certificates.ts), and deletes `public.pem` when a new
+ * key is needed: before expiry or after revocation. A certificate that does not match the key is ignored.
  */
 
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
@@ -14,7 +13,7 @@ import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/platform/files/modes.t
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const POLL_MS = 500; // At the first start the certificate is there a moment after the authority; later it never hurries.
+const POLL_MS = 500; // Short for the first start, so that the certificate is in use moments after the CA is created.
 
 export const keyPath = (folder: string): string => join(folder, 'key.pem');
 export const publicKeyPath = (folder: string): string => join(folder, 'public.pem');
@@ -33,17 +32,16 @@ export interface ServerCertificate {
   readonly key: Buffer;
 }
 
-/** Written as a whole. */
 export function writeAtomically(path: string, content: string, mode: number): void {
   writeFileSync(`${path}.tmp`, content, { mode });
   renameSync(`${path}.tmp`, path);
 }
 
-/** P-256: every TLS 1.2 implementation has it, and a key is made in no time. */
+/** P-256, which every TLS 1.2 implementation supports and which is fast to generate. */
 function makeKey(folder: string): void {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   writeAtomically(keyPath(folder), privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), FILE_MODE);
-  // Last: whoever finds it finds the key that it belongs to.
+  // Written last, so that its private key always exists.
   writeAtomically(
     publicKeyPath(folder),
     publicKey.export({ type: 'spki', format: 'pem' }).toString(),
@@ -51,7 +49,7 @@ function makeKey(folder: string): void {
   );
 }
 
-/** Null also for the one that was `previous`: parsing it twice a second would be most of what an idle process does. */
+/** Also returns null if the file equals `previous`, since parsing it twice a second would be most of an idle process's work. */
 function certificateOf(folder: string, previous: Buffer | null): ServerCertificate | null {
   const cert = readIfExists(certificatePath(folder));
   if (!cert || previous?.equals(cert)) return null;
@@ -61,8 +59,8 @@ function certificateOf(folder: string, previous: Buffer | null): ServerCertifica
 }
 
 /**
- * Keeps a key in the folder and tells every certificate that comes for it, the one that is there already included.
- * Gives the function that stops it. Errors of the disk are logged and tried again.
+ * Keeps a key in the folder and reports every certificate for it, including an existing one. Disk errors are logged and
+ * retried. Returns a function that stops polling.
  */
 export function followCertificate(
   folder: string,

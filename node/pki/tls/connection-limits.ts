@@ -1,13 +1,13 @@
 /**
- * The connections of listeners for strangers: so many in all, of those so many of one network, and an end to all of them. A
- * server over TLS does not know those that have not shaken hands yet, and would wait for them when it stops.
+ * Tracks the connections of public listeners, to limit them in total and per network and to close them all. A TLS
+ * server does not track connections that are still in the handshake, and would wait for them when it stops.
  */
 import type { Server, Socket } from 'node:net';
 import { networkOf } from '#node/platform/auth/lockout.ts';
 
 export interface ConnectionLimits {
   readonly most: number;
-  /** A company's programs are behind one address; so no single network takes all. Infinity: a proxy stands for many. */
+  /** Allows for a company behind one address, while stopping any one network from taking every slot. Infinity behind a proxy. */
   readonly perNetwork: number;
 }
 
@@ -20,7 +20,7 @@ export class OpenConnections {
     this.#limits = limits;
   }
 
-  /** False: there are too many, and it has been ended. */
+  /** Returns false, and closes the socket, if there are too many connections. */
   admit(socket: Socket): boolean {
     const network = networkOf(socket.remoteAddress ?? '');
     const count = this.#ofNetwork.get(network) ?? 0;
@@ -39,7 +39,7 @@ export class OpenConnections {
     return true;
   }
 
-  /** Of a server that has its own listener for connections. */
+  /** Applies the limits to a server that has its own connection listener. */
   admitThoseOf(server: Server): void {
     server.prependListener('connection', (socket: Socket) => this.admit(socket));
   }

@@ -1,7 +1,4 @@
-/**
- * The certificate of a listener: PEM files, taken up again when they are renewed, or one of our own authority that is replaced
- * in time, or none.
- */
+/** A listener's certificate: PEM files that are reloaded when renewed, an automatically renewed one from our own CA, or none. */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -13,7 +10,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { followCertificate, type ServerCertificate } from './certificate-folder.ts';
 
 export interface ListenerCertificate {
-  /** Null: without TLS. */
+  /** Null for a listener without TLS. */
   readonly first: ServerCertificate | null;
   onNew(use: (certificate: ServerCertificate) => void): void;
   stop(): void;
@@ -21,10 +18,10 @@ export interface ListenerCertificate {
 
 type Part = Parameters<typeof configuredCertificate>[1];
 
-const CERTIFICATE_WAIT_MS = 30_000; // For the authority at the first start; then the supervisor tries again.
-const POLL_MS = 3000; // Whoever has uploaded a certificate looks at once whether it is shown.
+const CERTIFICATE_WAIT_MS = 30_000; // How long to wait for the CA at first start. The supervisor then retries.
+const POLL_MS = 3000; // An operator who uploads a certificate checks at once whether it is served.
 
-/** Rejects when the own authority gave none in time, or with the setting whose file is not what it should be. */
+/** Rejects if our CA does not issue one in time, or with the name of the setting whose file is invalid. */
 export async function listenerCertificate(
   { settings, layout, log }: { settings: Settings; layout: Layout; log: Log },
   part: Part,
@@ -32,7 +29,7 @@ export async function listenerCertificate(
 ): Promise<ListenerCertificate> {
   const given = configuredCertificate(settings, part);
   if (given) return ofFiles(given, (known) => configuredCertificate(settings, part, known), log, pollMs);
-  // `receive` does not wait for the own authority: mail is accepted without STARTTLS meanwhile.
+  // `receive` does not wait for our CA. It accepts mail without STARTTLS meanwhile.
   if ((part === 'web' || part === 'publish') && settings[part]?.tls === 'own-ca')
     return ofOwnAuthority({ web: layout.webTls, publish: layout.publishTls }[part], log);
   return { first: null, onNew: () => {}, stop: () => {} };
@@ -55,7 +52,7 @@ function ofFiles(
       known = found;
       log.info({}, 'the renewed certificate is in use');
     } catch (error) {
-      // Half of the two files may be written already: the old ones serve, and it is looked again.
+      // The files may be half written. Keep the old certificate and retry.
       const { message } = error as Error;
       if (message !== previous) log.warn({ error: message }, 'could not load the renewed certificate');
       previous = message;
@@ -96,7 +93,7 @@ async function ofOwnAuthority(folder: string, log: Log): Promise<ListenerCertifi
   }
 }
 
-// The PEM files that `sealgate.yaml` names for a TLS server, or the setting whose file is not what it should be.
+// The TLS servers for which `sealgate.yaml` can name PEM files.
 
 export const TLS_PARTS = ['receive', 'web', 'portal', 'publish', 'webmail'] as const;
 
@@ -109,7 +106,10 @@ class CertificateFileError extends SettingsError {
   }
 }
 
-/** A server that runs goes on with its former certificate when a renewal has left such a file, until that one ends. */
+/**
+ * The settings whose files are invalid. After a bad renewal, a running server keeps its previous certificate until that
+ * expires.
+ */
 export function invalidCertificateFiles(settings: Settings): IgnoredSetting[] {
   return TLS_PARTS.flatMap((part) => {
     try {
@@ -122,7 +122,10 @@ export function invalidCertificateFiles(settings: Settings): IgnoredSetting[] {
   });
 }
 
-/** Null when the part names no files. `known` is not examined again when the files still hold it. Throws SettingsError. */
+/**
+ * Returns null if no files are configured, and `known` without validating it again if the files are unchanged. Throws
+ * SettingsError.
+ */
 export function configuredCertificate(
   settings: Settings,
   part: (typeof TLS_PARTS)[number],
@@ -167,7 +170,7 @@ export function configuredCertificate(
   return { cert: Buffer.from(cert), key: Buffer.from(key) };
 }
 
-/** What OpenSSL cannot read here fails in the server, with its own words. */
+/** If OpenSSL cannot parse them here, the server fails later with OpenSSL's own message. */
 function keyMatches(cert: string, key: string): boolean {
   try {
     return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));

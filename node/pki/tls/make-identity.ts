@@ -1,6 +1,6 @@
 /**
- * A key and a certificate for connections in which each side knows the other by its certificate alone. Who has issued it is of no
- * interest, and nobody has to renew it.
+ * Generates a key and certificate for connections on which both sides pin each other's certificate. The issuer is
+ * irrelevant, and no renewal is needed.
  */
 import { generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';

@@ -1,10 +1,9 @@
 /**
- * Judges certificates for the mail line: path to an anchor of ours, time, usage and revocation, all as of now, or as of when
- * a time stamp proves that the signature was there.
+ * Validates certificates for the mail pipeline: path to a trust anchor, validity period, usage and revocation, as of
+ * now or of the time that a time stamp proves.
  *
- * Whether a certificate is revoked is asked of the `validate` process, and only there. Verdicts are remembered for
- * VERDICT_MS, less when authorities change or that process goes away. An operator's trust stands for the path, not for its
- * CA's word that the certificate is revoked.
+ * Revocation status comes only from the `validate` process. Verdicts are cached for VERDICT_MS, or until the CAs change
+ * or that process goes down. An operator's trust replaces the path check, but not a revocation by the certificate's CA.
  */
 
 import { createHash } from 'node:crypto';
@@ -27,27 +26,27 @@ import { missingIssuers, topOfChain } from './missing-issuers.ts';
 import { isRevokedFor, noPath, type PathVerdict, pathVerdict } from './path-verdict.ts';
 import { type CertificateValidator, LookupFailed } from './port.ts';
 
-const VERDICT_MS = 5 * 60_000; // A revocation elsewhere is seen within five minutes after `validate` knows of it.
+const VERDICT_MS = 5 * 60_000; // A revocation takes effect within five minutes of `validate` learning of it.
 const UNKNOWN_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
-const VERDICTS_MAX = 20_000; // Partners of a large house; a verdict is some hundred octets.
-const TIMEOUT_MS = 12_000; // A mail may wait this long for the servers of a stranger's CA.
-const TRUSTED_TIMEOUT_MS = 1_000; // An operator has vouched for it: only who contradicts at once is heard for this mail.
+const VERDICTS_MAX = 20_000; // The external users of a large company, at a few hundred bytes each.
+const TIMEOUT_MS = 12_000; // How long a message may wait for a third-party CA's servers.
+const TRUSTED_TIMEOUT_MS = 1_000; // For a certificate that an operator trusts, only a prompt revocation response affects this message.
 
 interface ValidationRequest {
   readonly leaf: X509Certificate;
   readonly others: readonly X509Certificate[];
   readonly usage: PathUsage;
   readonly atMs: number;
-  /** It is `atMs` when a time stamp says so. */
+  /** Equal to `atMs` if a time stamp proves that time. */
   readonly provenAtMs: number | null;
-  /** The only authorities whose word counts; absent: all that are trusted. */
+  /** Restricts the anchors to these CAs. By default, all trusted CAs. */
   readonly below?: readonly X509Certificate[];
 }
 
 interface ValidationResult extends PathVerdict {
-  /** What `validate` said about the certificates of the paths that were tried. */
+  /** The statuses from `validate` for the certificates on the paths tried. */
   readonly statuses?: readonly CertificateStatus[];
-  /** There is no path, and a missing CA certificate could not be fetched: the reason. */
+  /** Set if there is no path because a missing CA certificate could not be fetched. */
   readonly issuerProblem?: string;
 }
 
@@ -60,8 +59,8 @@ export function certificateValidator(
 ): CertificateValidator {
   let revision = '';
   let anchors = new CertificatePool();
-  let clockAnchors = anchors; // With those that are trusted for time stamps only.
-  /** By fingerprint; a house with many partners has thousands, and each is read once. */
+  let clockAnchors = anchors; // Also includes the CAs trusted only for time stamps.
+  /** Keyed by fingerprint, so that each is parsed only once. A company with many partners has thousands. */
   let partnersAuthorities = new Map<string, X509Certificate>();
   let authorities = new CertificatePool();
   const silent = silentIssuers(nowMs);
@@ -74,7 +73,7 @@ export function certificateValidator(
       validate.revision,
     ].join(' ');
 
-  /** Forgets what may not count any more. */
+  /** Discards cached state if anything it depends on has changed. */
   function refresh(): void {
     if (revisionNow() === revision) return;
     revision = revisionNow();
@@ -94,14 +93,14 @@ export function certificateValidator(
     authorities = new CertificatePool([...own, ...partnersAuthorities.values()]);
   }
 
-  /** What may stand between a certificate and an anchor. */
+  /** The candidate intermediate CAs. */
   function knownAuthorities(others: readonly X509Certificate[]): CertificatePool {
-    // One that an operator refuses does not come back with a mail.
+    // A message cannot reintroduce a CA that an operator has distrusted or revoked.
     const accepted = others.filter(({ sha256 }) => !isRefused(models.certificates.get(sha256)));
     return accepted.length === 0 ? authorities : new CertificatePool([...authorities.all(), ...accepted]);
   }
 
-  /** Rejects with `unavailable` when the `validate` process is away. `isVouchedFor`: its path does not matter. */
+  /** Rejects with `unavailable` if the `validate` process is down. `isVouchedFor` skips the path check. */
   async function evaluate(request: ValidationRequest, isVouchedFor = false): Promise<ValidationResult> {
     refresh();
     const result = recordedVerdict(models.certificates.get(request.leaf.sha256), request.provenAtMs);
@@ -116,10 +115,11 @@ export function certificateValidator(
     const checked: ValidationResult = await (recorded === 'trusted'
       ? validateTrusted(request)
       : validateByPath(request));
-    // Lists may leave out what has ended (RFC 5280 §3.3): their silence says nothing of one that is judged as of earlier.
+    // CRLs may omit expired certificates (RFC 5280 §3.3), so for one validated as of an earlier time, absence proves
+    // nothing.
     const isOver = checked.problem === null && request.leaf.notAfterMs < nowMs();
     const verdict = isOver ? { ...checked, unchecked: true } : checked;
-    if (revisionNow() !== revision) return verdict; // Asked before the change that came meanwhile.
+    if (revisionNow() !== revision) return verdict; // Do not cache a verdict that predates a change.
     if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
     const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.noSource);
     const forMs = isPending || verdict.issuerProblem ? UNKNOWN_MS : VERDICT_MS;
@@ -130,7 +130,7 @@ export function certificateValidator(
     return verdict;
   }
 
-  /** Adds to `problems` if the server cannot be asked. */
+  /** Adds to `problems` if the server is unreachable. */
   async function issuersOf(
     { der: certificate }: X509Certificate,
     problems: string[] = [],
@@ -191,7 +191,7 @@ export function certificateValidator(
     if (problem !== null) return verdict(problem);
     const issuers = [...anchors.issuersOf(leaf), ...knownAuthorities(others).issuersOf(leaf)];
     const isIssuer = (item: X509Certificate): boolean => item.sha256 !== leaf.sha256 && leaf.isSignedBy(item);
-    // A directory brings none along, and no operator has looked at it.
+    // A directory supplies no chain, and no operator has reviewed the certificate.
     const isToFetch = models.certificates.get(leaf.sha256)?.origin === 'directory' && !leaf.isSelfIssued;
     const issuer = issuers.find(isIssuer) ?? (isToFetch ? (await issuersOf(leaf)).find(isIssuer) : undefined);
     if (!issuer) return verdict(null);
@@ -248,7 +248,8 @@ export function certificateValidator(
         revokedLaterAtMs: byIssuerAtMs,
         issuerProblem,
       } = await evaluate(request).catch(unknownIfUnavailable);
-      // Only a later revocation leaves no problem; its issuer may know nothing of one that was recorded here.
+      // With no problem reported, a revocation must postdate the signature. The issuer may not know of one recorded
+      // here.
       const hereAtMs = problem === null ? models.certificates.get(leaf.sha256)?.revocation?.at : null;
       const revokedLaterAtMs = byIssuerAtMs ?? hereAtMs ?? null;
       const identity = {
@@ -283,7 +284,7 @@ export function certificateValidator(
 const isRefused = (known: KnownCertificate | null): boolean =>
   known?.trust === 'distrusted' || known?.status === 'revoked';
 
-/** What an operator (or our own CA) said. */
+/** The verdict recorded by an operator or our own CA. */
 function recordedVerdict(
   known: KnownCertificate | null,
   provenAtMs: number | null,
@@ -301,7 +302,7 @@ function validNow(leaf: X509Certificate, usage: PathUsage, atMs: number): Signat
   return allowsUsage(leaf, usage) ? null : 'wrong-usage';
 }
 
-/** A mail that came in is delivered with what is known; only one that leaves waits. */
+/** Incoming mail is delivered with whatever is known. Only outgoing mail waits. */
 function unknownIfUnavailable(error: Error & { readonly code?: unknown }): ValidationResult {
   if (error.code !== 'unavailable') throw error;
   return noPath('revocation-unknown');
@@ -317,22 +318,22 @@ function readableCertificate(der: Uint8Array): X509Certificate[] {
 function keyOf({ leaf, others, usage, atMs, provenAtMs, below }: ValidationRequest): string {
   const ids = (certificates: readonly X509Certificate[]): string =>
     certificates.map(({ sha256 }) => sha256).join();
-  // What a stranger sends along must not be taken for an authority that an operator chose.
+  // Certificates from a sender must not share a cache key with CAs that an operator chose.
   const along = below ? `${ids(others)} below ${ids(below)}` : ids(others);
   const hash = along === '' ? '' : createHash('sha256').update(along).digest('base64');
   const time = provenAtMs === null ? Math.floor(atMs / VERDICT_MS) : `at ${provenAtMs}`;
   return `${leaf.sha256}|${usage}|${hash}|${time}`;
 }
 
-/** On whose word a certificate is judged: an operator's for it, or authorities that alone count; null: as any other. */
+/** The basis for trusting a certificate: an operator's assignment, a restricted set of CAs, or null for normal validation. */
 type Voucher = 'operator' | readonly X509Certificate[] | null;
 
 /**
- * For which mail domains a certificate or key signs as that of their gateway.
+ * The mail domains for which a certificate may sign as their gateway.
  *
- * It has to name the domain, and somebody here has to say that it may: whoever has the right mailbox at a provider gets a
- * certificate with that name, too. An operator says so by assigning the certificate, or an authority above it, to the domain.
- * `isGood`: whether nothing is wrong with it, on that word.
+ * Naming the domain is not enough, since anyone with the right mailbox at a provider can get such a certificate. An
+ * operator must also have assigned the certificate, or a CA above it, to the domain. `isAccepted` validates it on that
+ * basis.
  */
 async function gatewayDomains(
   models: ReadModels,
@@ -347,7 +348,7 @@ async function gatewayDomains(
   return domains;
 }
 
-/** Undefined: nobody vouches for it. */
+/** Returns undefined if nobody vouches for it. */
 function voucherFor(models: ReadModels, leaf: X509Certificate, domain: string): Voucher | undefined {
   const { certificates, people, reach } = models;
   const assigned = reach.of(domain).keys.map(({ key }) => key.replace(/^smime\//, ''));

@@ -1,25 +1,25 @@
 /**
- * Issuers of whose certificates nobody says whether they are revoked: many companies' own authorities publish no list. What
- * `validate` says of one certificate that names no server then holds for all of them, and a house with many such partners asks
- * once for each issuer instead of once for each partner.
+ * Remembers issuers that publish no revocation status, as many company CAs do not. The result from `validate` for one
+ * certificate without revocation URLs applies to all of that issuer's, so it is requested once per issuer instead of
+ * once per external user.
  */
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { CertificatePath } from '#node/formats/crypto/x509/path-builder.ts';
 import type { CertificateStatus, ValidatePort } from '#node/pki/revocation/port.ts';
 
-/** An administrator may put a list of the issuer into the folder of `validate` at any time. */
+/** An administrator may add the issuer's CRL to the local folder at any time. */
 const SILENT_MS = 60_000;
 
 type StatusOfPath = (path: CertificatePath) => Promise<readonly CertificateStatus[]>;
 
 export interface SilentIssuers {
-  /** `ask`: for all that is not known here. */
+  /** Calls `query` unless every status on the path is cached. */
   statusOf(path: CertificatePath, query: StatusOfPath): ReturnType<ValidatePort['statusOf']>;
   clear(): void;
 }
 
 export function silentIssuers(nowMs: () => number): SilentIssuers {
-  /** By the issuer's fingerprint. */
+  /** Keyed by the issuer's fingerprint. */
   const known = new Map<string, { readonly status: CertificateStatus; readonly untilMs: number }>();
 
   function knownOf(certificate: X509Certificate, issuer: X509Certificate): CertificateStatus | null {

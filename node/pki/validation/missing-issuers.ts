@@ -1,14 +1,14 @@
 /**
- * Completes a path whose issuers neither came with the mail nor are known here: they are fetched from where the certificates
- * say they are, one above the other, until an anchor is reached or nobody says more.
+ * Completes a path whose issuers are neither in the message nor known here, by following caIssuers URLs until an anchor
+ * is reached or there are no more.
  */
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { findPath, type PathRequest } from '#node/formats/crypto/x509/path-builder.ts';
 
-const FETCHED_MAX = 4; // Of one path; each may cost the time of a silent server.
+const FETCHED_MAX = 4; // Per path. Each fetch may cost a full timeout.
 
-/** What was found; empty when nothing is missing or nothing can be had. `fetchIssuers` asks for those of one. */
+/** Returns the issuers fetched, if any. `fetchIssuers` fetches those of one certificate. */
 export async function missingIssuers(
   leaf: X509Certificate,
   request: PathRequest,
@@ -28,9 +28,9 @@ export async function missingIssuers(
   return found;
 }
 
-const SIGNATURES_MAX = 64; // As for a path: a mail may bring a hundred authorities of one name.
+const SIGNATURES_MAX = 64; // As in path building: a message may carry a hundred CAs with the same name.
 
-/** Where the way up from the leaf ends, as far as that many signatures lead. */
+/** The highest certificate reachable from the leaf within SIGNATURES_MAX signature checks. */
 export function topOfChain(leaf: X509Certificate, intermediates: CertificatePool): X509Certificate {
   const chain = [leaf];
   let signaturesLeft = SIGNATURES_MAX;

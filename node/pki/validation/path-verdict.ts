@@ -1,6 +1,6 @@
 /**
- * The verdict on a certificate that is trusted by its path: by the first path that holds and of which nothing is revoked,
- * else by the one with the least against it.
+ * The verdict for a certificate that is trusted by its path: that of the first valid path without revocations, or else
+ * of the least bad one.
  */
 import type { SignatureProblem } from '#domain/mail/verdict.ts';
 import type { CertificatePath } from '#node/formats/crypto/x509/path-builder.ts';
@@ -8,19 +8,19 @@ import type { PathFault, PathProblem } from '#node/formats/crypto/x509/path-vali
 import { isSignatureUnaffected } from '#node/formats/crypto/x509/revocation.ts';
 import type { CertificateStatus } from '#node/pki/revocation/port.ts';
 
-const PATHS_MAX = 4; // Of a mesh of cross-certificates; each may cost the time of a silent server.
+const PATHS_MAX = 4; // For a mesh of cross-certificates. Each path may cost a full timeout.
 
 export interface PathVerdict {
   readonly problem: SignatureProblem | null;
-  /** Nobody says whether it is revoked: no list and no responder is named or known. */
+  /** Revocation could not be checked, because no CRL or responder is named or known. */
   readonly unchecked: boolean;
-  /** When something on the path was revoked, where that does not matter any more; null: nothing was. */
+  /** When a certificate on the path was revoked, if that was too late to matter. Otherwise null. */
   readonly revokedLaterAtMs: number | null;
-  /** Leaf first, anchor last; null: there is none. */
+  /** Leaf first, anchor last. Null if there is no path. */
   readonly path: CertificatePath | null;
 }
 
-/** `provenAtMs`: since when the signature is there at the latest, by a time stamp; null: nobody knows. */
+/** `provenAtMs` is the time by which a time stamp proves that the signature existed, or null. */
 export function isRevokedFor(
   status: CertificateStatus,
   provenAtMs: number | null,
@@ -28,7 +28,7 @@ export function isRevokedFor(
   return status.kind === 'revoked' && (provenAtMs === null || !isSignatureUnaffected(status, provenAtMs));
 }
 
-/** `statusOf` tells it of each certificate but the anchor. */
+/** `statusOf` returns the status of each certificate except the anchor. */
 export async function pathVerdict(
   paths: Generator<CertificatePath, PathFault>,
   provenAtMs: number | null,
@@ -40,13 +40,13 @@ export async function pathVerdict(
     const next = paths.next();
     if (next.done) return best ?? noPath(problemOf(next.value.problem));
     const path = next.value;
-    // Another certificate for a stolen key makes nothing better.
+    // Another certificate for a compromised key does not help.
     if (path.some(({ publicKeySha256 }) => lost.has(publicKeySha256))) continue;
     checked += 1;
     const statuses = await statusOf(path);
     const verdict = { ...summarise(statuses, provenAtMs), path };
     if (verdict.problem === null && !verdict.unchecked) return verdict;
-    if (statuses[0] && isRevokedFor(statuses[0], provenAtMs)) return verdict; // By its issuer, which is the same on every path.
+    if (statuses[0] && isRevokedFor(statuses[0], provenAtMs)) return verdict; // The leaf's issuer is the same on every path.
     if (best === null || rankOf(verdict) < rankOf(best)) best = verdict;
     for (const [index, status] of statuses.entries()) {
       const isStolen = status.kind === 'revoked' && /Compromise$/.test(status.reason);

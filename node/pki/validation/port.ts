@@ -5,44 +5,44 @@ import type { FailedLookup } from '#domain/policy/facts.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 
-/** Is this certificate good for a signature, at that time? */
+/** A request to validate a signer's certificate at a given time. */
 export interface SignerQuery {
   readonly certificate: Uint8Array;
-  /** Other certificates and CRLs that came with the message: material for the path, never anchors. */
+  /** Other certificates and CRLs from the message. They are used for path building, never as anchors. */
   readonly others: readonly Uint8Array[];
   readonly atMs: number;
-  /** A time stamp proves that the signature is not later than `atMs`: what was revoked afterwards was good then. */
+  /** A time stamp proves that the signature existed at `atMs`, so later revocations do not affect it. */
   readonly isProven?: true;
-  /** Absent: a signature on mail. */
+  /** Absent for a message signature. */
   readonly purpose?: 'time-stamp';
 }
 
 export interface SignerResult {
   readonly problem: SignatureProblem | null;
   readonly identity: SignerIdentity;
-  /** Mail domains for whose people it signs, as the certificate of their gateway, whatever `problem` says; absent: none. */
+  /** The mail domains, if any, for which this is the gateway certificate. Independent of `problem`. */
   readonly gatewayOf?: readonly string[];
   /** The same, except that its revocation status could not be checked. */
   readonly uncheckedGatewayOf?: readonly string[];
 }
 
-/** Judges certificates by path, time, usage and revocation; remembers its verdicts for a while. */
+/** Validates certificates by path, time, usage and revocation, and briefly caches its verdicts. */
 export interface CertificateValidator {
-  /** Another one whenever earlier verdicts may not count any more. */
+  /** Changes whenever earlier verdicts may be stale. */
   readonly revision: string;
   /** Rejects with `LookupFailed` when its CA cannot be reached, and with `unavailable` when `validate` is down. */
   mayEncrypt(certificate: KnownCertificate): Promise<boolean>;
-  /** Whatever its path, where somebody vouches for it. Nobody's silence counts against it. */
+  /** Ignores the path if the certificate is explicitly trusted. An unknown status counts as not revoked. */
   isRevoked(certificate: KnownCertificate): Promise<boolean>;
-  /** The path of a certificate that is not known yet, leaf first. `others`: what came along, in DER. */
+  /** Builds the path of a certificate that is not yet known. `others` are the accompanying certificates, in DER. */
   pathToEncrypt(certificate: Uint8Array, others: readonly Uint8Array[]): Promise<PathToEncrypt>;
   validateSigner(request: SignerQuery): Promise<SignerResult>;
 }
 
 export interface PathToEncrypt {
-  /** To a trusted authority, leaf first; null: there is none. */
+  /** The path to a trusted CA, leaf first, or null. */
   readonly path: readonly X509Certificate[] | null;
-  /** Why nothing may be encrypted to it now; null: it may. */
+  /** Why it cannot be used for encryption now, or null if it can. */
   readonly problem: SignatureProblem | null;
   /** A missing CA certificate could not be fetched, so there may be a path later. */
   readonly isIssuerUnavailable?: true;

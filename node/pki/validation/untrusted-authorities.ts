@@ -1,9 +1,9 @@
 /**
- * Authorities that vouched for signed mail and that nobody here has decided on: who used each one, how often and since when,
- * for an operator to decide. Nothing becomes trusted by being here.
+ * Tracks the CAs of signed mail that no operator has decided on: who used each, how often and since when. Being listed
+ * here confers no trust.
  *
- * Strangers write this, so that it is a small file of this gateway and not the log: one entry for an authority, AUTHORITIES_MAX
- * of them, and those that nobody uses any more are dropped.
+ * Outsiders control this data, so it is a small local file rather than part of the log. It has one entry per CA, at
+ * most AUTHORITIES_MAX, and unused entries are dropped.
  */
 
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -17,16 +17,16 @@ import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
-export const AUTHORITIES_MAX = 50; // More than anybody reads; each is some KB with its certificate.
-const CERTIFICATE_BYTES_MAX = 4096; // Those of public authorities have below 2 KB.
-const ADDRESSES_MAX = 5; // Examples; how many mails there were is counted.
+export const AUTHORITIES_MAX = 50; // More than anyone reviews. Each takes a few KB with its certificate.
+const CERTIFICATE_BYTES_MAX = 4096; // Public CAs' certificates are under 2 KB.
+const ADDRESSES_MAX = 5; // Only examples; the messages are counted separately.
 const ADDRESS_CHARS_MAX = 320;
-const UNUSED_MS = 90 * DAY_MS; // Who writes once a quarter is still seen.
-const SIGNERS_MAX = 2_000; // Partners whose authority is remembered from one mail to the next.
-const WRITE_MS = 500; // Many mails are one write.
+const UNUSED_MS = 90 * DAY_MS; // Keeps a sender who writes once a quarter.
+const SIGNERS_MAX = 2_000; // The signers whose CA is remembered between messages.
+const WRITE_MS = 500; // Batches the writes for many messages.
 
 export const seenSchema = z.object({
-  /** Of its certificate. */
+  /** The fingerprint of the CA's certificate. */
   sha256: z.string(),
   der: z.string(),
   /** Signers, the latest first. */
@@ -40,9 +40,9 @@ export type SeenAuthority = z.infer<typeof seenSchema>;
 const fileSchema = z.object({ v: z.literal(1), authorities: z.array(seenSchema) });
 
 export interface AuthorityWatch {
-  /** What the judge found: the signer's certificate, and the highest one above it, which is not trusted. */
+  /** Called by the validator with a signer's certificate and the untrusted top of its chain. */
   untrusted(signer: X509Certificate, authority: X509Certificate): void;
-  /** A mail is through the line. */
+  /** Called when a message has passed through the pipeline. */
   mail(verdict: Verdict): void;
   stop(): void;
 }
@@ -65,7 +65,7 @@ export function watchAuthorities(
       });
       renameSync(`${path}.new`, path);
     } catch {
-      // As on a full disk: mail goes on, and the next one of this kind writes it.
+      // For example, a full disk. Mail keeps flowing, and the next such message retries the write.
     }
   }
 
@@ -111,14 +111,14 @@ function usedAgain(
   };
 }
 
-/** Whoever makes an authority for each mail drives out his own, not one that partners use again and again. */
+/** A sender who creates a CA per message evicts their own entries, not those that partners use regularly. */
 function leastUsed(all: readonly SeenAuthority[], newest: string): string {
   const others = all.filter(({ sha256 }) => sha256 !== newest);
   const [least] = others.sort((a, b) => a.mails - b.mails || a.lastAtMs - b.lastAtMs);
   return least?.sha256 ?? newest;
 }
 
-/** Empty where nothing was seen, or the file cannot be read. */
+/** Returns an empty list if the file is missing or unreadable. */
 export function readSeenAuthorities({ seenAuthorities }: Pick<Layout, 'seenAuthorities'>): SeenAuthority[] {
   try {
     return fileSchema.parse(JSON.parse(readFileSync(seenAuthorities, 'utf8'))).authorities;

@@ -1,11 +1,11 @@
 /**
- * Files with records of decisions: sealed to a key that only `web` has opened, and readable while they still grow.
+ * Decision record files. They are sealed to a key that only `web` may use, and can be read while they grow.
  *
- * Layout: magic `SGD1` | box length u16 | box | pieces. The box is the file's key sealed to an X25519 public key
- * (sealed-box.ts). A piece is `u32 length | AES-256-GCM ciphertext | tag` of deflated lines, with its number as nonce: none
- * can be moved, changed or left out in between. What a crash cut off at the end is left out.
+ * Layout: magic `SGD1` | box length u16 | box | pieces. The box is the file's key, sealed to an X25519 public key
+ * (sealed-box.ts). A piece is `u32 length | AES-256-GCM ciphertext | tag` of deflated lines. Its index is the nonce, so
+ * pieces cannot be reordered, modified or removed from the middle. A tail truncated by a crash is ignored.
  *
- * A file is named `<ms of its begin>-<random>.sgd`. Only its maker knows the key, for as long as it writes.
+ * A file is named `<start time in ms>-<random>.sgd`. Its writer knows the key only while it is writing.
  */
 
 import { createCipheriv, createDecipheriv, createSecretKey, randomBytes } from 'node:crypto';
@@ -23,7 +23,7 @@ const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const NAME = /^(\d{13})-[0-9a-f]{8}\.sgd$/;
-const LEVEL = 1; // Half of what level 6 costs, and a tenth larger.
+const LEVEL = 1; // Half the cost of level 6, and 10% larger.
 
 const deflated = promisify(deflateRaw) as (bytes: Uint8Array, options: object) => Promise<Buffer>;
 
@@ -36,12 +36,12 @@ function nonceOf(index: number): Buffer {
 export const newRecordFileName = (atMs: number): string =>
   `${String(atMs).padStart(13, '0')}-${randomBytes(4).toString('hex')}.sgd`;
 
-/** Makes the octets of one file, in order. */
+/** Produces the bytes of one file, in order. */
 export class RecordSealer {
   readonly #key = createSecretKey(randomBytes(KEY_BYTES));
   #pieces = 0;
 
-  /** What the file begins with. */
+  /** The file's header. */
   front(recipientPublicKey: Uint8Array): Buffer {
     const box = sealToPublicKey(recipientPublicKey, this.#key.export());
     const head = Buffer.alloc(HEAD_BYTES);
@@ -50,7 +50,7 @@ export class RecordSealer {
     return Buffer.concat([head, box]);
   }
 
-  /** Called one after the other. */
+  /** Calls must not overlap. */
   async piece(lines: readonly string[]): Promise<Buffer> {
     const plain = await deflated(Buffer.from(lines.join('\n')), { level: LEVEL });
     const cipher = createCipheriv('aes-256-gcm', this.#key, nonceOf(this.#pieces++));
@@ -66,7 +66,7 @@ export interface RecordFile {
   readonly beginsMs: number;
 }
 
-/** Oldest first; none where there is no folder. */
+/** Oldest first. Empty if the folder does not exist. */
 export function recordFilesIn(folder: string): RecordFile[] {
   return namesIn(folder)
     .sort()
@@ -85,7 +85,7 @@ function namesIn(folder: string): string[] {
   }
 }
 
-/** The lines of a file, oldest first; none when it has gone meanwhile. `openBox` gives the file's key. */
+/** The lines of a file, oldest first, or none if it has been deleted. `openBox` recovers the file's key. */
 export async function linesOfRecords(
   path: string,
   openBox: (box: Uint8Array) => Promise<Uint8Array>,
@@ -101,13 +101,13 @@ export async function linesOfRecords(
   for (let index = 0; at + LENGTH_BYTES <= bytes.length; index += 1) {
     const sizeBytes = bytes.readUInt32BE(at);
     const end = at + LENGTH_BYTES + sizeBytes;
-    // Being written, or cut off by a crash, which may leave zeros.
+    // Still being written, or truncated by a crash, which may leave zeros.
     if (end > bytes.length || sizeBytes < TAG_BYTES) break;
     const piece = bytes.subarray(at + LENGTH_BYTES, end);
     const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(index), { authTagLength: TAG_BYTES });
     decipher.setAuthTag(piece.subarray(piece.length - TAG_BYTES));
     const packed = decipher.update(piece.subarray(0, piece.length - TAG_BYTES));
-    decipher.final(); // Throws when it was changed.
+    decipher.final(); // Throws if the piece was modified.
     for (const line of inflateRawSync(packed).toString('utf8').split('\n')) lines.push(line);
     at = end;
   }

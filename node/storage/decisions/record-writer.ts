@@ -1,11 +1,12 @@
 /**
- * Keeps records of decisions on disk, sealed, for a stated time, and removes them then.
+ * Writes sealed decision records to disk and deletes them after the retention period.
  *
- * Loss:   never synced, and gathered for GATHER_MS: a crash costs the last ones. The mails themselves are elsewhere.
- * Errors: what cannot be written never stops or delays a mail: `onError` is called once per run of failures, records are
- *         dropped until writing works again.
- * Bounds: a file is ended after FILE_BYTES_MAX or FILE_SPAN_MS, and removed as a whole when its first record has reached the
- *         age that is set, or when all together are larger than ALL_BYTES_MAX.
+ * Durability: records are batched for BATCH_MS and never synced, so a crash loses the latest. The messages themselves
+ * are stored elsewhere.
+ * Errors: a write failure never stops or delays a message. `onError` is called once per run of failures, and records
+ * are dropped until writing works again.
+ * Limits: a file is closed after FILE_BYTES_MAX or FILE_SPAN_MS. It is deleted whole when its first record reaches the
+ * retention period, or when the total exceeds ALL_BYTES_MAX.
  */
 
 import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -18,24 +19,24 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { newRecordFileName, RecordSealer, recordFilesIn } from './record-file.ts';
 
-const GATHER_MS = 100; // One piece for what happens together; an operator who looks at once sees no delay.
+const GATHER_MS = 100; // Batches concurrent records without a delay that an operator would notice.
 const GATHERED_CHARS_MAX = 1024 * 1024;
-const WAITING_CHARS_MAX = 32 * 1024 * 1024; // While the disk hangs; then they are dropped.
-const FILE_BYTES_MAX = 8 * 1024 * 1024; // Read as a whole: some 20,000 mails.
-const FILE_SPAN_MS = 6 * 3_600_000; // What is removed is at most so much younger than the time that is set.
-const ALL_BYTES_MAX = 2 * 1024 * 1024 * 1024; // About five million mails.
+const WAITING_CHARS_MAX = 32 * 1024 * 1024; // The backlog while the disk hangs. Further records are dropped.
+const FILE_BYTES_MAX = 8 * 1024 * 1024; // A file is read whole; this is about 20,000 messages.
+const FILE_SPAN_MS = 6 * 3_600_000; // A record is deleted at most this long before its retention period ends.
+const ALL_BYTES_MAX = 2 * 1024 * 1024 * 1024; // About five million messages.
 const PRUNE_EVERY_MS = 600_000;
 
 export interface RecordWriter {
-  /** `line`: one record. */
+  /** Writes one record. */
   write(line: string): void;
-  /** Writes what was gathered. Nothing may be written afterwards. */
+  /** Flushes and closes. Nothing may be written afterwards. */
   close(): Promise<void>;
 }
 
 export interface RecordWriterOptions {
   readonly folder: string;
-  /** File with the key that they are sealed to. */
+  /** The path of the public key that records are sealed to. */
   readonly publicKey: string;
   readonly keptMs: number;
   readonly nowMs: () => number;
@@ -82,17 +83,17 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
       file !== null && (file.sizeBytes + bytes > fileBytesMax || nowMs() - file.beginsMs > FILE_SPAN_MS);
     if (file !== null && !isFull) return file;
     await endFile();
-    const key = readFileSync(options.publicKey); // Looked at for each file: it is another one when a gateway was removed.
+    const key = readFileSync(options.publicKey); // Read for each file, because the key changes when a gateway is removed.
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     const handle = await open(join(folder, newRecordFileName(beginsMs)), 'ax', FILE_MODE);
     const sealer = new RecordSealer();
     const front = sealer.front(key);
-    file = { handle, sealer, beginsMs, sizeBytes: front.length }; // Closed also when its first octets cannot be written.
+    file = { handle, sealer, beginsMs, sizeBytes: front.length }; // Set first, so that the file is closed even if the header write fails.
     await handle.appendFile(front);
     return file;
   }
 
-  /** After a failure, too: a piece that was written in half ends its file. */
+  /** Also called after a failure, since a partly written piece ends its file. */
   async function endFile(): Promise<void> {
     const ended = file;
     file = null;
@@ -142,7 +143,7 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
   };
 }
 
-/** Removes the files that begin before `beforeMs`, and the oldest ones when there are too many. */
+/** Deletes the files that begin before `beforeMs`, and the oldest ones if the total is too large. */
 function prune(folder: string, beforeMs: number, allBytesMax: number): void {
   let bytes = 0;
   for (const { path, beginsMs } of recordFilesIn(folder).reverse()) {
@@ -151,7 +152,10 @@ function prune(folder: string, beforeMs: number, allBytesMax: number): void {
   }
 }
 
-/** The records of this gateway's decisions, for as long as `protect.decisionsKeptDays` says; null: none are kept, nor old ones. */
+/**
+ * The writer for this gateway's decision records, retained for `protect.decisionsKeptDays`. If that is 0, deletes
+ * existing records and returns null.
+ */
 export function keepRecords(
   { protect }: Pick<Settings, 'protect'>,
   layout: Pick<Layout, 'decisions' | 'decisionsPublicKey'>,

@@ -1,9 +1,9 @@
 /**
- * LedgerPort over the ledger's socket.
+ * The LedgerPort client, over the ledger's socket.
  *
- * The ledger may start later than its callers or start again: calls are repeated for LEDGER_WAIT_MS before they fail with
- * `disconnected`. That is safe, since every one of them is idempotent: appends by their ids, vault puts by their names.
- * A subscription goes on by itself where it was, for as long as it takes.
+ * The ledger may start after its callers or restart, so calls are retried for LEDGER_WAIT_MS before they fail with
+ * `disconnected`. That is safe because all are idempotent: appends by their ids, vault puts by their names. A
+ * subscription resumes from its position, however long that takes.
  */
 
 import { setTimeout as wait } from 'node:timers/promises';
@@ -131,7 +131,7 @@ function followLedger(
         try {
           await on(piece);
         } catch (error) {
-          handler = { error }; // May itself be a `disconnected`, from somewhere else.
+          handler = { error }; // Remembered because the handler's own error may also be a `disconnected`.
           throw error;
         }
         next += BigInt(piece.events.length);
@@ -143,7 +143,7 @@ function followLedger(
         if (stop.aborted) return;
         if (handler || !isDisconnected(error)) throw error;
       }
-      // Also after an orderly end: the ledger is stopping.
+      // Also reconnect after a clean end, which means that the ledger is stopping.
       await pause(pauseMs, stop);
       pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS);
     }
@@ -151,13 +151,11 @@ function followLedger(
   return { done: follow(), stop: () => stopping.abort() };
 }
 
-// Calls of the ledger that outlast its restart: repeated until it answers or `waitMs` is over, then `disconnected`.
-//
-// That is safe, since every one of them is idempotent.
+// How long calls are retried across a ledger restart before they fail with `disconnected`.
 
-export const LEDGER_WAIT_MS = 10_000; // A ledger that was killed is back within a second; one that checks a large log needs some.
+export const LEDGER_WAIT_MS = 10_000; // A killed ledger is back within a second; verifying a large log takes several.
 export const RETRY_MIN_MS = 20;
-export const RETRY_MAX_MS = 100; // So late the processes go on after the ledger has started.
+export const RETRY_MAX_MS = 100; // Bounds how long processes take to continue after the ledger has started.
 
 export async function retryWhileDisconnected<T>(
   call: () => Promise<T>,
@@ -179,7 +177,7 @@ function isDisconnected(error: unknown): boolean {
   return error instanceof IpcError && error.code === 'disconnected';
 }
 
-/** Ends early, and without an error, when `signal` does. */
+/** Returns early, without an error, if `signal` aborts. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await wait(ms, undefined, { signal }).catch(() => {});
 }

@@ -1,17 +1,18 @@
 /**
  * Executes a command: read the stream, fold, decide, append with the expected version.
  *
- * A refusal is a value. A version conflict is decided again on the new state, RETRIES_MAX times. An answer that got lost
- * is asked for again with the same ids, which the log records once. Every other LogError goes to the caller.
+ * A refusal is returned as a value. After a version conflict the command is decided again on the new state, up to
+ * RETRIES_MAX times. If the response is lost, the append is repeated with the same ids, which the log records only
+ * once. Any other LogError is thrown.
  */
 import { createHash } from 'node:crypto';
 import type { Draft, Expect, StoredEvent } from '#consensus/event-log.ts';
 import { type Decider, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
 import type { LedgerPort } from './port.ts';
 
-/** Who, why, when; the same for all events of one command. */
+/** The actor, reason and time, shared by all events of a command. */
 export interface CommandMeta {
-  /** Any text that is unique to this request; the same request again records nothing and gives the same answer. */
+  /** Any text unique to this request. Repeating a request records nothing and returns the same result. */
   readonly requestId: string;
   /** `operator/<id>`, `node/<id>`, `system`. */
   readonly actor: string;
@@ -22,14 +23,14 @@ export interface CommandMeta {
 export type Execution<Event, State, Refusal extends string> =
   | {
       readonly kind: 'done';
-      /** What was recorded, perhaps nothing, by this call. */
+      /** The events that this call recorded, possibly none. */
       readonly events: readonly Event[];
       readonly state: State;
       readonly version: number;
     }
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
-/** Writers of one stream are few people and a few gateways; more rounds than this is a fault, not a race. */
+/** A stream has few writers, so more conflicts than this indicate a bug rather than a race. */
 export const RETRIES_MAX = 8;
 
 export async function execute<
@@ -90,7 +91,7 @@ export async function tryAppend(
   }
 }
 
-/** An unclear answer is resolved by asking again with the same ids, never by new ones. */
+/** Resolves an ambiguous outcome by retrying with the same ids, never with new ones. */
 export async function appendWithRetry(
   ledger: Pick<LedgerPort, 'append'>,
   drafts: readonly Draft[],
@@ -106,7 +107,7 @@ export async function appendWithRetry(
   }
 }
 
-/** One event of a batch; `index` counts through all events of the request. */
+/** One event of a batch. `index` numbers all events of the request. */
 export function draftOf<Event extends { readonly type: string }>(
   decider: { readonly schemas: Readonly<Record<Event['type'], number>> },
   stream: string,
@@ -123,7 +124,7 @@ export function wasRecorded(stored: readonly StoredEvent[], meta: CommandMeta): 
   return stored.some((event) => event.id === id);
 }
 
-/** RFC 9562 §5.8: a UUID version 8 of the request and the event's number in it. */
+/** A version 8 UUID (RFC 9562 §5.8) derived from the request id and the event's index. */
 export function eventId(requestId: string, index: number): string {
   const bytes = createHash('sha256').update(`${index}|${requestId}`).digest().subarray(0, 16);
   bytes[6] = (bytes[6]! & 0x0f) | 0x80;
@@ -138,17 +139,17 @@ export function errorCode(error: unknown): string | null {
   return typeof error.code === 'string' ? error.code : null;
 }
 
-// Errors that say that the log takes no changes now: what wants to be recorded waits, or is refused with a sentence.
+// Errors that mean that the log is not writable now. Callers wait, or refuse with an explanation.
 
-/** Surely not recorded, for a reason that will pass (consensus/event-log.ts). */
+/** Definitely not recorded, for a temporary reason (consensus/event-log.ts). */
 export const READ_ONLY_CODES: readonly string[] = ['no-quorum', 'quota-full', 'fenced', 'log-damaged'];
 
-/** Perhaps recorded: to be asked again with the same ids. */
+/** Possibly recorded. Retry with the same ids. */
 const UNRESOLVED_CODES: readonly string[] = ['unresolved', 'disconnected'];
 
 /** Nothing was recorded, and nothing will be for a while. */
 export const isLogReadOnly = (error: unknown): boolean => READ_ONLY_CODES.includes(errorCode(error) ?? '');
 
-/** The same, or no answer at all. */
+/** Like `isLogReadOnly`, but also true if there was no response. */
 export const isLogUnavailable = (error: unknown): boolean =>
   isLogReadOnly(error) || UNRESOLVED_CODES.includes(errorCode(error) ?? '');

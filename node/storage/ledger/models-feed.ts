@@ -1,9 +1,9 @@
 /**
- * Keeps the read models of a process up to date with the log; starts from a snapshot where there is one.
+ * Keeps a process's read models up to date with the log, starting from a snapshot if there is one.
  *
- * One process saves the snapshots and all start from them: two writers of one file would need an agreement.
+ * Only one process saves snapshots, which avoids coordinating writers, and all start from them.
  *
- * A fold that throws ends the feed: serving a policy with a hole in it would be worse than a restart of the process.
+ * A projection that throws ends the feed: restarting the process is better than applying an incomplete policy.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
@@ -13,38 +13,38 @@ import { VERSION } from '#node/platform/runtime/version.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
 import type { LedgerPort } from './port.ts';
 
-// Read models as a snapshot beside the log, so that a start replays only what came after it.
+// Snapshots of the read models, so that start-up replays only later events.
 //
-// A snapshot counts only when the same program wrote it and the log knows its head; otherwise all is replayed, which
-// gives the same state. So a snapshot that cannot be written or read is never an error.
+// A snapshot is used only if the same version wrote it and the log contains its head. Otherwise everything is replayed,
+// with the same result, so failing to read or write a snapshot is never an error.
 
 const NAME = `read-models-${READ_MODELS_FORMAT}`;
 
-/** Of OpenPGP. With more, writing them would hold up mail for a tenth of a second; then a start replays the log. */
+/** With more OpenPGP keys than this, saving would hold up mail for 100 ms, so start-up replays the log instead. */
 const KEYS_MAX = 20_000;
 
-/** What is written down, in the structured clone format of V8, which newer ones of it read too. */
+/** The snapshot's contents, in V8's structured clone format, which newer V8 versions can read. */
 interface WrittenModels {
   readonly version: string;
   readonly state: ReturnType<ReadModels['save']>;
 }
 
-/** True when the models stand where the snapshot was taken; false leaves them as they were. */
+/** Returns true if the models were restored to the snapshot, and false if they are left empty. */
 async function restoreModels(ledger: Pick<LedgerPort, 'snapshots'>, models: ReadModels): Promise<boolean> {
   try {
     const snapshot = await ledger.snapshots.load(NAME);
     if (!snapshot) return false;
-    const written = deserialize(snapshot.data) as WrittenModels; // The store checked its hash: it is what was saved.
+    const written = deserialize(snapshot.data) as WrittenModels; // The store has verified its hash.
     if (written.version !== VERSION || written.state.position !== snapshot.at.position) return false;
     models.restore(written.state);
     return true;
   } catch {
-    models.restore({ ...new ReadModels().save(), texts: null }); // A part of it may be there.
+    models.restore({ ...new ReadModels().save(), texts: null }); // Undo a partial restore.
     return false;
   }
 }
 
-/** `at` is the head that the models have seen. Resolves, always, when it was written or could not be. */
+/** `at` is the head that the models have reached. Never rejects. */
 async function saveModels(
   ledger: Pick<LedgerPort, 'snapshots'>,
   models: ReadModels,
@@ -56,23 +56,23 @@ async function saveModels(
     const { position, hash, generation } = at;
     await ledger.snapshots.save(NAME, { position, hash, generation }, serialize(written));
   } catch {
-    // The next start replays more.
+    // The next start just replays more.
   }
 }
 
-const SAVE_EVERY_EVENTS = 5000n; // Replay of so many takes less than a second.
-const SAVE_AT_STOP_MS = 3000; // The ledger may have gone already; a stop does not wait for it.
+const SAVE_EVERY_EVENTS = 5000n; // Replaying this many takes less than a second.
+const SAVE_AT_STOP_MS = 3000; // The ledger may already be gone, and shutdown must not wait for it.
 
 export interface ModelsFeed {
   /** Resolves when the models have seen this position. */
   reached(position: bigint): Promise<void>;
-  /** Rejects when the feed breaks for good. */
+  /** Rejects if the feed fails permanently. */
   readonly done: Promise<void>;
-  /** Resolves, always, when a last snapshot was saved or could not be. */
+  /** Stops the feed and tries to save a final snapshot. Never rejects. */
   stop(): Promise<void>;
 }
 
-/** Fewer, or fewer certificates in a snapshot, leave some megabytes, which is not worth a tenth of a second. */
+/** Below this many events or snapshot certificates, the garbage is a few megabytes and not worth a 100 ms collection. */
 const LONG_REPLAY_EVENTS = 5_000n;
 
 interface FeedOptions {
@@ -81,7 +81,7 @@ interface FeedOptions {
   readonly saveEveryEvents?: bigint;
 }
 
-/** Resolves when the models, which are new, have caught up with the head of the log for the first time. */
+/** Feeds fresh models. Resolves when they first catch up with the head of the log. */
 export async function feedModels(
   ledger: Pick<LedgerPort, 'subscribe' | 'snapshots'>,
   models: ReadModels,

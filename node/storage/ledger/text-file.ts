@@ -1,12 +1,12 @@
 /**
- * Long texts of read models in a file: 100,000 partners' certificates take 150 MB, of which a mail wants one or two; the system
- * keeps in memory what is read often.
+ * Stores the read models' large values in a file. 100,000 external certificates take 150 MB, of which a message needs
+ * one or two, and the page cache holds those that are read often.
  *
- * `protect` writes the file and says in each snapshot how much of it counts, with its hash. At the next start it goes on
- * there, and `web` reads the same octets. What a process without that right puts lies in a file without a name, which is gone
- * with it; so is nothing but time when the kept one is lost.
+ * `protect` writes the file, and records its valid length and hash in each snapshot. After a restart it appends from
+ * there, and `web` reads the same bytes. Other processes append to an unlinked temporary file. Losing the persistent
+ * file costs only time.
  *
- * Reading is synchronous: some microseconds. What cannot be written, as on a full disk, stays in memory.
+ * Reads are synchronous and take microseconds. Data that cannot be written, as on a full disk, stays in memory.
  */
 
 import { createHash, type Hash } from 'node:crypto';
@@ -15,8 +15,8 @@ import { dirname } from 'node:path';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { TextStore } from '#projections/text-store.ts';
 
-const PIECE_BYTES = 64 * 1024; // Written at once; so much is in memory at least.
-const TEXT_BYTES_MAX = 2 ** 21; // Twice the largest key that is kept; a place is its offset times this plus its length.
+const PIECE_BYTES = 64 * 1024; // The write buffer, which is always in memory.
+const TEXT_BYTES_MAX = 2 ** 21; // Twice the largest stored key. A value's handle is its offset times this, plus its length.
 const READ_BYTES = 1024 * 1024;
 
 interface Piece {
@@ -31,12 +31,12 @@ interface SavedTexts {
 
 const NOTHING: SavedTexts = { bytes: 0, sha256: createHash('sha256').digest('hex') };
 
-/** `keeps`: this process, and no other, writes the file. */
+/** `keeps` is true for the one process that writes the persistent file. */
 export function textFile(path: string, { keeps }: { keeps: boolean }): TextStore {
   const made = (): number => {
     mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
     const own = keeps ? path : `${path}-${process.pid}`;
-    rmSync(own, { force: true }); // Whoever reads the one before goes on with it.
+    rmSync(own, { force: true }); // Existing readers keep using the previous file.
     const file = openSync(own, 'wx+', FILE_MODE);
     if (!keeps) unlinkSync(own);
     return file;
@@ -45,15 +45,15 @@ export function textFile(path: string, { keeps }: { keeps: boolean }): TextStore
 }
 
 interface Files {
-  /** A descriptor, empty. */
+  /** Creates an empty file and returns its descriptor. */
   made(): number;
-  /** Of the one that was kept; throws when it is gone. */
+  /** Opens the persistent file. Throws if it is missing. */
   kept(): number;
   readonly keeps: boolean;
 }
 
 export function textsIn({ made, kept, keeps }: Files): TextStore {
-  /** Octets before `from` are in `before`, all others in `file`, at the same offset. */
+  /** Bytes before `from` are in `before`, and all others in `file`, at the same offset. */
   let [before, file, from]: [number | null, number | null, number] = [null, null, 0];
   let hash = createHash('sha256');
   let unwritten: Piece[] = [];
@@ -112,7 +112,7 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
     save(): SavedTexts {
       if (!keeps) throw new Error('a temporary text store cannot be saved');
       if (used > 0) keepLast();
-      const left = unwritten; // There may be room again.
+      const left = unwritten; // There may be disk space again.
       unwritten = [];
       for (const piece of left) write(piece);
       if (unwritten.length > 0) throw new Error('could not write read model texts');

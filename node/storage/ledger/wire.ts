@@ -1,4 +1,4 @@
-/** What the `ledger` process and its client say to each other over node/platform/ipc: names, parameters and answers in one place. */
+/** The IPC protocol (node/platform/ipc) between the `ledger` process and its client: names, parameters and responses. */
 import type { Draft, Expect, Head, Position, StoredEvent } from '#consensus/event-log.ts';
 
 export interface LedgerCalls {
@@ -31,15 +31,15 @@ export interface LedgerStreams {
   'cluster.follow': null;
 }
 
-/** `caughtUp` has a meaning in `subscribe` only. */
+/** `caughtUp` is meaningful only for `subscribe`. */
 export interface EventPiece {
   readonly events: readonly StoredEvent[];
   readonly caughtUp: boolean;
 }
 
 /**
- * A list of records (consensus/record-list.ts) costs a third of what events cost as JSON. Processes of an earlier version, which run
- * beside this one until they are started again, neither ask for records nor send them.
+ * A record list (consensus/record-list.ts) costs a third as much as events in JSON. Processes of an earlier version,
+ * which run alongside until they are restarted, neither request nor send records.
  */
 export type SentEvents = Buffer | readonly StoredEvent[];
 
@@ -53,6 +53,6 @@ export interface SentPiece {
   readonly caughtUp: boolean;
 }
 
-/** An item of a stream is answered before the next is sent: large enough to hide that, small enough for a frame. */
+/** Each stream item is acknowledged before the next is sent. These sizes hide that latency and still fit in a frame. */
 export const PIECE_EVENTS = 300;
 export const PIECE_BYTES = 4 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /**
- * How mail goes back to the mail servers in clouds: what `protect` tells `send` in a file that is sealed to the queue's key,
- * since private keys and secret words stand in it. A storage format: a field is only ever added.
+ * The routes back to cloud mail servers. `protect` passes them to `send` in a file sealed to the queue's key, since
+ * they include private keys and shared secrets. A storage format: fields may only be added.
  */
 import { createHash } from 'node:crypto';
 
@@ -11,23 +11,23 @@ export interface CloudFile {
 
 export interface CloudRoute {
   readonly name: string;
-  /** Mail domains whose mailboxes are there. */
+  /** The mail domains whose mailboxes it hosts. */
   readonly domains: readonly string[];
-  /** Mail is given back there; else only tests are. */
+  /** Whether mail is returned to this server. If false, only test messages are. */
   readonly returns: boolean;
-  /** Where mail for its mailboxes goes, and where it takes mail for the world. */
+  /** `host` takes mail for its mailboxes, and `relayHost` mail for the internet. */
   readonly host: string;
   readonly relayHost: string;
   readonly port: number;
-  /** Signs in at `relayHost`. */
+  /** The credentials for `relayHost`. */
   readonly user: { readonly name: string; readonly password: string } | null;
-  /** PEM; null: none is shown. */
+  /** The TLS client identity (PEM), if any. */
   readonly identity: { readonly certificate: string; readonly key: string } | null;
-  /** All that count now, for the customer's own rules. */
+  /** The currently valid shared secrets, for the customer's own rules. */
   readonly words: { readonly in: readonly string[]; readonly out: readonly string[] };
 }
 
-/** Names a way: another place, or another certificate shown there, is another one. */
+/** Identifies a route. It changes with the hosts, the port or the client certificate. */
 export const routeDigest = (
   { host, relayHost, port }: Pick<CloudRoute, 'host' | 'relayHost' | 'port'>,
   certificate: string | undefined,

@@ -1,9 +1,9 @@
 /**
- * Writes a new file that is on stable storage, under its draft name, when the promise resolves.
+ * Writes a new file under its temporary name, and resolves once it is on stable storage.
  *
- * A plain descriptor costs half the CPU time of a `FileHandle`; but under the permission model Node refuses
- * `fs.fdatasync` (node/platform/config/permission-arguments.ts), so there it must be a handle.
- * Errors: of the system, as they are; the file is removed then.
+ * A plain descriptor costs half the CPU time of a `FileHandle`, but Node's permission model forbids `fs.fdatasync`
+ * (node/platform/config/permission-arguments.ts), so a handle is used there.
+ * Errors: system errors are rethrown after the file is removed.
  */
 
 import { closeSync, fdatasync, openSync, rmSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * What `receive` may ask the sending process: to try the mails for a domain now. A question and its answer are small files in a
- * folder that holds nothing else; whoever reads one removes it.
+ * Lets `receive` ask the sending process to retry a domain's messages now. Requests and responses are small files in a
+ * dedicated folder, deleted by their reader.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -11,13 +11,13 @@ import { z } from 'zod';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
 const DOMAIN_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
-const RESPONSE_TIMEOUT_MS = 3000; // The client waits for it. With 100,000 waiting mails it takes a tenth of a second.
+const RESPONSE_TIMEOUT_MS = 3000; // The SMTP client is waiting. A flush of 100,000 queued messages takes 100 ms.
 const POLL_MS = 25;
 
 export const FLUSH_REQUEST_SUFFIX = '.asked';
 const FLUSH_RESPONSE_SUFFIX = '.answer';
 
-/** `.example.org` stands for the domain and all below it. */
+/** `.example.org` means the domain and all its subdomains. */
 export const flushRequestSchema = z.strictObject({ domain: z.string().min(1).max(DOMAIN_CHARS_MAX) });
 
 const flushResponseSchema = z.strictObject({ waiting: z.number().int().nonnegative() });
@@ -27,7 +27,10 @@ function put(path: string, value: object): void {
   renameSync(`${path}.tmp`, path);
 }
 
-/** How many mails are tried now; null: the sender has not said it in time, and does it when it runs. Rejects when the disk does. */
+/**
+ * Returns the number of messages being retried, or null if the sender did not respond in time; it flushes once it runs.
+ * Rejects on a disk error.
+ */
 export async function requestFlush(folder: string, domain: string): Promise<number | null> {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const name = `${randomBytes(8).toString('hex')}${FLUSH_REQUEST_SUFFIX}`;

@@ -1,9 +1,9 @@
 /**
- * Commands to the sending process: small JSON files in a folder, the only way others can talk to it.
+ * Commands for the sending process: small JSON files in a folder, which is the only way to talk to it.
  *
- * The file is complete when it has its name. The sender obeys in the order of the names and removes each file when
- * its effect is durable; a command for a mail that has left meanwhile does nothing. A caller that wants the result creates an
- * empty result file first, which the sender fills and the caller removes.
+ * A file is complete once it has its final name. The sender executes commands in name order and deletes each file when
+ * its effect is durable. A command for a message that has already left does nothing. A caller that wants the result
+ * first creates an empty result file, which the sender fills and the caller deletes.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -19,7 +19,7 @@ import { isQueueId } from './queue-header.ts';
 const DOMAIN_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 const BY_CHARS_MAX = 200;
 const REASON_CHARS_MAX = 500;
-const RESULT_TIMEOUT_MS = 7000; // Below the time that another gateway waits for this one.
+const RESULT_TIMEOUT_MS = 7000; // Shorter than another gateway's timeout for this one.
 const POLL_MS = 20;
 
 const by = z.string().max(BY_CHARS_MAX);
@@ -28,25 +28,25 @@ const queueId = z.string().refine(isQueueId, 'not a queue id');
 const domain = z.string().min(1).max(DOMAIN_CHARS_MAX);
 
 export const queueCommandSchema = z.discriminatedUnion('command', [
-  /** Try it now. */
+  /** Retry now. */
   z.strictObject({ command: z.literal('retry'), queueId, ...why }),
-  /** Do not try it until it is released. */
+  /** Put on hold until released. */
   z.strictObject({ command: z.literal('hold'), queueId, ...why }),
   z.strictObject({ command: z.literal('release'), queueId, ...why }),
-  /** Drop it without a report to its sender. */
+  /** Delete without notifying the sender. */
   z.strictObject({ command: z.literal('delete'), queueId, ...why }),
-  /** Give it up now: its sender gets a report, with `text` in the place of the last answer when there is one. */
+  /** Bounce now. `text`, if given, replaces the last reply. */
   z.strictObject({
     command: z.literal('return'),
     queueId,
     text: z.string().max(REASON_CHARS_MAX).optional(),
     ...why,
   }),
-  /** Try everything for a domain now: `example.org`, or `.example.org` for it and all below it. Stopped mails stay. */
+  /** Retry everything for `example.org`, or for `.example.org` including its subdomains. Messages on hold are skipped. */
   z.strictObject({ command: z.literal('flush'), domain, ...why }),
-  /** These have left the queue and may be queued again: their message has come back from another gateway. */
+  /** Allow these ids to be queued again, because their message has come back from another gateway. */
   z.strictObject({ command: z.literal('forget'), queueIds: z.array(queueId), by }),
-  /** The same act for every mail that waits for somebody in the domain, written as in `flush`. */
+  /** Apply one action to every message with a pending recipient in the domain (written as for `flush`). */
   z.strictObject({
     command: z.literal('each'),
     act: z.enum(['retry', 'hold', 'release', 'delete', 'return']),
@@ -56,7 +56,7 @@ export const queueCommandSchema = z.discriminatedUnion('command', [
   }),
 ]);
 
-/** `by` and `reason` say who wants it and why, for the trace: `operator/<id>` or `cli`. */
+/** `by` (`operator/<id>` or `cli`) and `reason` are recorded in the message trace. */
 export type QueueCommand = z.infer<typeof queueCommandSchema>;
 
 /**

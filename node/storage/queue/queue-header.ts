@@ -1,7 +1,7 @@
 /**
- * The header in front of every sealed mail of the outgoing queue, and how such a mail is named.
+ * The header of every sealed message in the outgoing queue, and the naming of queue files.
  *
- * A storage format (`v`): a field is only ever added. Where a mail goes is its envelope, never its header fields.
+ * A storage format (`v`): fields may only be added. A message is routed by its envelope, never by its header fields.
  */
 import { hash } from 'node:crypto';
 import type { Envelope, Zone } from '#domain/formats/smtp/envelope.ts';
@@ -9,24 +9,24 @@ import type { Language } from '#domain/kernel/language.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
 
 /**
- * `dsn` and `notice` never lead to another report (RFC 3461 §6, RFC 3834 §2). `copy`: beside the one that the recipient gets;
- * when it cannot be delivered, an operator is alerted, since its sender knows nothing of it.
+ * `dsn` and `notice` never cause another report (RFC 3461 §6, RFC 3834 §2). `copy` is an additional copy of a message.
+ * If it is undeliverable an operator is alerted, since the sender does not know about it.
  */
 export type QueuedKind = 'mail' | 'dsn' | 'notice' | 'copy';
 
 export interface QueueHeader {
   readonly v: 1;
   readonly queueId: string;
-  /** The received mail this one comes from. */
+  /** The received message that this one derives from. */
   readonly spoolId: string;
   readonly envelope: Envelope;
   readonly createdAtMs: number;
-  /** Absent = `createdAtMs` and the lifetime of the settings. */
+  /** Defaults to `createdAtMs` plus the configured lifetime. */
   readonly expiresAtMs?: number;
-  /** Which side the mail is for; a fact for the trace, the mailer table decides the way. */
+  /** The side that the message is for. Used in the trace; the mailer table decides the route. */
   readonly zone: Zone;
   readonly kind: QueuedKind;
-  /** It leaves whatever the recipient's domain demands of TLS: it reports how that went (RFC 8460 §3). */
+  /** Sent regardless of the recipient domain's TLS policy, because it is a TLS report (RFC 8460 §3). */
   readonly ignoresTlsDemands?: boolean;
   /** The checks that show its envelope sender to be forged, e.g. `SPF fail`: it is quarantined instead of bounced. */
   readonly forgedSender?: string;
@@ -34,20 +34,20 @@ export interface QueueHeader {
   readonly unverifiedSender?: true;
   /** Its sender asked for the full message in a bounce (RET=FULL), and that discloses nothing. */
   readonly returnsContent?: true;
-  /** It begins on hold, as it was on the gateway that had it before. */
+  /** Starts on hold, as it was on the gateway that had it before. */
   readonly onHold?: true;
   readonly traceId: string;
-  /** Of reports to the sender; absent = not known. */
+  /** The language for reports to the sender, if known. */
   readonly language?: Language;
-  /** The same, in the words of the sender's mail domain; absent = built in. */
+  /** The sender domain's custom texts for those reports. Defaults to the built-in ones. */
   readonly reports?: ReportTexts;
-  /** The mail domain that reports to the sender come from; absent: the gateway's own name. */
+  /** The mail domain that reports to the sender come from. Defaults to the gateway's own name. */
   readonly reportsFrom?: string;
-  /** A mail server in a cloud has to do with it. */
+  /** Set if a cloud mail server is involved. */
   readonly cloud?: QueuedForCloud;
-  /** It goes into a mailbox of a webmail server. */
+  /** Set if the message is for a mailbox on a webmail server. */
   readonly webmail?: QueuedForWebmail;
-  /** Queued when this one has been taken, once, whichever of several copies is. */
+  /** Messages to queue once this one is accepted. They are queued only once, whichever copy is accepted. */
   readonly then?: readonly FollowingMail[];
 }
 
@@ -55,9 +55,9 @@ export interface QueuedForWebmail {
   readonly server: string;
   /** Metadata sent to the server with the sealed message (node/partners/webmail/protocol/delivery.ts). */
   readonly delivery: object;
-  /** Octets in front of the sealed mail: its header for reports to the sender, which no webmail server sees. */
+  /** The length of the header that precedes the sealed message. It is for reports to the sender; no webmail server sees it. */
   readonly headerBytes: number;
-  /** Queue ids of the same mail for other webmail servers. */
+  /** The queue ids of the same message for other webmail servers. */
   readonly beside?: readonly string[];
 }
 
@@ -68,39 +68,39 @@ export interface FollowingMail {
 }
 
 export interface QueuedForCloud {
-  /** The server that sends it on to who has no mailbox in any of them; null: the gateway does. */
+  /** The cloud server that relays to recipients without a cloud mailbox, or null if the gateway does. */
   readonly out: string | null;
-  /** By place (domain/mail/cloud/loop-mark.ts). */
+  /** Loop marks, keyed by place (domain/mail/cloud/loop-mark.ts). */
   readonly marks: Readonly<Record<string, string>>;
-  /** A test: it goes to this server, also while no other mail is given back there. */
+  /** A test message. It goes to this server even while other mail is not returned there. */
   readonly test?: {
     readonly server: string;
-    /** What it is a test of (`routeDigest`): another way would show nothing. */
+    /** The route under test (`routeDigest`). Delivery by another route would prove nothing. */
     readonly way: string;
   };
 }
 
-/** By language, what `send` may have to write. */
+/** The texts that `send` may need for reports, by language. */
 export type ReportTexts = Partial<
   Record<Language, Partial<Record<'failed' | 'delayed' | 'relayed', NoticeText>>>
 >;
 
-const RECIPIENTS_DIGEST_CHARS = 12; // 48 bits tell the groups of one mail apart; they are at most some thousand.
+const RECIPIENTS_DIGEST_CHARS = 12; // 48 bits distinguish a message's recipient groups, of which there are at most a few thousand.
 export const QUEUE_FILE_SUFFIX = '.sgf';
 const QUEUE_ID = /^[A-Za-z0-9][A-Za-z0-9._-]{0,200}$/;
 
 /**
- * Name of one copy of a mail: the same mail run again after a crash gives the same names, so nothing is queued twice.
+ * The id of one copy of a message. It is deterministic, so reprocessing after a crash queues nothing twice.
  *
- * The recipients are part of it: when a newer policy groups them differently in the second run, a copy of the first
- * run must not pass for one with other recipients. That run can then send a copy twice, but never lose one.
+ * It covers the recipients because a newer policy may group them differently on the second run, and a copy from the
+ * first run must not be mistaken for one with other recipients. Such a run can send a copy twice, but never lose one.
  */
 export function queueIdOf(spoolId: string, group: number, recipients: readonly string[]): string {
   const digest = hash('sha256', recipients.join('\n'));
   return `${spoolId}.${group}.${digest.slice(0, RECIPIENTS_DIGEST_CHARS)}`;
 }
 
-/** True for what may be a file name in the queue: no path, no hidden file. */
+/** Whether the text is safe as a queue file name: not a path or a hidden file. */
 export function isQueueId(text: string): boolean {
   return QUEUE_ID.test(text);
 }
@@ -109,7 +109,7 @@ export function queueFileOf(queueId: string): string {
   return `${queueId}${QUEUE_FILE_SUFFIX}`;
 }
 
-/** The id in a file name of the queue folder, or null when it is no queue file. */
+/** The queue id in a file name, or null if it is not a queue file. */
 export function queueIdOfFile(name: string): string | null {
   if (!name.endsWith(QUEUE_FILE_SUFFIX)) return null;
   const id = name.slice(0, -QUEUE_FILE_SUFFIX.length);

@@ -1,9 +1,9 @@
 /**
- * What the page and the command line see of the outgoing queue: addresses, times and answers, never contents.
+ * The outgoing queue as the admin UI and CLI see it: addresses, times and replies, never contents.
  *
- * Read from the sender's journal and the names in the queue folder; a message that the sender has not journaled yet
- * shows as its id only, since nobody else can open it. The journal is read once, and then what was added to it: with a
- * hundred thousand waiting mails a look costs a tenth of a second, not a whole one.
+ * It is built from the sender's journal and the file names in the queue folder. A message that is not yet journaled
+ * appears only as an id, since no other process can open it. The journal is read incrementally, so with 100,000 queued
+ * messages a listing takes 100 ms instead of a second.
  */
 import { readdirSync, statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -15,9 +15,9 @@ const JOURNALED_WITHIN_MS = 1500; // The sender journals a message half a second
 const POLL_MS = 100;
 
 export interface QueueListing {
-  /** Mails with at least one attempt behind them or held, oldest first. */
+  /** Messages that have been attempted or are on hold, oldest first. */
   readonly deferred: readonly QueuedState[];
-  /** Ids of mails that wait for their first attempt. */
+  /** The ids of messages awaiting their first attempt. */
   readonly fresh: readonly string[];
   /** The deferred messages, and those fresh ones that the sender has journaled; oldest first. */
   readonly described: readonly QueuedState[];
@@ -25,9 +25,9 @@ export interface QueueListing {
   readonly undescribed: readonly string[];
 }
 
-/** What was read of a journal. */
+/** The journal's state as read so far. */
 interface Known {
-  /** The file; it is another one after the sender has written it anew. */
+  /** Changes when the sender rewrites the journal. */
   readonly inode: number;
   readonly states: Map<string, QueuedState>;
   readonly gone: Set<string>;

@@ -1,8 +1,8 @@
 /**
- * What is known of a queued mail that did not leave at once, and the journal's lines it is kept in.
+ * The state of a queued message that did not leave immediately, and the journal that stores it.
  *
- * The journal is `journal.jsonl` in the state folder: one JSON value a line, the last line of an id counts. A mail
- * that left at once has only its last line. Written by the sending process alone; the queue tools read it.
+ * The journal is `journal.jsonl` in the state folder, with one JSON value per line; the last line for an id wins. A
+ * message that left immediately has only its final line. Only the sending process writes it; the queue tools read it.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,9 +12,9 @@ import type { QueuedKind } from './queue-header.ts';
 export interface RecipientState {
   readonly address: string;
   readonly state: 'waiting' | 'delivered' | 'failed';
-  /** The last answer for this recipient, `250 2.0.0 Ok`; empty before the first. */
+  /** The last reply for this recipient, such as `250 2.0.0 Ok`. Empty before the first. */
   readonly answer: string;
-  /** The server that gave it, as in the trace; absent: none was reached. */
+  /** The server that replied, as in the trace. Absent if none was reached. */
   readonly nextHop?: string;
 }
 
@@ -34,23 +34,23 @@ export interface QueuedState {
   readonly spoolId: string;
   readonly traceId: string;
   readonly kind: QueuedKind;
-  /** null: the null reverse-path. */
+  /** Null for the null reverse-path. */
   readonly sender: string | null;
   readonly queuedAtMs: number;
   readonly expiresAtMs: number;
   readonly attempts: number;
   readonly nextAtMs: number;
-  /** Put aside by an operator, or because the mail cannot be read. Not attempted until it is released. */
+  /** On hold by an operator, or because the message is unreadable. Not attempted until released. */
   readonly held: boolean;
-  /** Then a held report to a stranger is removed; absent = an operator decides. */
+  /** When a held report to an outside address is deleted. If absent, an operator decides. */
   readonly heldUntilMs?: number;
   /** The delay notice was queued. */
   readonly delayTold: boolean; // legacy name
-  /** The destination that could not be reached; all its mails are tried as soon as it can be. */
+  /** The destination that was unreachable. All its messages are retried as soon as it responds. */
   readonly unreachable: string | null;
   readonly recipients: readonly RecipientState[];
   readonly lastAnswer: string;
-  /** Other mails of the queue: once they have left, that stays known for as long as this one waits. */
+  /** Other queued messages whose departure must be remembered for as long as this one is queued. */
   readonly asksFor?: readonly string[];
   /** While there are any, no delivery begins. */
   readonly cancellations?: readonly Cancellation[];
@@ -70,7 +70,7 @@ export function journalPath(layout: Layout): string {
 
 const READ_BYTES = 1024 * 1024;
 
-/** The complete lines of a file behind `from`, with the offset behind each; a torn last line is not given. */
+/** Yields the complete lines after offset `from`, each with its end offset. A torn last line is omitted. */
 export function* journalLines(path: string, from = 0): Generator<{ text: string; endsAt: number }> {
   let fd: number;
   try {
@@ -91,7 +91,7 @@ export function* journalLines(path: string, from = 0): Generator<{ text: string;
       const all = Buffer.concat([rest, piece.subarray(0, length)]);
       let at = 0;
       for (let end = all.indexOf(10, at); end >= 0; end = all.indexOf(10, at)) {
-        // A string of its own: a slice of a large one would keep the large one alive.
+        // Decode each line separately, since a slice would keep a large string alive.
         yield { text: all.toString('utf8', at, end), endsAt: restAt + end + 1 };
         at = end + 1;
       }
@@ -103,7 +103,7 @@ export function* journalLines(path: string, from = 0): Generator<{ text: string;
   }
 }
 
-/** null: not a line of this journal (damaged). */
+/** Returns null for a damaged line. */
 export function parseJournalLine(text: string): JournalLine | null {
   try {
     const value = JSON.parse(text) as Partial<QueuedState> & { gone?: unknown; forgotten?: unknown };

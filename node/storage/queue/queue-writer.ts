@@ -1,12 +1,12 @@
 /**
- * Puts outgoing mails into the queue: sealed to the sending process, durable when `write` resolves.
+ * Writes outgoing messages to the queue, sealed to the sending process and durable when `write` resolves.
  *
- * Each copy is written to `incoming` and synced; when all of a mail are, they are renamed into `ready`, so that a
- * mail that fails half-way has not begun to leave, and does not leave again at each new try. One fsync of that folder
- * serves all copies and all mails that wait at the same moment. A copy whose file is there already is left as it is
- * (see `queueIdOf`).
- * Errors: `QueueWriteError`, `queue-full` (may be tried again later) or `queue-broken` (a failed sync: an operator is
- * needed). Some of the copies may be queued then; writing all of them again is safe.
+ * Each copy is written to `incoming` and synced. Only when all copies of a message are there are they renamed into
+ * `ready`, so a message that fails halfway has not started to leave and is not sent again on every retry. One fsync of
+ * that folder covers all copies and all concurrent messages. A copy whose file already exists is left alone (see
+ * `queueIdOf`).
+ * Errors: `QueueWriteError` with `queue-full` (retry later) or `queue-broken` (a failed sync, which needs an operator).
+ * Some copies may be queued by then; writing them all again is safe.
  */
 
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs';
@@ -20,8 +20,8 @@ import { writeSynced } from '#node/storage/spool/synced-file.ts';
 import { writeDurably } from './durable-file.ts';
 import { type QueueHeader, queueFileOf } from './queue-header.ts';
 
-const WRITE_BYTES = 256 * 1024; // Up to here a mail is sealed and written at once, a larger one in writes of this size.
-const DRAFTS_AT_ONCE = 32; // Of one mail; each holds a descriptor and its sealed octets. Eight for each thread of the pool.
+const WRITE_BYTES = 256 * 1024; // Messages up to this size are sealed and written in one go; larger ones in writes of this size.
+const DRAFTS_AT_ONCE = 32; // Per message, since each holds a descriptor and its sealed bytes. Eight per thread of the pool.
 const PUBLIC_KEY_BYTES = 32;
 
 export class QueueWriteError extends Error {
@@ -35,23 +35,23 @@ export class QueueWriteError extends Error {
 
 export interface QueueCopy {
   readonly header: QueueHeader;
-  /** The mail's octets, CRLF line ends, no dot-stuffing. Read once, before `write` resolves. */
+  /** The message's bytes, with CRLF line endings and no dot-stuffing. Iterated once, before `write` resolves. */
   readonly pieces: Iterable<Uint8Array>;
 }
 
-/** On stable storage, under a name that the sender does not look at. */
+/** A copy on stable storage, under a name that the sender ignores. */
 interface Draft {
   readonly path: string;
   readonly target: string;
 }
 
 export interface QueueWriter {
-  /** Queues all copies with one wait. Resolves when they are on stable storage. */
+  /** Queues all copies with one folder sync. Resolves when they are on stable storage. */
   write(copies: readonly QueueCopy[]): Promise<void>;
   close(): Promise<void>;
 }
 
-/** The queue's folders and public key must be there: the sending process makes them at its first start. */
+/** The queue's folders and public key must exist. The sending process creates them at its first start. */
 export function queueWriter(layout: Layout): QueueWriter {
   const publicKey = readFileSync(layout.queuePublicKey);
   if (publicKey.length !== PUBLIC_KEY_BYTES) throw new Error(`${layout.queuePublicKey} is not a public key`);
@@ -61,7 +61,7 @@ export function queueWriter(layout: Layout): QueueWriter {
   let drafts = 0;
   let ready: Promise<FolderSync> | null = null;
 
-  /** Null when the copy is queued already. */
+  /** Returns null if the copy is already queued. */
   async function draftOf(copy: QueueCopy): Promise<Draft | null> {
     const target = `${layout.queueReady}/${queueFileOf(copy.header.queueId)}`;
     if (existsSync(target)) return null;
@@ -104,7 +104,7 @@ export function queueWriter(layout: Layout): QueueWriter {
   };
 }
 
-/** A small mail, or the first octets of a large one. */
+/** Reads a whole small message, or the start of a large one. */
 function gathered(pieces: Iterator<Uint8Array>): { held: Uint8Array[]; whole: boolean } {
   const held: Uint8Array[] = [];
   for (let heldBytes = 0; heldBytes <= WRITE_BYTES; ) {

@@ -1,8 +1,8 @@
 /**
- * Reports of `send` to somebody outside, which has no key to sign them with (DKIM): they lie in a folder of their own, sealed to
- * `protect`, which signs them and puts them into the queue.
+ * Routes the reports that `send` writes to outside addresses through `protect`, because `send` has no DKIM key. They
+ * are sealed to `protect` in a separate folder, and `protect` signs and queues them.
  *
- * Nothing else goes this way: `protect` signs no mail but a report that `send` could write.
+ * Nothing else takes this route: `protect` signs only reports that `send` could have written.
  */
 import { existsSync } from 'node:fs';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
@@ -10,7 +10,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from './queue-header.ts';
 import { type QueueWriter, queueWriter } from './queue-writer.ts';
 
-/** The queue of `send`, with this detour for what needs it. */
+/** Wraps the queue of `send` to divert the reports that need signing. */
 export function withReportsSigned(queue: QueueWriter, layout: Layout): QueueWriter {
   const isForOutside = ({ zone, kind }: QueueHeader): boolean => zone === 'outside' && kind === 'dsn';
   return {
@@ -18,7 +18,7 @@ export function withReportsSigned(queue: QueueWriter, layout: Layout): QueueWrit
       const isWaited = existsSync(layout.queueReports) && existsSync(layout.spoolPublicKey);
       const detours = isWaited ? copies.filter(({ header }) => isForOutside(header)) : [];
       if (detours.length > 0) {
-        // Opened anew: the key may be another one than at the last report.
+        // Opened each time, since the key may have changed since the last report.
         const protect = queueWriter({
           ...layout,
           queuePublicKey: layout.spoolPublicKey,
@@ -32,7 +32,7 @@ export function withReportsSigned(queue: QueueWriter, layout: Layout): QueueWrit
   };
 }
 
-/** As `send` writes it (RFC 3464 §2): from nobody, to one, by the mail system of a host. */
+/** Whether this is a report as `send` writes it (RFC 3464 §2): null sender, one recipient, from MAILER-DAEMON. */
 export function isReport({ kind, zone, envelope }: QueueHeader, header: Header): boolean {
   const [from = null, ...others] = fieldsNamed(header, 'from');
   const [type = null] = fieldsNamed(header, 'content-type');

@@ -1,6 +1,6 @@
 /**
- * How TLS with the mail servers of other domains went, a file for each day (UTC): counted by `send`, read for reports
- * (RFC 8460) and by the page. A storage format: a field is only ever added.
+ * TLS results for other domains' mail servers, in one file per UTC day. `send` counts them, and TLS reports (RFC 8460)
+ * and the admin UI read them. A storage format: fields may only be added.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,21 +10,21 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 
 const faultSchema = z.object({
-  /** As RFC 8460 §4.3 names it. */
+  /** The result type of RFC 8460 §4.3. */
   type: z.string(),
-  /** Of the mail server; empty: none was reached. */
+  /** The mail server. Empty if none was reached. */
   host: z.string(),
   address: z.string(),
   /** Our own address. */
   from: z.string().optional(),
-  /** As OpenSSL names it, or ours. */
+  /** OpenSSL's error code, or one of ours. */
   code: z.string(),
   sessions: z.number(),
 });
 
 const policyResultsSchema = z.object({
   type: z.enum(['tlsa', 'sts', 'no-policy-found']),
-  /** Where the policy stands: the domain, or for TLSA records the mail server. */
+  /** The policy domain: the recipient domain, or the mail server for TLSA records. */
   domain: z.string(),
   /** The policy itself, as reports quote it. */
   lines: z.array(z.string()),
@@ -38,15 +38,15 @@ const daySchema = z.record(z.string(), z.array(policyResultsSchema));
 
 export type TlsFaultRow = z.infer<typeof faultSchema>;
 export type PolicyResults = z.infer<typeof policyResultsSchema>;
-/** By the domain that the mails were for. */
+/** Keyed by recipient domain. */
 export type DayResults = z.infer<typeof daySchema>;
 
 export const tlsResultsFolder = (layout: Layout): string => join(layout.queueState, 'tls');
 
-/** `2026-12-20`, by UTC. */
+/** The UTC date, such as `2026-12-20`. */
 export const dayOf = (atMs: number): string => new Date(atMs).toISOString().slice(0, 10);
 
-/** First moment of the day, and of the next one. */
+/** The start of the day and of the next. */
 export function boundsOf(day: string): { readonly fromMs: number; readonly toMs: number } {
   const fromMs = Date.parse(`${day}T00:00:00Z`);
   return { fromMs, toMs: fromMs + DAY_MS };
@@ -66,7 +66,7 @@ export function daysWithResults(layout: Layout): string[] {
   }
 }
 
-/** Empty when there is none, or when the file is damaged. */
+/** Empty if the file is missing or damaged. */
 export function readTlsResults(layout: Layout, day: string): DayResults {
   const text = readIfExists(tlsResultsFile(layout, day));
   if (text === null) return {};

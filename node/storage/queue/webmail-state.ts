@@ -1,7 +1,7 @@
 /**
- * How the webmail servers are, as `send` has found them: a file, written only when something has changed. `web` shows it.
+ * The status of the webmail servers as `send` last saw it, in a file that is written only on change. `web` displays it.
  *
- * Shape: one row for each server that the gateways know; a gateway without one has no file.
+ * It has one row per known server. A gateway without webmail servers has no file.
  */
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -9,40 +9,43 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 
 const atMs = z.number().nonnegative();
 
-/** `away`: no answer. `another`: somebody else answers there. `unknown`: it has forgotten the gateways, add it anew. `full`: its disk. */
+/**
+ * `away`: no response. `another`: a different server responds. `unknown`: it has forgotten the gateways and must be
+ * added again. `full`: its disk is full.
+ */
 const PROBLEMS = ['away', 'another', 'unknown', 'full', 'damaged', 'other'] as const;
 
 const serverSchema = z.object({
   name: z.string(),
-  /** Null: it answers, and all is well. `text`: for an operator, in English. */
+  /** Null if the server is healthy. `text` is for operators, in English. */
   problem: z.object({ kind: z.enum(PROBLEMS), text: z.string(), sinceMs: atMs }).nullable(),
-  /** When it answered last; while nothing is wrong it does so now, and this is an older time. Null: never since it was added. */
+  /** When it last responded, or null if it never has. Not updated while it is healthy. */
   seenAtMs: atMs.nullable(),
-  /** What it said of itself last; null: nothing yet. */
+  /** The figures that it last reported, or null if there are none yet. */
   counts: z
     .object({
       mailboxes: z.number(),
-      /** Mails, drafts and answers in them. */
+      /** The messages, drafts and replies in the mailboxes. */
       items: z.number(),
       itemsBytes: z.number(),
-      /** What partners have written and no gateway has fetched yet. */
+      /** Submissions from external users that no gateway has fetched yet. */
       posts: z.number(),
       freeBytes: z.number(),
-      /** Below it no mail is taken. */
+      /** No mail is accepted below this. */
       freeBytesMin: z.number(),
-      /** When the certificate of the page for partners ends; absent: the server has none. */
+      /** When the webmail site's certificate expires. Absent if the server has none. */
       pageEndsAtMs: z.number().optional(),
     })
     .nullable(),
-  /** Since when it lacks what another server has; null: it has all, or there is no other. */
+  /** Since when it has lagged behind another server. Null if it is in sync or is the only one. */
   behindSinceMs: atMs.nullable(),
 });
 
 const stateSchema = z.object({
   v: z.literal(1),
-  /** By name. One server alone holds each mailbox once: with its disk the mails are lost. */
+  /** Sorted by name. With a single server, losing its disk loses the messages. */
   servers: z.array(serverSchema),
-  /** What came from partners and could not be taken into the mail line; the files stay on the gateway. */
+  /** Submissions from external users that the pipeline could not accept. Their files remain on the gateway. */
   refusedPosts: z.number(),
 });
 
@@ -52,14 +55,14 @@ export type WebmailState = z.infer<typeof stateSchema>;
 
 export const NO_WEBMAIL: WebmailState = { v: 1, servers: [], refusedPosts: 0 };
 
-/** A server that was just added has no row yet; nothing is known from the file of another version. */
+/** A newly added server has no row yet. A file from an incompatible version counts as empty. */
 export function readWebmailState(layout: Pick<Layout, 'webmailState'>): WebmailState {
   const text = readTextIfExists(layout.webmailState);
   return (text && stateSchema.safeParse(JSON.parse(text)).data) || NO_WEBMAIL;
 }
 
-// The webmail servers, as `protect` tells `send` in a file that is sealed to the queue's key, since a private key stands in it. A
-// storage format: a field is only ever added.
+// The webmail servers. `protect` passes them to `send` in a file sealed to the queue's key, since they include a
+// private key. A storage format: fields may only be added.
 
 export interface WebmailFile {
   readonly v: 1;
@@ -74,7 +77,7 @@ export interface WebmailRoute {
   readonly port: number;
   /** SHA-256 of its certificate, hex. */
   readonly fingerprint: string;
-  /** Said once, to a server that does not know the gateways yet. */
+  /** Sent once, to a server that does not know the gateways yet. */
   readonly secret: string;
   /** PEM. */
   readonly identity: { readonly certificate: string; readonly key: string };

@@ -1,15 +1,15 @@
 /**
- * Makes names in a folder durable, one fsync for all who wait (group commit).
+ * Makes a folder's entries durable, with one fsync for all waiting callers (group commit).
  *
- * Whoever asks while an fsync runs joins the next one, since the running one may have begun before his rename.
- * By a `FileHandle` that stays open: the permission model refuses `fs.fsync` (see permission-arguments.ts).
- * Errors: rejects with the error of the fsync, for all who waited for it and for all who come later: the kernel may
- *         have dropped what it could not write, so a second fsync that succeeds proves nothing.
+ * A caller that arrives during an fsync joins the next one, since the running one may have started before its rename. A
+ * `FileHandle` is kept open because the permission model forbids `fs.fsync` (see permission-arguments.ts).
+ * Errors: a failed fsync rejects its callers and all later ones. The kernel may have dropped the unwritten data, so a
+ * later successful fsync proves nothing.
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import type { SpareFiles } from './spare-files.ts';
 
-/** The names that are in a folder now. */
+/** Makes the folder's current entries durable. */
 export async function syncNamesIn(folder: string): Promise<void> {
   const sync = await FolderSync.open(folder);
   await sync.sync().finally(() => sync.close());
@@ -27,12 +27,12 @@ export class FolderSync {
     this.#spares = spares;
   }
 
-  /** `spares` come from this folder: each sync makes some of them usable. */
+  /** `spares` originate in this folder, and each sync makes some of them usable. */
   static async open(folder: string, spares: SpareFiles | null = null): Promise<FolderSync> {
     return new FolderSync(await open(folder, 'r'), spares);
   }
 
-  /** Resolves when every name made in the folder before the call is on stable storage. */
+  /** Resolves when every entry created before the call is on stable storage. */
   sync(): Promise<void> {
     this.#next ??= this.#running.then(() => {
       this.#next = null;

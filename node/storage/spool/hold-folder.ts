@@ -1,10 +1,10 @@
 /**
- * The folder of held mails: `<holdId>.sgf`, sealed like the spool, beside it `<holdId>.json` with what an operator may
- * see, and `<holdId>.release`, a request to return it to the pipeline.
+ * The quarantine folder. `<holdId>.sgf` is the message, sealed like the spool; `<holdId>.json` has what an operator may
+ * see; `<holdId>.release` requests its return to the pipeline.
  *
- * Only `protect` holds and releases, so that nothing is ever put over a mail that is on its way; whoever else wants a
- * mail released asks for it. A released mail is spooled again under its own spool id and decided anew. Parts of one mail
- * that are held apart share that id and go one after the other.
+ * Only `protect` quarantines and releases, so that a message in progress is never overwritten; other processes request
+ * a release. A released message is spooled again under its original spool id, and the rules are applied again.
+ * Separately quarantined parts of a message share that id and are released one at a time.
  */
 
 import { createHash } from 'node:crypto';
@@ -38,25 +38,25 @@ export interface HeldMail {
   readonly sizeBytes: number;
   readonly reason: string;
   readonly heldAtMs: number;
-  /** Released by itself when one of its recipients can be written to by one of these; absent: only by a person. */
+  /** Released automatically when one of these methods becomes possible for a recipient. If absent, only released by hand. */
   readonly waitsFor?: readonly Method[];
-  /** A PDF: released by itself when its password is there. */
+  /** For a PDF: released automatically once its password exists. */
   readonly pdfWait?: PdfWait;
-  /** Whose rules decided; absent: none did, or an earlier version held it. */
+  /** The organisation whose rules applied. Absent if none did, or if an earlier version quarantined it. */
   readonly organisation?: string;
-  /** The rule whose action `hold` held it; absent: it waits for something else, or was held by an earlier version. */
+  /** The rule whose `hold` action applied. Absent if it waits for something else, or if an earlier version quarantined it. */
   readonly rule?: string;
 }
 
-/** What an operator wants besides a release. */
+/** An operator's options for a release. */
 export interface ReleaseRequest {
-  /** Not to be asked again for this mail. */
+  /** A rule to skip for this message. */
   readonly pastRule: string | null;
-  /** It goes back to its sender instead; absent: it does not. */
+  /** If set, the message is bounced instead. */
   readonly sendBack?: SpoolHeader['sendBack'];
 }
 
-/** The reason of a mail whose header says that it goes back to its sender. */
+/** The reason shown for a message whose header marks it to be bounced. */
 export const BEING_RETURNED = 'being returned';
 
 /** The reason of a message that an operator has stopped before it was processed. */
@@ -65,10 +65,10 @@ export const STOPPED = 'stopped by an administrator';
 type Holds = Pick<Layout, 'spoolHold'>;
 type HoldFolder = Holds & Pick<Layout, 'spoolReady'>;
 
-const DIGEST_CHARS = 12; // 48 bits tell the parts of one mail apart.
-/** In the place of the digest, with a number: the file cannot be read, so nobody may know for whom it is. */
+const DIGEST_CHARS = 12; // 48 bits distinguish the parts of a message.
+/** Followed by a number, this replaces the digest for an unreadable file, whose recipients are unknown. */
 const DAMAGED = '0'.repeat(DIGEST_CHARS - 1);
-const DAMAGED_PARTS_MAX = 9; // Of one mail; more than one takes a disk that fails again and again.
+const DAMAGED_PARTS_MAX = 9; // Per message. More than one takes a disk that fails repeatedly.
 const HOLD_ID = /^(?<spoolId>[A-Za-z0-9.-]+)\.[0-9a-f]{12}$/;
 const RELEASE_SUFFIX = '.release';
 
@@ -78,13 +78,13 @@ const sidecarOf = (layout: Holds, holdId: string): string => join(layout.spoolHo
 const releaseFileOf = (layout: Holds, holdId: string): string =>
   join(layout.spoolHold, `${holdId}${RELEASE_SUFFIX}`);
 
-/** The same recipients of the same mail are one hold. */
+/** The id is determined by the message and its recipients. */
 export function holdIdOf(spoolId: string, recipients: readonly string[]): string {
   const digest = createHash('sha256').update(recipients.join('\n')).digest('hex');
   return `${spoolId}.${digest.slice(0, DIGEST_CHARS)}`;
 }
 
-/** For a file that cannot be read; never one that is held already. */
+/** An unused id for an unreadable file. */
 export function damagedHoldId(layout: HoldFolder, spoolId: string): string {
   for (let part = 0; part <= DAMAGED_PARTS_MAX; part++) {
     const holdId = `${spoolId}.${DAMAGED}${part}`;
@@ -98,7 +98,7 @@ export const isDamaged = (holdId: string): boolean => holdId.slice(-DIGEST_CHARS
 interface Hold {
   readonly holdId: string;
   readonly spoolId: string;
-  /** Null: its sidecar was lost, which costs its texts, not the mail. */
+  /** Null if the sidecar was lost, which loses the metadata but not the message. */
   readonly held: HeldMail | null;
 }
 
@@ -108,7 +108,7 @@ const allHolds = whileUnchanged(
   (holds) => holds.every(({ held }) => held !== null),
 );
 
-/** All that are held. */
+/** All quarantined messages. */
 export const heldMails = (layout: HoldFolder): readonly Hold[] => allHolds(layout.spoolHold);
 
 function holdsIn(layout: Holds): { holdId: string; spoolId: string }[] {
@@ -120,7 +120,7 @@ function holdsIn(layout: Holds): { holdId: string; spoolId: string }[] {
   });
 }
 
-/** The one with this id; null: none is held. */
+/** Returns null if no such message is quarantined. */
 export function heldMail(layout: HoldFolder, holdId: string): Hold | null {
   const spoolId = spoolIdOfHold(holdId);
   return spoolId !== null && isHeld(layout, holdId)
@@ -134,10 +134,10 @@ const allRequested = whileUnchanged((spoolHold): readonly string[] =>
     .map((name) => name.slice(0, -RELEASE_SUFFIX.length)),
 );
 
-/** Those whose release was asked for. */
+/** The ids with a pending release request. */
 export const requestedReleases = (layout: HoldFolder): readonly string[] => allRequested(layout.spoolHold);
 
-/** Durable when it returns; false when it is not held. An id from outside never becomes a path by itself. */
+/** Durable on return. Returns false if no such message is quarantined. The id is validated before it is used in a path. */
 export function requestRelease(layout: HoldFolder, holdId: string, request: ReleaseRequest): boolean {
   if (!isHeld(layout, holdId)) return false;
   writeDurable(releaseFileOf(layout, holdId), JSON.stringify(request));
@@ -154,14 +154,17 @@ export function isBeingReleased(layout: HoldFolder, holdId: string): boolean {
 
 export function readReleaseRequest(layout: HoldFolder, holdId: string): ReleaseRequest {
   const text = readFileSync(releaseFileOf(layout, holdId), 'utf8');
-  return text === '' ? { pastRule: null } : (JSON.parse(text) as ReleaseRequest); // Versions before wrote an empty file.
+  return text === '' ? { pastRule: null } : (JSON.parse(text) as ReleaseRequest); // Earlier versions wrote an empty file.
 }
 
 export function cancelRelease(layout: HoldFolder, holdId: string): void {
   rmSync(releaseFileOf(layout, holdId), { force: true });
 }
 
-/** For good. False when it is not held, or is being released: `protect` may be rewriting its file. */
+/**
+ * Deletes a message permanently. Returns false if it is not quarantined, or is being released (`protect` may be
+ * rewriting its file).
+ */
 export function dropHeld(layout: HoldFolder, holdId: string): boolean {
   if (!isHeld(layout, holdId) || existsSync(releaseFileOf(layout, holdId))) return false;
   try {
@@ -174,7 +177,7 @@ export function dropHeld(layout: HoldFolder, holdId: string): boolean {
   return true;
 }
 
-/** `protect` only. `busy`: another part of the mail is on its way; to be tried again. Durable when it returns. */
+/** For `protect` only. Durable on return. `busy` means that another part of the message is in progress; retry later. */
 export function releaseHeld(layout: HoldFolder, holdId: string): 'released' | 'busy' | 'gone' {
   const requestFile = releaseFileOf(layout, holdId);
   const spoolId = spoolIdOfHold(holdId);
@@ -184,8 +187,8 @@ export function releaseHeld(layout: HoldFolder, holdId: string): 'released' | 'b
   }
   const target = join(layout.spoolReady, `${spoolId}${SPOOL_FILE_SUFFIX}`);
   if (existsSync(target)) return 'busy';
-  // The sidecar first: the mail may be held again at once, with a new one. A crash here leaves a mail without, which is
-  // released at the next start.
+  // Remove the sidecar first, since the message may be quarantined again at once with a new one. A crash here leaves a
+  // message without a sidecar, which is released at the next start.
   rmSync(sidecarOf(layout, holdId), { force: true });
   rmSync(requestFile, { force: true });
   renameSync(sealedOf(layout, holdId), target);
@@ -195,8 +198,8 @@ export function releaseHeld(layout: HoldFolder, holdId: string): 'released' | 'b
 }
 
 /**
- * Removes what an earlier try of the same spooled mail held and this one does not: left there it would leave twice.
- * `recipients` are all of the mail that was tried; parts of it that were held apart before it have others.
+ * Removes what an earlier attempt at this spooled message quarantined and this one does not, which would otherwise be
+ * sent twice. `recipients` are all those of this attempt; parts quarantined separately before it have different ones.
  */
 export function dropStaleHolds(
   layout: HoldFolder,
@@ -217,7 +220,7 @@ function remove(layout: HoldFolder, holdId: string): void {
   syncFolder(layout.spoolHold);
 }
 
-/** True for what may name a held mail: no path. */
+/** Whether the text is a valid hold id, and so not a path. */
 export const isHoldId = (text: string): boolean => spoolIdOfHold(text) !== null;
 
 function spoolIdOfHold(holdId: string): string | null {
@@ -241,7 +244,7 @@ function sidecar(layout: Holds, holdId: string): HeldMail | null {
   }
 }
 
-/** Renamed, so that nobody who lists held mails reads half of it. */
+/** Written by rename, so that a listing never reads a partial file. */
 export function writeSidecar(layout: HoldFolder, held: HeldMail): void {
   const path = sidecarOf(layout, held.holdId);
   writeFileSync(`${path}.tmp`, JSON.stringify(held), { mode: FILE_MODE });

@@ -1,9 +1,9 @@
 /**
- * One mail on its way into the spool: `push` its octets, then `commit` or `abort`.
+ * A message being written to the spool: `push` its bytes, then `commit` or `abort`.
  *
- * A small mail stays in memory and becomes one write at its end; a larger one streams to its file in sealed pieces,
- * with its header put in front last. `commit` resolves when the mail would survive a power cut: data synced, renamed
- * from `incoming` into `ready`, folder synced. Until then nothing has the name of a spooled mail.
+ * A small message is buffered and written in one go. A larger one streams to its file in sealed chunks, and its header
+ * is written last. `commit` resolves when the message would survive a power cut: data synced, renamed from `incoming`
+ * into `ready`, folder synced. Until then no file has a spooled message's name.
  */
 
 import { renameSync, rmSync } from 'node:fs';
@@ -21,17 +21,17 @@ import type { SpoolPublicKey } from './spool-public-key.ts';
 import { writeSynced } from './synced-file.ts';
 
 /**
- * Runs beside the writing, and must succeed, too, before the mail gets its name: all its sealed octets, or null for a
- * large mail, whose file `incoming/<spoolId>.tmp` is complete but not synced yet.
+ * Runs concurrently with the write, and must also succeed before the rename. It gets the sealed bytes, or null for a
+ * large message, whose file `incoming/<spoolId>.tmp` is complete but not yet synced.
  */
 export type WhileSpooling = (sizeBytes: number, bytes: Uint8Array | null) => Promise<void>;
 
-/** In front of the mail: of the spool, or of webmail, which seals in the same way. */
+/** The spool's header, or one of webmail, which uses the same sealing. */
 export type SealedHeader = SpoolHeader | MessageHeader | SubmissionHeader;
 
-/** Up to here a mail is sealed and written at once. With 500 connections at most 128 MB, usually some KB each. */
+/** Messages up to this size are sealed and written in one go. At most 128 MB for 500 connections, and usually a few KB each. */
 export const MEMORY_BYTES_MAX = 256 * 1024;
-/** A streaming mail's write: few system calls, and eight large mails at once need 8 MB. */
+/** The write size when streaming: few system calls, and 8 MB for eight concurrent large messages. */
 const WRITE_BYTES = 1024 * 1024;
 
 export interface SpoolFolders {
@@ -50,14 +50,14 @@ export class IncomingMail {
   readonly #headerBytesMax: number;
   #held: Uint8Array[] = [];
   #heldBytes = 0;
-  /** Set when the mail streams. */
+  /** Set once the message is streaming. */
   #file: Promise<FileHandle> | null = null;
   #position = 0;
   #writes: Promise<void> = Promise.resolve();
   #sizeBytes = 0;
   #failure: unknown = null;
 
-  /** `headerBytesMax`: no header that is committed is longer as JSON. */
+  /** `headerBytesMax` is an upper bound for the committed header's JSON. */
   constructor(spoolId: string, headerBytesMax: number, folders: SpoolFolders) {
     this.spoolId = spoolId;
     this.#folders = folders;
@@ -70,7 +70,7 @@ export class IncomingMail {
     return this.#sizeBytes;
   }
 
-  /** `bytes` must not change afterwards. A promise asks to wait with the next piece; it never rejects. */
+  /** `bytes` must not be modified afterwards. A returned promise signals backpressure, and never rejects. */
   push(bytes: Uint8Array): Promise<void> | undefined {
     this.#sizeBytes += bytes.length;
     if (this.#failure !== null) return undefined; // Reported at the end of the message.
@@ -87,7 +87,7 @@ export class IncomingMail {
     return this.#stream(sealed);
   }
 
-  /** Rejects with the error of the file system, or that of `beside`; nothing of the mail is left then. */
+  /** Rejects with the error of the file system or of `sideTask`, leaving nothing of the message behind. */
   async commit(header: SealedHeader, beside: WhileSpooling | null = null): Promise<void> {
     const target = `${this.#folders.ready}/${this.spoolId}${SPOOL_FILE_SUFFIX}`;
     try {
@@ -101,7 +101,7 @@ export class IncomingMail {
     try {
       await this.#folders.readySync.sync();
     } catch (error) {
-      // The mail may be on its way already; then it arrives twice, because the sender gets a 4xx reply.
+      // The message may already be in progress. It then arrives twice, because the sender gets a 4xx reply.
       rmSync(target, { force: true });
       throw error;
     }
@@ -133,11 +133,11 @@ export class IncomingMail {
       if (beside === null) await file.datasync();
       else await both(file.datasync(), beside((await file.stat()).size, null));
     } finally {
-      file.close().catch(() => {}); // Synced or given up: there is nothing left to lose.
+      file.close().catch(() => {}); // It is synced or abandoned, so a close error loses nothing.
     }
   }
 
-  /** Drops the mail. Not after `commit`. */
+  /** Discards the message. Must not be called after `commit`. */
   abort(): void {
     this.#fail(new Error('aborted'));
     if (this.#file === null) return;
@@ -147,7 +147,7 @@ export class IncomingMail {
       await file?.close();
       rmSync(this.#path, { force: true });
     };
-    close().catch(() => {}); // What could not be removed now is removed at the next start.
+    close().catch(() => {}); // Anything left behind is removed at the next start.
   }
 
   #hold(sealed: readonly Buffer[]): void {
@@ -162,7 +162,7 @@ export class IncomingMail {
     return this.#heldBytes >= WRITE_BYTES ? this.#flush() : undefined;
   }
 
-  /** One write at a time: the next one is prepared while it runs, and then the sender has to wait. */
+  /** One write at a time. The next is prepared while it runs, and after that the sender has to wait. */
   #flush(): Promise<void> {
     const before = this.#writes;
     const bytes = Buffer.concat(this.#held);
@@ -191,7 +191,7 @@ export class IncomingMail {
   }
 }
 
-/** Waits for both also when one fails: its file must not be touched any more when the caller removes it. */
+/** Waits for both even if one fails, so that nothing still uses the file when the caller removes it. */
 async function both(writing: Promise<void>, beside: Promise<void>): Promise<void> {
   for (const end of await Promise.allSettled([writing, beside])) {
     if (end.status === 'rejected') throw end.reason;

@@ -1,17 +1,17 @@
 /**
- * Large mails leave a piece of 64 KB in garbage with every step. The pieces lie outside V8's heap, so V8 is in no hurry to
- * collect them: with eight mails of 50 MB under way they were half of a process's peak. A young collection every few
- * megabytes (about a millisecond each) gives them back while they are few.
+ * Each step of a large message leaves a 64 KB buffer as garbage. Buffers live outside V8's heap, so V8 is slow to
+ * collect them: with eight 50 MB messages in progress they were half of a process's peak memory. A minor collection
+ * every few megabytes (about a millisecond each) frees them early.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-const COLLECT_EVERY_BYTES = 8 * 1024 * 1024; // A hundredth of a second's work of a thread; small mails count nothing.
+const COLLECT_EVERY_BYTES = 8 * 1024 * 1024; // About 10 ms of a thread's work. Small messages do not count.
 
 let collect: ((options: { type: 'minor' }) => void) | null = null;
 let leftBytes = 0;
 
-/** After each whole chunk that was made in this thread. */
+/** Call after each full chunk produced in this thread. */
 export function noteGarbage(bytes: number): void {
   leftBytes += bytes;
   if (leftBytes < COLLECT_EVERY_BYTES) return;

@@ -1,11 +1,13 @@
 /**
- * Sealed box: a few octets readable only by the holder of an X25519 private key.
+ * A sealed box: a few bytes that only the holder of an X25519 private key can read.
  *
- * Layout: ephemeral public key (32) | salt (16) | AES-256-GCM ciphertext | tag (16). Key and nonce = HKDF-SHA-256 of the
- * shared secret, with ephemeral key, recipient and the box's own random salt as its salt (the shape of RFC 9180 base
- * mode). An ephemeral key serves SHARED_BOXES_MAX boxes or SHARED_MS, then it is forgotten by its maker: agreeing on a
- * secret is nine tenths of the work, and a mail is sealed and opened twice on its way. Whoever takes over the maker in
- * that second can read the boxes of that second, the mails of which passed through it in clear a moment ago.
+ * Layout: ephemeral public key (32) | salt (16) | AES-256-GCM ciphertext | tag (16). The key and nonce are derived from
+ * the shared secret with HKDF-SHA-256, salted with the ephemeral key, the recipient and the box's random salt (modelled
+ * on RFC 9180 base mode).
+ *
+ * An ephemeral key is reused for up to SHARED_BOXES_MAX boxes or SHARED_MS and then discarded, because key agreement is
+ * 90% of the work and each message is sealed and opened twice. An attacker who compromises the sealing process within
+ * that second can read that second's boxes, whose messages it has just handled in plaintext anyway.
  */
 import {
   createCipheriv,
@@ -22,23 +24,22 @@ import { shortHkdf } from './short-hkdf.ts';
 
 const INFO = 'sealgate sealed box 1';
 const PUBLIC_KEY_BYTES = 32;
-const SALT_BYTES = 16; // Random 128 bits never meet among the few boxes of one shared secret.
+const SALT_BYTES = 16; // 128 random bits never collide among the few boxes of one shared secret.
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const SHARED_BOXES_MAX = 256;
 const SHARED_MS = 1000;
-const OPENED_SECRETS_MAX = 64; // Of the makers and seconds that are being read now; a miss costs 0.1 ms.
+const OPENED_SECRETS_MAX = 64; // Covers the ephemeral keys currently being read. A miss costs 0.1 ms.
 const SPKI_PREFIX = Buffer.from('302a300506032b656e032100', 'hex'); // RFC 8410 §4: SubjectPublicKeyInfo of X25519
 
-/** How much longer a box is than what is in it. */
 export const BOX_OVERHEAD_BYTES = PUBLIC_KEY_BYTES + SALT_BYTES + TAG_BYTES;
 
 function x25519PublicKey(raw: Uint8Array): KeyObject {
   return createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: 'der', type: 'spki' });
 }
 
-/** Raw 32 octets of an X25519 key's public half. */
+/** The raw 32 bytes of an X25519 public key. */
 export function rawPublicKey(key: KeyObject): Buffer {
   const publicKey = key.type === 'private' ? createPublicKey(key) : key;
   return publicKey.export({ format: 'der', type: 'spki' }).subarray(SPKI_PREFIX.length);
@@ -86,7 +87,7 @@ function agreeWith(recipient: Uint8Array): Agreement {
   return agreed;
 }
 
-// Keys go in as key objects: with octets Node 24 throws and catches an exception of its own, 15 µs each time.
+// Returns a KeyObject, because with raw key bytes Node 24 internally throws and catches an exception, at 15 µs each.
 function keyAndNonce(shared: Uint8Array, front: Uint8Array, recipient: Uint8Array): [KeyObject, Buffer] {
   const okm = shortHkdf(shared, Buffer.concat([front, recipient]), INFO, KEY_BYTES + NONCE_BYTES);
   return [createSecretKey(okm.subarray(0, KEY_BYTES)), okm.subarray(KEY_BYTES)];
@@ -103,7 +104,7 @@ export function sealToPublicKey(recipientPublicKey: Uint8Array, secret: Uint8Arr
 
 interface Opener {
   readonly publicKey: Buffer;
-  /** By the ephemeral key, oldest first. */
+  /** Keyed by ephemeral key, oldest first. */
   readonly secrets: Map<string, Buffer>;
 }
 
@@ -129,30 +130,30 @@ function sharedWith(ephemeral: string, privateKey: KeyObject, { secrets }: Opene
   return shared;
 }
 
-/** What opens all boxes of one ephemeral key, and no other. */
+/** The secret that opens all boxes of one ephemeral key, and no others. */
 export interface BoxSecret {
   readonly shared: Uint8Array;
   /** The raw public key that they are sealed to. */
   readonly recipient: Uint8Array;
 }
 
-/** The ephemeral key of a box, as a name. Throws when it is no box. */
+/** A box's ephemeral key, as a map key. Throws if the box is truncated. */
 export function ephemeralOf(box: Uint8Array): string {
   if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box is truncated');
   return Buffer.from(box.buffer, box.byteOffset, PUBLIC_KEY_BYTES).toString('latin1');
 }
 
-/** Another one, which opens nothing, when the box is not for this key. */
+/** If the box is not for this key, the result is a secret that opens nothing. */
 export function boxSecretOf(privateKey: KeyObject, box: Uint8Array): BoxSecret {
   const opener = openerOf(privateKey);
   return { shared: sharedWith(ephemeralOf(box), privateKey, opener), recipient: opener.publicKey };
 }
 
-/** Throws when the box is not for this key or was changed. */
+/** Throws if the box is not for this key or was modified. */
 export const openWithPrivateKey = (privateKey: KeyObject, box: Uint8Array): Buffer =>
   openWithSecret(boxSecretOf(privateKey, box), box);
 
-/** Throws when the secret is not that of this box, or the box was changed. */
+/** Throws if the secret does not belong to this box, or the box was modified. */
 export function openWithSecret({ shared, recipient }: BoxSecret, box: Uint8Array): Buffer {
   if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box is truncated');
   const front = box.subarray(0, PUBLIC_KEY_BYTES + SALT_BYTES);

@@ -1,12 +1,12 @@
 /**
- * Sealed files: how a mail lies on disk, readable by nobody but the process that holds the opening key.
+ * Sealed files: the on-disk format of messages, readable only by the process that holds the private key.
  *
- * Layout: magic `SGF1` | box length u16 | box | chunks. The box is the file key sealed to an X25519 public key
- * (sealed-box.ts). The plaintext is `u32 headerLength | header JSON | mail`; it is cut into chunks of CHUNK_BYTES,
- * each AES-256-GCM with nonce = 7 zero octets | u32 index | last flag (the STREAM construction, so truncation,
- * reordering and extension are found). Fixed chunk sizes allow reading any range without the rest.
+ * Layout: magic `SGF1` | box length u16 | box | chunks. The box is the file key, sealed to an X25519 public key
+ * (sealed-box.ts). The plaintext is `u32 headerLength | header JSON | message`, split into chunks of CHUNK_BYTES. Each
+ * is encrypted with AES-256-GCM and the nonce `7 zero bytes | u32 index | last flag` (the STREAM construction, which
+ * detects truncation, reordering and extension). The fixed chunk size allows random access.
  *
- * Errors: `SealedFileError` on anything that does not authenticate; never partial plaintext of a chunk.
+ * Errors: `SealedFileError` for anything that fails authentication. No plaintext of such a chunk is ever returned.
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
@@ -16,20 +16,20 @@ import { pooledRandomBytes } from './random-pool.ts';
 import { BOX_OVERHEAD_BYTES, sealToPublicKey } from './sealed-box.ts';
 
 const MAGIC = Buffer.from('SGF1');
-export const CHUNK_BYTES = 64 * 1024; // One GCM call per 64 KiB costs 0.03 % tags and keeps a range read small.
+export const CHUNK_BYTES = 64 * 1024; // Tags add 0.03% at this size, and range reads stay small.
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
 const SPACE = 0x20;
-/** Where the chunks begin in a file that a `Sealer` makes: behind magic, length and box. */
+/** The offset of the first chunk in a file from `Sealer`, after the magic, length and box. */
 const BOX_END = 6 + BOX_OVERHEAD_BYTES + KEY_BYTES;
-/** Small files are multiples of a block: one fits over another without a change of its size (spare-files.ts). */
+/** Small files are padded to a multiple of this, so that one can overwrite another without changing its size (spare-files.ts). */
 export const FILE_STEP_BYTES = 4096;
 
 export class SealedFileError extends Error {
   readonly code = 'sealed-file-damaged';
 }
 
-/** For one chunk on its way into or out of the cipher; nothing waits while it is in use. A mail would leave its size in garbage. */
+/** A reusable buffer for one chunk, so that a message does not leave its size in garbage. Never held across an await. */
 const passing = Buffer.allocUnsafeSlow(CHUNK_BYTES + TAG_BYTES);
 
 function nonceOf(index: number, last: boolean): Buffer {
@@ -40,10 +40,12 @@ function nonceOf(index: number, last: boolean): Buffer {
 }
 
 /**
- * Turns plaintext pieces into the octets of a sealed file.
+ * Turns plaintext pieces into the bytes of a sealed file, in one of three ways:
  *
- * `begin(header)`, `push`, `end`; or all of a small mail by `whole`; or, when the header is known only after the mail (its size is in it): `beginLate`,
- * `push`, `end`, and at last `front(header)`, whose octets stand before all others.
+ * - `begin(header)`, `push`, `end`.
+ * - `whole`, for a small message.
+ * - If the header is known only afterwards (it contains the size): `beginLate`, `push`, `end`, and finally
+ *   `front(header)`, whose bytes go at the start of the file.
  */
 export class Sealer {
   readonly #key = pooledRandomBytes(KEY_BYTES);
@@ -53,7 +55,7 @@ export class Sealer {
   #pendingBytes = 0;
   #lateChunks = 0;
 
-  /** `recipientPublicKey`: raw X25519, 32 octets. */
+  /** `recipientPublicKey` is a raw 32-byte X25519 key. */
   constructor(recipientPublicKey: Uint8Array) {
     this.#recipient = recipientPublicKey;
   }
@@ -65,7 +67,7 @@ export class Sealer {
     return [...this.#box(), ...this.push(length), ...this.push(json)];
   }
 
-  /** The file at once, a multiple of FILE_STEP_BYTES long: white space behind the header's JSON makes it so. */
+  /** The whole file, padded to a multiple of FILE_STEP_BYTES with white space after the header's JSON. */
   whole(header: unknown, pieces: readonly Uint8Array[]): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const mailBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
@@ -79,8 +81,8 @@ export class Sealer {
   }
 
   /**
-   * The header fills whole chunks (white space behind its JSON), so that the mail begins with a chunk of its own.
-   * Returns where in the file the octets of the first `push` belong.
+   * Reserves whole chunks for the header (padded with white space), so that the message starts on a chunk boundary.
+   * Returns the file offset for the output of the first `push`.
    */
   beginLate(headerBytesMax: number): number {
     this.#lateChunks = Math.ceil((4 + headerBytesMax) / CHUNK_BYTES);
@@ -88,7 +90,7 @@ export class Sealer {
     return BOX_END + this.#lateChunks * (CHUNK_BYTES + TAG_BYTES);
   }
 
-  /** After `end`, once. Throws when the header is longer than the size passed to `beginLate`. */
+  /** Call once, after `end`. Throws if the header is longer than the size passed to `beginLate`. */
   front(header: unknown): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const plain = Buffer.alloc(this.#lateChunks * CHUNK_BYTES, SPACE);
@@ -100,7 +102,7 @@ export class Sealer {
     for (let at = 0; at < plain.length; at += CHUNK_BYTES) {
       out.push(...this.#chunk(plain.subarray(at, at + CHUNK_BYTES), false));
     }
-    this.#lateChunks = 0; // A second call would use the same nonces for another text: it gets no chunk at all.
+    this.#lateChunks = 0; // Makes a second call fail, since it would reuse the nonces for different plaintext.
     return out;
   }
 
@@ -116,7 +118,7 @@ export class Sealer {
   push(bytes: Uint8Array): Buffer[] {
     this.#pending.push(bytes);
     this.#pendingBytes += bytes.length;
-    if (this.#pendingBytes <= CHUNK_BYTES) return []; // The last chunk must stay open: only `end` knows it is the last.
+    if (this.#pendingBytes <= CHUNK_BYTES) return []; // Hold back a full chunk: only `end` knows which one is the last.
     const all = Buffer.concat(this.#pending);
     const out: Buffer[] = [];
     let at = 0;
@@ -145,12 +147,12 @@ export class Sealer {
   #chunk(plain: Uint8Array, last: boolean): Buffer[] {
     const cipher = createCipheriv('aes-256-gcm', createSecretKey(this.#key), nonceOf(this.#index++, last));
     const sealed = cipher.update(plain);
-    cipher.final(); // GCM holds nothing back.
+    cipher.final(); // GCM produces no final output.
     return [sealed, cipher.getAuthTag()];
   }
 }
 
-/** The next length of plaintext whose file is a multiple of FILE_STEP_BYTES. */
+/** Rounds a plaintext length up so that its file is a multiple of FILE_STEP_BYTES. */
 function steppedBytes(plainBytes: number): number {
   let stepped = plainBytes;
   for (;;) {
@@ -167,10 +169,10 @@ export interface OpenedFile<H> {
   close(): void;
 }
 
-/** The box in front of a sealed file, to be opened by whoever holds the private key. */
+/** Opens a sealed file and reads the box at its start. */
 function readBox(path: string): { fd: number; box: Buffer } {
   const fd = openSync(path, 'r');
-  const front = Buffer.allocUnsafe(BOX_END); // With the usual box: one read.
+  const front = Buffer.allocUnsafe(BOX_END); // One read suffices for a box of the usual size.
   const frontBytes = readSync(fd, front, 0, BOX_END, 0);
   if (frontBytes < 6 || !front.subarray(0, 4).equals(MAGIC)) {
     closeSync(fd);
@@ -241,7 +243,7 @@ class ChunkReader {
     const lastChunkBytes = this.#sealedBytes - (this.#chunkCount - 1) * (CHUNK_BYTES + TAG_BYTES);
     if (this.plainBytes < 4 || lastChunkBytes < TAG_BYTES)
       throw new SealedFileError('sealed file is truncated');
-    this.#chunk(this.#chunkCount - 1); // Finds a cut-off tail before anything is read.
+    this.#chunk(this.#chunkCount - 1); // Detects truncation before anything is read.
   }
 
   #chunk(index: number): Buffer {
@@ -257,7 +259,7 @@ class ChunkReader {
       'aes-256-gcm',
       this.#key,
       nonceOf(index, index === this.#chunkCount - 1),
-      { authTagLength: TAG_BYTES }, // Without it Node takes a tag cut to four octets.
+      { authTagLength: TAG_BYTES }, // Otherwise Node accepts a tag truncated to four bytes.
     );
     decipher.setAuthTag(sealed.subarray(split));
     const plain = decipher.update(sealed.subarray(0, split));

@@ -1,9 +1,9 @@
 /**
- * A scratch for plaintext: small ones in memory, large ones in a file that nobody can read and that has no name.
+ * Scratch storage for plaintext: in memory if small, otherwise in an encrypted, unlinked file.
  *
- * The file is unlinked as soon as it is open, so a crash leaves nothing; its octets are AES-256-CTR under a key that
- * only this object has. CTR without a tag: whoever can write to an unlinked file of this process is this process.
- * Synchronous, for the worker threads of the mail line. Closed by `close`, or with the object.
+ * The file is unlinked as soon as it is opened, so a crash leaves nothing behind. It is encrypted with AES-256-CTR
+ * under a key that only this object holds. No tag is needed, because only this process can write to its unlinked file.
+ * The API is synchronous, for the pipeline's worker threads. The file is closed by `close` or on garbage collection.
  */
 
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
@@ -12,21 +12,21 @@ import { join } from 'node:path';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
-const MEMORY_BYTES_MAX = 1024 * 1024; // Most mails; eight of them at once are nothing.
+const MEMORY_BYTES_MAX = 1024 * 1024; // Covers most messages, and eight at once are negligible.
 const READ_BYTES = 64 * 1024;
 const BLOCK_BYTES = 16;
 
 export interface SealedScratch {
   write(piece: Uint8Array): void;
-  /** What was written; nothing may be written afterwards. */
+  /** The data written. Nothing may be written afterwards. */
   octets(): Octets;
   close(): void;
 }
 
-/** Closes the file that neither a scratch nor its octets nor a reader of them holds any more. */
+/** Closes the file once no scratch, Octets or reader refers to it. */
 const forgotten = new FinalizationRegistry<number>((fd) => closeSync(fd));
 
-/** `folder` is made when the first large scratch needs it. */
+/** `folder` is created when the first large scratch needs it. */
 export function sealedScratch(folder: string): SealedScratch {
   let pieces: Uint8Array[] = [];
   let sizeBytes = 0;
@@ -85,7 +85,7 @@ class ScratchFile {
     };
   }
 
-  /** Reading may begin anywhere: the counter is the number of the block. */
+  /** Reading can start anywhere, because the counter is the block number. */
   *#pieces(start: number, end: number): Iterable<Uint8Array> {
     const counter = Buffer.alloc(BLOCK_BYTES);
     const firstBlock = Math.floor(start / BLOCK_BYTES);

@@ -1,20 +1,20 @@
 /**
- * HKDF with SHA-256 (RFC 5869) for the few octets of a sealed box, from OpenSSL's hash alone.
+ * HKDF-SHA-256 (RFC 5869) for the short inputs of a sealed box, built on OpenSSL's one-shot hash.
  *
- * The result is that of `hkdfSync`. That one makes native objects and a context of OpenSSL at each call, which costs a mail
- * more than encrypting it does, and a mail needs it four times.
+ * It is equivalent to `hkdfSync`, which creates native objects and an OpenSSL context on every call. At four calls per
+ * message, that costs more than encrypting the message.
  */
 import { hash } from 'node:crypto';
 
-const BLOCK_BYTES = 64; // Of SHA-256.
+const BLOCK_BYTES = 64; // The block size of SHA-256.
 const HASH_BYTES = 32;
 const TEXT_BYTES_MAX = 128;
 const [INNER, OUTER] = [0x36, 0x5c]; // RFC 2104 §2
 
-/** Erased after each use. */
+/** Zeroed after each use. */
 const room = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX);
 
-/** One character for each octet, here and below: as a Buffer the result would cost three times as much. */
+/** Binary strings (one character per byte) are used throughout, since a Buffer result costs three times as much. */
 const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes, 'binary');
 
 function hashBehind(key: string, pad: number, text: string): string {
@@ -24,12 +24,12 @@ function hashBehind(key: string, pad: number, text: string): string {
   return sha256(room.subarray(0, BLOCK_BYTES + text.length));
 }
 
-/** `key`: a block at most. */
+/** `key` must be at most one block. */
 const hmac = (key: string, text: string): string => hashBehind(key, OUTER, hashBehind(key, INNER, text));
 
 const textOf = (bytes: Uint8Array): string => Reflect.apply(String.fromCharCode, null, bytes);
 
-/** `secret`: 128 octets at most; `info`: ASCII, 95 characters at most. */
+/** `secret` must be at most 128 bytes, and `info` at most 95 ASCII characters. */
 export function shortHkdf(secret: Uint8Array, salt: Uint8Array, info: string, sizeBytes: number): Buffer {
   const key = hmac(salt.length > BLOCK_BYTES ? sha256(salt) : textOf(salt), textOf(secret));
   const made = Buffer.alloc(sizeBytes);

@@ -1,15 +1,17 @@
 /**
- * Files of mails that have ended, kept for a moment to be written over by new ones.
+ * Recycles the files of finished messages, which are kept briefly to be overwritten by new ones.
  *
- * Making a file and removing it costs a file system more than the octets of a small mail: an inode has to be found,
- * blocks allocated, all of that synced. Over a spare file of the same size a synced write is the octets alone.
+ * Creating and deleting a file costs more than writing a small message: the file system must allocate an inode and
+ * blocks, and sync both. Overwriting a spare file of the same size syncs only the data.
  *
- * Two sides: the process that ends mails keeps spares (`keepSpares`), the one that makes them takes spares
- * (`SpareFiles`). A spare is taken by renaming it, so by one only.
- * Safe:   a spare was a mail, under a name in `ready`. Were it written over before the end of that name is on stable
- *         storage, a power cut could bring the name back with half of another mail. So only spares that were there
- *         before a sync of `ready` began are taken after it.
- * Rest:   the sealed octets of an ended mail stay until they are written over, REST_MS at most twice.
+ * The process that finishes messages keeps spares (`keepSpares`), and the one that creates messages takes them
+ * (`SpareFiles`). A spare is claimed by renaming it, so only one taker gets it.
+ *
+ * Safety: a spare used to be a message in `ready`. If it were overwritten before the removal of that name is durable, a
+ * power cut could bring the name back with half of another message. A spare is therefore taken only after a sync of
+ * `ready` that began when it already existed.
+ *
+ * Retention: a finished message's sealed bytes remain until overwritten, for at most twice IDLE_MS.
  */
 
 import {
@@ -29,24 +31,24 @@ import { join } from 'node:path';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { FILE_STEP_BYTES } from './sealed-file.ts';
 
-const SPARE_BYTES_MAX = 128 * 1024; // Most mails. With SPARES_MAX of them at most 128 MB, usually some 16 MB.
-const SPARES_MAX = 1024; // What arrives in a few seconds ahead of what leaves.
+const SPARE_BYTES_MAX = 128 * 1024; // Covers most messages. With SPARES_MAX files that is at most 128 MB, usually about 16 MB.
+const SPARES_MAX = 1024; // Enough for a few seconds in which more arrives than leaves.
 const REST_MS = 60_000;
-const LIST_BELOW = 16; // Looking into the folder costs some 30 µs: not at each sync.
-const FULL_MS = 250; // Looking into a full one costs a fifth of what a mail does: not at each end.
+const LIST_BELOW = 16; // Listing the folder costs about 30 µs, so it is not done on every sync.
+const FULL_MS = 250; // Listing a full folder costs a fifth as much as a message, so it is rate-limited.
 
-/** `<steps>-<number>`: whoever takes one knows its size. Numbers are never used again by a later run. */
+/** `<steps>-<serial>`, so that a taker knows the size. Later runs never reuse a serial. */
 function spareName(sizeBytes: number, serial: string): string {
   return `${Math.ceil(sizeBytes / FILE_STEP_BYTES)}-${serial}`;
 }
 
 export interface SpareKeeper {
-  /** Ends a file that nobody has open any more: it becomes a spare, or is removed. Rejects when it is still there. */
+  /** Turns a closed file into a spare, or deletes it. Rejects if the file still exists afterwards. */
   end(path: string): Promise<void>;
   stop(): void;
 }
 
-/** What an earlier run kept is removed. */
+/** Deletes the spares of any earlier run. */
 export function keepSpares(folder: string): SpareKeeper {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const name of readdirSync(folder)) rmSync(join(folder, name), { force: true });
@@ -56,7 +58,7 @@ export function keepSpares(folder: string): SpareKeeper {
   let lookedMs = Number.NEGATIVE_INFINITY;
   let resting = new Set<string>();
 
-  /** Those that nobody wanted for so long. */
+  /** Deletes the spares that went unused for a whole interval. */
   const timer = setInterval(() => {
     const names = readdirSync(folder);
     for (const name of names) if (resting.has(name)) rmSync(join(folder, name), { force: true });
@@ -83,14 +85,14 @@ export function keepSpares(folder: string): SpareKeeper {
       room -= 1;
       return true;
     } catch {
-      return false; // Then it is removed, or that tells why not.
+      return false; // Fall back to deleting it, which reports any error.
     }
   }
 
   return {
     async end(path) {
       if (toSpares(path)) return;
-      // Not the synchronous one: removing a large file can take milliseconds, in which nothing else would move.
+      // Asynchronous, because deleting a large file can block for milliseconds.
       await unlink(path).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'ENOENT') throw error;
       });
@@ -99,10 +101,10 @@ export function keepSpares(folder: string): SpareKeeper {
   };
 }
 
-/** Spares that may be taken: see `Safe`. */
+/** The spares that are safe to take; see "Safety" above. */
 export class SpareFiles {
   readonly #folder: string;
-  /** By their steps. */
+  /** Keyed by size in steps. */
   #usable = new Map<string, string[]>();
   #count = 0;
 
@@ -110,14 +112,14 @@ export class SpareFiles {
     this.#folder = folder;
   }
 
-  /** Before a sync of the folder that spares come from; the result is to be called when that sync has succeeded. */
+  /** Call before syncing the folder that spares come from, and call the result once that sync has succeeded. */
   beforeSync(): (() => void) | null {
     if (this.#count >= LIST_BELOW) return null;
     let names: string[];
     try {
       names = readdirSync(this.#folder);
     } catch {
-      return null; // Nobody has kept any yet.
+      return null; // No spares have been kept yet.
     }
     return () => {
       this.#count = names.length;
@@ -126,15 +128,15 @@ export class SpareFiles {
   }
 
   /**
-   * Moves a spare file to `path`, which does not exist, and opens it: writes are synced. Its octets are those of another
-   * mail, `sizeBytes` or fewer of them. Null: there is none.
+   * Moves a spare to `path`, which must not exist, and opens it for synchronous writes. It contains at most `sizeBytes`
+   * of another message. Returns null if there is no spare.
    */
   take(path: string, sizeBytes: number): number | null {
     for (let name = this.#next(sizeBytes); name !== null; name = this.#next(sizeBytes)) {
       try {
         renameSync(`${this.#folder}/${name}`, path);
       } catch {
-        continue; // Taken by another, or removed.
+        continue; // Taken by someone else, or deleted.
       }
       const fd = openSpare(path, sizeBytes);
       if (fd !== null) return fd;
@@ -154,7 +156,7 @@ export class SpareFiles {
   }
 }
 
-/** Null when it cannot be written over; it is removed then. */
+/** Returns null, and deletes the file, if it cannot be overwritten. */
 function openSpare(path: string, sizeBytes: number): number | null {
   let fd: number | null = null;
   try {

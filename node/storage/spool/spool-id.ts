@@ -1,8 +1,8 @@
 /**
- * Names of spooled mails: `<node>.<epoch>.<ulid>`, sorted by time within a node.
+ * The ids of spooled messages: `<node>.<epoch>.<ulid>`, which sort by time within a node.
  *
- * The ULID's 80 random bits make it unique also when the clock is set back. What is made of a mail (queued copies,
- * reports, held parts) is named `<spoolId>.<more>`, so that it can be found from the mail's name.
+ * The ULID's 80 random bits keep it unique even if the clock is set back. Anything derived from a message (queued
+ * copies, reports, quarantined parts) is named `<spoolId>.<suffix>`, so that it can be found from the message's id.
  */
 
 import { createHash } from 'node:crypto';
@@ -12,7 +12,7 @@ const CROCKFORD = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const TIME_CHARS = 10;
 const RANDOM_CHARS = 16;
 export const SPOOL_FILE_SUFFIX = '.sgf';
-/** A node of a cluster is named by up to 63 characters of the setting, a hyphen and eight hex digits. */
+/** A node id is up to 63 characters of the configured name, a hyphen and eight hex digits. */
 const SPOOL_ID = /^[a-z0-9][a-z0-9-]{0,79}\.\d{1,15}\.[0-9A-HJKMNP-TV-Z]{26}$/;
 const BEGINS_WITH_SPOOL_ID = /^[a-z0-9][a-z0-9-]{0,79}\.\d{1,15}\.[0-9A-HJKMNP-TV-Z]{26}(?=\.)/;
 
@@ -27,7 +27,7 @@ export function newSpoolId(node: string, epoch: number, nowMs: number): string {
   return `${node}.${epoch}.${time}${random}`;
 }
 
-/** True for what may be a file name of the spool: no path, no hidden file. */
+/** Whether the text is a valid spool id, and so not a path or a hidden file. */
 export function isSpoolId(text: string): boolean {
   return SPOOL_ID.test(text);
 }
@@ -38,28 +38,28 @@ export const unprocessedIdOf = (spoolId: string): string => `${spoolId}.spool`;
 export const spooledFileOf = ({ spoolReady }: { readonly spoolReady: string }, spoolId: string): string =>
   `${spoolReady}/${spoolId}${SPOOL_FILE_SUFFIX}`;
 
-/** The id in a file name of the spool, or null when it is no spooled mail. */
+/** The spool id in a file name, or null if it is not a spool file. */
 export function spoolIdOfFile(name: string): string | null {
   if (!name.endsWith(SPOOL_FILE_SUFFIX)) return null;
   const id = name.slice(0, -SPOOL_FILE_SUFFIX.length);
   return SPOOL_ID.test(id) ? id : null;
 }
 
-/** The mail that `name` was made of: a queue id, a hold id, or a file named by one of them or by the mail itself. */
+/** The spool id that `name` derives from. `name` may be a queue id, a hold id or a file name. */
 export function spoolIdIn(name: string): string | null {
   return BEGINS_WITH_SPOOL_ID.exec(name)?.[0] ?? null;
 }
 
-/** When the mail began to arrive; null for what is no spooled mail. */
+/** When the message began to arrive, or null for an invalid id. */
 export function spooledAtMs(spoolId: string): number | null {
   if (!SPOOL_ID.test(spoolId)) return null;
   const time = spoolId.slice(-TIME_CHARS - RANDOM_CHARS, -RANDOM_CHARS);
   return [...time].reduce((ms, char) => ms * 32 + CROCKFORD.indexOf(char), 0);
 }
 
-// An id that the same facts always give: what is sent twice has one name, and nobody's is taken for another one's.
+// Deterministic ids, so that something sent twice has one id and different things never share one.
 
-/** The time of `ulid`; instead of its random characters those of `facts`. */
+/** Keeps the time part of `ulid`, and derives the random part from `facts`. */
 export function derivedId(ulid: string, facts: string): string {
   const digest = createHash('sha256').update(facts).digest();
   const random = [...digest.subarray(0, ulid.length - TIME_CHARS)];

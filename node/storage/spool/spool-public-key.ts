@@ -1,16 +1,16 @@
 /**
- * The key that mails are sealed to: raw X25519, written by `keys` at its first start and waited for until then. It is
- * another one after a gateway was removed from the cluster, so it is looked at again now and then.
+ * The raw X25519 public key that messages are sealed to. `keys` writes it at its first start, and this waits until
+ * then. It changes when a gateway is removed from the cluster, so it is re-read periodically.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 
-const WAIT_MS = 60_000; // `keys` writes it at its first start; afterwards the supervisor tries again.
+const WAIT_MS = 60_000; // How long to wait for `keys` at first start. The supervisor then retries.
 const RETRY_MS = 50;
 const POLL_MS = 1000;
 const KEY_BYTES = 32;
 
-/** Gives the key as it is now. */
+/** Returns the current key. */
 export type SpoolPublicKey = () => Uint8Array;
 
 export async function spoolPublicKey(path: string): Promise<SpoolPublicKey> {
@@ -31,7 +31,7 @@ export async function spoolPublicKey(path: string): Promise<SpoolPublicKey> {
   };
 }
 
-/** Null when there is none yet. */
+/** Returns null if there is no key yet. */
 function keyIn(path: string): Buffer | null {
   try {
     const key = readFileSync(path);

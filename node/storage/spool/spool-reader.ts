@@ -16,9 +16,9 @@ const SCAN_MS = 2000; // The longest that a file missed by the watcher waits.
 export interface SpooledFile {
   readonly spoolId: string;
   readonly path: string;
-  /** Of the file. */
+  /** The size of the sealed file. */
   readonly sizeBytes: number;
-  /** It was there before this process: an earlier one may have begun with it. */
+  /** The file predates this process, so an earlier one may have started on it. */
   readonly again: boolean;
 }
 
@@ -69,7 +69,7 @@ export function spoolReader(
   };
 }
 
-/** Null: it is gone, or cannot be looked at now. */
+/** Returns null if the file is gone or cannot be read now. */
 function sizeOf(path: string): number | null {
   try {
     return statSync(path, { throwIfNoEntry: false })?.size ?? null;

@@ -1,15 +1,17 @@
 /**
- * The writing side of the spool: mails sealed to the spool key, durable before the 250 reply.
+ * The writing side of the spool: messages are sealed to the spool key and durable before the 250 reply.
  *
- * Of the safe ways to write (octets synced before the name appears, name synced before 250), measured with 10 KB mails
- * and 20 at a time on ext4: one file a mail, one O_DSYNC write, rename, one folder sync for all mails that wait. CPU a
- * mail 755 µs, with `fdatasync` 690 µs (but the permission model refuses it), with `FileHandle.datasync` 911 µs; a folder
- * sync for each mail instead of a shared one costs a third of the throughput (2,650/s where sharing gives 4,160/s). Where
- * there is a spare file (spare-files.ts), the write goes over it instead of into a new one.
- * To delay or fail the syncs in a test: `pwrite64`, `fdatasync` (large mails), `fsync` (folder).
+ * Data must be synced before the name appears, and the name before the 250. This uses one file per message, one O_DSYNC
+ * write, a rename, and one folder sync shared by all waiting messages. If there is a spare file (spare-files.ts), it is
+ * overwritten instead of creating a new one.
  *
- * States: `broken` after a failed sync (EIO): the kernel may have dropped what it could not write, so nothing more is
- * accepted until an operator has looked and restarted the process. `full` heals by itself.
+ * Measured on ext4 with 20 concurrent 10 KB messages, that takes 755 µs of CPU per message, against 690 µs with
+ * `fdatasync` (which the permission model forbids) and 911 µs with `FileHandle.datasync`. A folder sync per message
+ * would cost a third of the throughput (2,650/s instead of 4,160/s). To delay or fail the syncs in a test, intercept
+ * `pwrite64`, `fdatasync` (large messages) and `fsync` (folder).
+ *
+ * After a failed sync (EIO) the spool is `broken`: the kernel may have dropped unwritten data, so nothing is accepted
+ * until an operator has investigated and restarted the process. `full` clears by itself.
  */
 import { readdirSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +20,7 @@ import { IncomingMail, type SealedHeader, type SpoolFolders, type WhileSpooling 
 import { SpareFiles } from './spare-files.ts';
 import type { SpoolPublicKey } from './spool-public-key.ts';
 
-const FREE_CHECK_MS = 500; // Between two looks at the free space; at 100 MB/s less than freeBytesMin goes by.
+const FREE_CHECK_MS = 500; // At 100 MB/s, less than freeBytesMin is written between two checks.
 const FULL_CODES = ['ENOSPC', 'EDQUOT', 'EFBIG'];
 
 export type SpoolState = 'ready' | 'full' | 'broken';
@@ -35,11 +37,11 @@ export class SpoolError extends Error {
 export interface SpoolWriterOptions {
   readonly incoming: string;
   readonly ready: string;
-  /** Files of settled mails. */
+  /** The folder of spare files from finished messages. */
   readonly spare: string;
   readonly publicKey: SpoolPublicKey;
   readonly freeBytesMin: number;
-  /** Once, when a sync failed. */
+  /** Called once, when a sync fails. */
   readonly onBroken: (error: Error) => void;
 }
 
@@ -55,7 +57,7 @@ export class SpoolWriter {
     this.#folders = { ...options, readySync, spares };
   }
 
-  /** Removes what an earlier run left unfinished: none of it was acknowledged with 250. */
+  /** Removes what an earlier run left unfinished, none of which was acknowledged with 250. */
   static async open(options: SpoolWriterOptions): Promise<SpoolWriter> {
     for (const name of readdirSync(options.incoming)) {
       rmSync(join(options.incoming, name), { force: true, recursive: true });
@@ -64,7 +66,7 @@ export class SpoolWriter {
     return new SpoolWriter(options, await FolderSync.open(options.ready, spares), spares);
   }
 
-  /** Whether a mail of `declaredBytes` may come in. */
+  /** Whether a message of `declaredBytes` can be accepted. */
   stateFor(declaredBytes: number): SpoolState {
     if (this.#broken) return 'broken';
     const nowMs = performance.now();
@@ -80,7 +82,7 @@ export class SpoolWriter {
     return new IncomingMail(spoolId, headerBytesMax, this.#folders);
   }
 
-  /** Resolves when the mail is on stable storage; rejects with a `SpoolError`, and nothing of it is left. */
+  /** Resolves when the message is on stable storage. Otherwise rejects with a `SpoolError`, leaving nothing behind. */
   async commit(mail: IncomingMail, header: SealedHeader, beside: WhileSpooling | null = null): Promise<void> {
     if (this.#broken) {
       mail.abort();
@@ -89,7 +91,7 @@ export class SpoolWriter {
     try {
       await mail.commit(header, beside);
     } catch (error) {
-      if (error instanceof SpoolError) throw error; // Of `beside`.
+      if (error instanceof SpoolError) throw error; // Thrown by `sideTask`.
       throw this.#classify(error as NodeJS.ErrnoException);
     }
   }

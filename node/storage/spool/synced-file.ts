@@ -1,9 +1,9 @@
 /**
- * A small file that is on stable storage, octets and size, when the promise resolves: over a spare file or a new one.
+ * Writes a small file, new or over a spare, and resolves once its data and size are on stable storage.
  *
- * With O_DSYNC the write returns when it is: one trip to the thread pool, where open, `datasync` and close of a
- * `FileHandle` are three (and `fs.fdatasync` is refused, see permission-arguments.ts).
- * Errors: of the system, as they are; the file is removed then.
+ * With O_DSYNC that takes one trip to the thread pool, instead of three for a `FileHandle`'s open, `datasync` and close
+ * (`fs.fdatasync` is forbidden; see permission-arguments.ts).
+ * Errors: system errors are rethrown after the file is removed.
  */
 
 import { closeSync, constants, openSync, rmSync, write } from 'node:fs';
@@ -12,7 +12,7 @@ import type { SpareFiles } from './spare-files.ts';
 
 const NEW_SYNCED = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_DSYNC;
 
-/** `path` must not exist. Its name is not synced. Without `spares` always a new file. */
+/** `path` must not exist, and its folder entry is not synced. Without `spares`, always creates a new file. */
 export async function writeSynced(path: string, bytes: Buffer, spares?: SpareFiles): Promise<void> {
   const fd = spares?.take(path, bytes.length) ?? openSync(path, NEW_SYNCED, FILE_MODE);
   try {
@@ -25,7 +25,7 @@ export async function writeSynced(path: string, bytes: Buffer, spares?: SpareFil
   }
 }
 
-/** At a position, so that it is `pwrite`. A disk that fills up can cut a write short before the next one fails. */
+/** Passes a position so that the call is `pwrite`. A full disk can cut a write short before the next one fails. */
 function writeWhole(fd: number, bytes: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
     const writeFrom = (done: number): void => {

@@ -1,20 +1,20 @@
 /**
- * Follows one trace journal: the complete lines that are new since a checkpoint, across the renames of its rotation.
+ * Tails one trace journal: yields the complete lines since a checkpoint, across rotations.
  *
- * A checkpoint names the file by its inode, since `<name>.jsonl` becomes `<name>.1.jsonl` and so on (journal.ts). When
- * the file of the checkpoint is gone, everything that is still there is read: the index takes a line twice without harm.
+ * A checkpoint identifies its file by inode, since `<name>.jsonl` is renamed to `<name>.1.jsonl` and so on
+ * (journal.ts). If that file is gone, all remaining files are read; the index tolerates duplicate lines.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 
 const READ_BYTES = 1024 * 1024;
-/** The journals have about a line each for a mail, of different lengths: pieces of so many lines tell of the same mails. */
+/** Each journal has about one line per message, so pieces with equal line counts cover the same messages. */
 const PIECE_LINES = 256;
-const OLD_FILES_MAX = 64; // More than any journal keeps; ends the search for the oldest.
+const OLD_FILES_MAX = 64; // More than any journal keeps. Bounds the search for the oldest file.
 
 export interface TailCheckpoint {
   readonly inode: number;
-  /** Behind the last complete line that was taken. */
+  /** The offset after the last complete line consumed. */
   readonly offset: number;
 }
 
@@ -38,7 +38,7 @@ function openOne(path: string): OpenFile | null {
   }
 }
 
-/** All files of a journal, youngest first, opened: a rename meanwhile changes nothing. */
+/** Opens all of a journal's files, newest first, so that later renames have no effect. */
 function openAll(folder: string, name: string): OpenFile[] {
   const files: OpenFile[] = [];
   for (let age = 0; age <= OLD_FILES_MAX; age++) {
@@ -46,7 +46,7 @@ function openAll(folder: string, name: string): OpenFile[] {
     if (file) files.push(file);
     else if (age > 0) break;
   }
-  // Renamed while they were opened, one file may have been seen twice.
+  // A file renamed during the loop may have been opened twice.
   return files.filter((file, index) => {
     const first = files.findIndex((other) => other.inode === file.inode) === index;
     if (!first) closeSync(file.fd);
@@ -54,7 +54,7 @@ function openAll(folder: string, name: string): OpenFile[] {
   });
 }
 
-/** Pieces of new lines, oldest first; nothing when there is nothing new. Throws what the file system throws. */
+/** Yields the new lines in pieces, oldest first. File system errors are thrown. */
 export function* newLines(
   folder: string,
   name: string,
@@ -91,7 +91,7 @@ function* linesOf({ fd, inode }: OpenFile, start: number): Generator<TailPiece> 
   }
 }
 
-/** Behind the complete lines of one piece. */
+/** The offset after the last complete line of one piece. */
 function endOfLines(bytes: Buffer, start: number): number {
   let end = start;
   for (let lines = 0; lines < PIECE_LINES; lines++) {

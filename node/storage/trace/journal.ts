@@ -1,23 +1,24 @@
 /**
- * Trace journal of one process: what happened to each mail, one JSON object a line, for the management's pages.
+ * A process's trace journal, for message tracking: what happened to each message, as one JSON object per line.
  *
- * Shape:  files of lines below `folder`, of a bounded size (rotated-file.ts).
- * Loss:   never synced, and gathered for GATHER_MS: a crash costs the last lines. The mails themselves are elsewhere.
- * Errors: a journal that cannot be written never stops a mail: `onError` is called once per run of failures, lines are
- *         dropped until writing works again.
+ * Shape: size-limited files in `folder` (rotated-file.ts).
+ * Durability: lines are batched for BATCH_MS and never synced, so a crash loses the latest. The messages themselves are
+ * stored elsewhere.
+ * Errors: a write failure never stops a message. `onError` is called once per run of failures, and lines are dropped
+ * until writing works again.
  */
 import { type RotatedFileOptions, rotatedFile } from '#node/platform/files/rotated-file.ts';
 
-/** The processes that keep one, by its name. */
+/** The processes that keep a journal. */
 export const JOURNALS = ['receive', 'protect', 'send', 'web'] as const;
 export type JournalName = (typeof JOURNALS)[number];
 
-const GATHER_MS = 25; // One write for what happens together; a page that follows the journal sees no delay.
+const GATHER_MS = 25; // Batches concurrent lines without a visible delay in a live view.
 const GATHERED_BYTES_MAX = 256 * 1024;
 
 export interface Journal {
   write(record: object): void;
-  /** Writes what was gathered. Nothing may be written afterwards. */
+  /** Flushes and closes. Nothing may be written afterwards. */
   close(): void;
 }
 

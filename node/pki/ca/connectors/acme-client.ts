@@ -1,7 +1,8 @@
 /**
- * Signed requests to an ACME server: RFC 8555 §6 (JWS with ES256, nonces, problems) and §7.1 to §7.3 (directory, account).
+ * Signed requests to an ACME server: RFC 8555 §6 (JWS with ES256, nonces, problems) and §7.1 to §7.3 (directory,
+ * account).
  *
- * Errors: whatever keeps the server from answering is thrown as `AcmeError`, which has the connector's answer.
+ * Errors: any failure to get a response is thrown as an `AcmeError`, which carries the connector's result.
  */
 import { createHash, createHmac, createPrivateKey, type JsonWebKey, type KeyObject, sign } from 'node:crypto';
 import { z } from 'zod';
@@ -9,9 +10,9 @@ import type { AcmeAccount, ExternalIssuer } from '#domain/pki/certificates/exter
 import type { ConnectorPorts, IssuerResponse } from './connector.ts';
 import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
 
-const TIMEOUT_MS = 30_000; // An authority may ask a hardware module, and a directory before.
+const TIMEOUT_MS = 30_000; // A CA may have to query a directory and an HSM.
 const RESPONSE_BYTES_MAX = 1024 * 1024;
-const NONCES_TRIED_MAX = 3; // §6.5: a refused one comes with the next; a server that refuses all of them is in trouble.
+const NONCES_TRIED_MAX = 3; // §6.5: each rejection brings a new nonce. A server that rejects them all is faulty.
 
 type AcmeServer = Pick<ExternalIssuer, 'url' | 'trust' | 'user'>;
 
@@ -23,10 +24,10 @@ export class AcmeError extends Error {
   }
 }
 
-/** An answer with a status of 400 and more. */
+/** A response with status 400 or above. */
 export interface Problem {
   readonly status: number;
-  /** Without its URN; empty: the server does not say. */
+  /** Without the URN prefix. Empty if the server gives none. */
   readonly type: string;
   readonly why: string;
   readonly askAtMs: number | null;
@@ -38,13 +39,13 @@ export type Reply =
 
 export interface AcmeSession {
   readonly newOrder: string;
-  /** What the authority knows the account's key by (RFC 7638). */
+  /** The account key's thumbprint (RFC 7638). */
   readonly thumbprint: string;
-  /** `payload` null: only to read (POST-as-GET, §6.3). */
+  /** A null `payload` makes a POST-as-GET request (§6.3). */
   post(url: string, payload: object | null): Promise<Reply>;
 }
 
-/** Whatever a server names is asked without another check. */
+/** URLs from the server are requested without further checks, so they must be HTTPS. */
 export const httpsUrl = z.url({ protocol: /^https$/ });
 const directorySchema = z.object({ newNonce: httpsUrl, newAccount: httpsUrl, newOrder: httpsUrl });
 const accountSchema = z.object({ contact: z.array(z.string()) });
@@ -69,7 +70,7 @@ export async function openSession(
   const { newNonce, newAccount, newOrder } = directory.data;
   let nonce = '';
 
-  /** `identity`: the account's address, or its key while there is none (§6.2). */
+  /** `identity` is the account URL, or the key while there is no account (§6.2). */
   async function post(url: string, payload: object | null, identity: object): Promise<Reply> {
     for (let tries = 1; ; tries += 1) {
       if (nonce === '') nonce = nonceOf(await exchange('HEAD', newNonce));
@@ -89,7 +90,7 @@ export async function openSession(
   }
 
   const signIn = await accountRequest(ports, issuer, account, key.jwk, newAccount);
-  const registered = await post(newAccount, signIn, { jwk: key.jwk }); // §7.3.1: the same account as before.
+  const registered = await post(newAccount, signIn, { jwk: key.jwk }); // §7.3.1: returns the existing account.
   if (!registered.ok) throw toAcmeError(registered.problem);
   const [kid = ''] = registered.answer.headers.location ?? [];
   const contact = account.contact && `mailto:${account.contact}`;
@@ -98,7 +99,7 @@ export async function openSession(
   return { newOrder, thumbprint: key.thumbprint, post: (url, payload) => post(url, payload, { kid }) };
 }
 
-/** Nobody gets a certificate now. */
+/** For a problem that affects all requests, not just this user's. */
 export function toAcmeError({ why, askAtMs }: Problem): AcmeError {
   return new AcmeError({ kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) });
 }
@@ -119,7 +120,7 @@ function exchanger({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
       method,
       url,
       headers: body ? { 'content-type': 'application/jose+json' } : {},
-      redirects: body ? 'none' : 'no-downgrade', // §6.4: a signed request names its URL.
+      redirects: body ? 'none' : 'no-downgrade', // §6.4: the signature covers the URL.
       body: body && Buffer.from(JSON.stringify(body)),
       trust: trust ?? undefined,
       timeoutMs: TIMEOUT_MS,
@@ -144,7 +145,7 @@ async function accountKey({ keys }: ConnectorPorts, { key }: AcmeAccount): Promi
   return { secret: createPrivateKey({ key: { ...jwk, d }, format: 'jwk' }), jwk, thumbprint };
 }
 
-/** §7.3, and §7.3.4 where the authority wants to know whose account it is. */
+/** §7.3, with an external account binding (§7.3.4) if the CA requires one. */
 async function accountRequest(
   { keys }: ConnectorPorts,
   { user }: AcmeServer,

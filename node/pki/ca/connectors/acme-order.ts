@@ -1,36 +1,33 @@
 /**
- * An order that is open at an ACME authority, as the log keeps it (`resume` of an external request): any gateway can go on
- * with it, and answer the authority's challenge mail.
+ * An open ACME order as stored in the log (an external request's `resume`), so that any gateway can continue it and
+ * reply to the CA's challenge email.
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 
 const orderSchema = z.object({
-  /** Its address, and the account that ordered, by the thumbprint of its key. */
+  /** The order's URL, and the key thumbprint of the account that placed it. */
   url: z.string(),
   account: z.string(),
-  /**
-   * How both parts of the token are joined. RFC 8823 §3 (6.) does not say whether as octets or as they are written, and there
-   * are authorities of both kinds.
-   */
+  /** Whether the two token parts are joined as bytes or as text. RFC 8823 §3 (6.) does not say, and CAs differ. */
   joined: z.enum(['octets', 'text']),
-  /** What the authority said of its mail: from whom it comes, and the second part of the token. */
+  /** From the CA's challenge object: the sender of the challenge email and the second part of the token. */
   challenge: z.object({ url: z.string(), from: z.string(), token: z.string() }).optional(),
-  /** Why a mail that seems to be it does not count. */
+  /** Why an apparent challenge email was rejected. */
   problem: z.string().optional(),
-  /** The mail that was answered, by its name in the spool, and with what. */
+  /** The spool name of the challenge email that was answered, and the response. */
   answered: z.object({ mail: z.string(), response: z.string(), atMs: z.number() }).optional(),
 });
 export type OpenOrder = z.infer<typeof orderSchema>;
 
-/** Null: it is none. */
+/** Returns null if `resume` is not an order. */
 export function readOrder(resume: string): OpenOrder | null {
   return resume.startsWith('{') ? (orderSchema.safeParse(JSON.parse(resume)).data ?? null) : null;
 }
 
 export const writeOrder = (order: OpenOrder): string => JSON.stringify(order);
 
-/** RFC 8823 §3 (6.), RFC 8555 §8.1. `first`: the part of the token that came by mail. */
+/** RFC 8823 §3 (6.), RFC 8555 §8.1. `first` is the part of the token that arrived by email. */
 export function challengeResponse({ account, joined, challenge }: OpenOrder, first: string): string {
   const parts = [first, challenge?.token ?? ''];
   const octets = (): Buffer => Buffer.concat(parts.map((part) => Buffer.from(part, 'base64url')));

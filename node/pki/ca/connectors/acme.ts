@@ -1,10 +1,10 @@
 /**
- * ACME for mail addresses: RFC 8555 §7.4 and §7.5, with the identifier and the challenge of RFC 8823 §3.
+ * ACME for email addresses: RFC 8555 §7.4 and §7.5, with the identifier and challenge of RFC 8823 §3.
  *
- *   order → authorization ┄ the authority's mail is answered (node/mail/protect/pipeline/plan/acme-challenge.ts) ┄ ready → certificate
+ *   order → authorization ┄ challenge email answered (node/mail/protect/pipeline/plan/acme-challenge.ts) ┄ ready → certificate
  *
- * Each question goes as far as the authority lets it and leaves the rest to the next one. Until the mail has come only the
- * order is looked at: whoever reads the authorization may be sent another mail.
+ * Each attempt advances the order as far as it can. Until the challenge email arrives only the order is polled, because
+ * reading the authorization may trigger another email.
  */
 import { z } from 'zod';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
@@ -22,10 +22,10 @@ import { type OpenOrder, readOrder, writeOrder } from './acme-order.ts';
 import type { Connector, EnrolmentRequest, IssuerResponse } from './connector.ts';
 import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
 
-const MAIL_MS = 10 * 60_000; // The mail itself brings the order on; this finds out that the authority gave up.
-const STEP_MS = 10_000; // Until the answer has travelled, or the certificate is made.
+const MAIL_MS = 10 * 60_000; // The email itself advances the order; this poll only detects that the CA gave up.
+const STEP_MS = 10_000; // Time for the reply to arrive, or for the certificate to be issued.
 
-/** Problems that are not about this person (RFC 8555 §6.7). */
+/** Problems that are not specific to this user (RFC 8555 §6.7). */
 const SERVER_PROBLEMS =
   /^(?:rateLimited|serverInternal|unsupportedIdentifier|unauthorized|accountDoesNotExist|externalAccountRequired|userActionRequired)$/;
 
@@ -49,7 +49,7 @@ const mailChallengeSchema = z.object({
   token: z.string(),
 });
 
-/** What one question works with. */
+/** The context of one attempt. */
 interface Attempt {
   readonly session: AcmeSession;
   readonly question: EnrolmentRequest;
@@ -69,7 +69,7 @@ const ask: Connector['ask'] = async (ports, issuer, request) => {
   }
 };
 
-/** The address of the directory, as the authority tells it. */
+/** Validates the directory URL that the CA publishes. */
 function addressOf(written: string): string | null {
   const url = URL.parse(written.trim());
   if (url?.protocol !== 'https:' || url.username || url.password || url.search || url.hash) return null;
@@ -81,7 +81,7 @@ export const acme: Connector = { addressOf, ask };
 async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
   const { session, question: request } = attempt;
   const open = readOrder(request.resume);
-  // Another account knows nothing of it.
+  // An order placed by a different account is inaccessible.
   const order = open?.account === session.thumbprint ? await readOpenOrder(attempt, open.url) : null;
   if (!open || !order) return placeOrder(attempt, 'octets');
   if (order.status !== 'invalid') return advanceOrder(attempt, open, order);
@@ -97,8 +97,8 @@ async function placeOrder(attempt: Attempt, joined: OpenOrder['joined']): Promis
   if (url === undefined) throw unreadable();
   const open = { url, account: session.thumbprint, joined };
   if (request.resume === '') return advanceOrder(attempt, open, parseOrder(attempt, response));
-  // Reading the authorization sends the mail. Had the log still the order before this one, it would be answered for that.
-  // Of an authority that forgets each order the next one is asked for ever more rarely.
+  // Record the new order first: reading the authorization triggers the email, which would otherwise be answered for the
+  // previous order. If a CA keeps forgetting orders, new ones are placed with increasing delay.
   const since = joined === 'text' && { sinceMs: attempt.atMs };
   return { kind: 'later', askAtMs: attempt.atMs, resume: writeOrder(open), ...since };
 }
@@ -110,7 +110,7 @@ async function advanceOrder(attempt: Attempt, open: OpenOrder, order: Order): Pr
     case 'ready': {
       const csr = Buffer.from(attempt.question.request).toString('base64url');
       const next = parseOrder(attempt, await post(attempt, order.finalize, { csr }));
-      // It says so, and is not asked to again before it had time to.
+      // If the order is still `ready`, give the CA time before finalising again.
       return next.status === 'ready' ? later(attempt, open, next) : advanceOrder(attempt, open, next);
     }
     case 'processing':
@@ -128,7 +128,7 @@ async function advanceOrder(attempt: Attempt, open: OpenOrder, order: Order): Pr
 /** RFC 8823 §3 (3.) and (7.) */
 async function completeChallenge(attempt: Attempt, open: OpenOrder, order: Order): Promise<IssuerResponse> {
   if (open.answered && open.challenge) {
-    await attempt.session.post(open.challenge.url, {}); // Again, too (RFC 8555 §8.2). What comes of it the order says.
+    await attempt.session.post(open.challenge.url, {}); // Safe to repeat (RFC 8555 §8.2). The order reports the result.
     return later(attempt, open, order);
   }
   const waits = { askAtMs: attempt.atMs + MAIL_MS };
@@ -148,7 +148,7 @@ function later({ atMs }: Attempt, open: OpenOrder, { askAtMs }: Pick<Order, 'ask
   return { kind: 'later', askAtMs: askAtMs ?? atMs + STEP_MS, resume, ...since };
 }
 
-/** Null: the authority does not know it any more. */
+/** Returns null if the CA no longer knows the order. */
 async function readOpenOrder(attempt: Attempt, url: string): Promise<Order | null> {
   const reply = await attempt.session.post(url, null);
   if (reply.ok) return parseOrder(attempt, reply.answer);
@@ -166,7 +166,7 @@ async function authorizationOf(
   return read.data;
 }
 
-/** RFC 8555 §8: the reason stands with the challenge, or with the order. */
+/** RFC 8555 §8: the reason is in the challenge or in the order. */
 async function invalidOrderReason(attempt: Attempt, order: Order): Promise<string> {
   const { challenges } = await authorizationOf(attempt, order);
   const problems = [order.error, ...challenges.map(({ error }) => error)];

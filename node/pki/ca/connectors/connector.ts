@@ -1,9 +1,9 @@
 /**
- * What a protocol for certificates of other authorities has to do: one question, one answer. Everything else is done for
- * all of them alike: key and request, the log, the check of the answer, asking again, renewal (node/pki/ca/external-enrolment.ts).
+ * The interface of a protocol for external CAs: one request, one response. Everything else is shared by all protocols:
+ * the key and CSR, the log, validating the response, retries and renewal (node/pki/ca/external-enrolment.ts).
  *
- * Shape:  a request (PKCS#10) → certificates, a time to retry, or a reason for the failure.
- * Errors: never rejects for what the server does or the network; rejects as `keys` does.
+ * Shape: a CSR (PKCS#10) → certificates, a time to retry, or a reason for the failure.
+ * Errors: never rejects for server or network errors; rejects if `keys` does.
  */
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
@@ -11,58 +11,58 @@ import type { ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 
 export interface ConnectorPorts {
-  /** The only way to the network. */
+  /** The connector's only network access. */
   readonly fetch: Pick<FetchPort, 'exchange'>;
-  /** Opens the password of the issuer's user. */
+  /** Decrypts the password for the issuer. */
   readonly keys: Pick<KeysPort, 'openToken'>;
   readonly nowMs: () => number;
 }
 
 export interface EnrolmentRequest {
-  /** Of the person; canonical. */
+  /** The user's canonical address. */
   readonly address: string;
-  /** PKCS#10, DER. The same octets as before when it is asked again. */
+  /** PKCS#10, DER. Identical on every retry. */
   readonly request: Uint8Array;
-  /** This person has had a certificate of an external issuer, with the same names as the request. */
+  /** The user already has a certificate from an external issuer with the same names as the request. */
   readonly renews: boolean;
-  /** What the last `later` said; empty the first time. */
+  /** From the last `later` response. Empty on the first attempt. */
   readonly resume: string;
 }
 
-/** `why`: one line for operators, in the server's words where it has some. */
+/** `why` is one line for operators, using the server's message if there is one. */
 export type IssuerResponse =
-  /** The person's certificate and those above it, DER, in any order. They are checked by the caller. */
+  /** The user's certificate and its chain (DER) in any order. The caller validates them. */
   | { readonly kind: 'issued'; readonly certificates: readonly Uint8Array[] }
   /**
-   * Somebody has to agree first, for example. `resume` comes back with the next question. `sinceMs`: when the step began that
-   * it waits for; absent: with the request. The longer it takes, the less often it is asked.
+   * Pending, for example until someone approves it. `resume` is passed to the next attempt. `sinceMs` is when the
+   * pending step began (by default, with the request); the longer it takes, the less often it is polled.
    */
   | { readonly kind: 'later'; readonly askAtMs: number; readonly resume: string; readonly sinceMs?: number }
-  /** This request gets no certificate; that of another person may. */
+  /** This request was rejected; other users' requests may succeed. */
   | { readonly kind: 'refused'; readonly why: string }
-  /** Nobody gets one now: no connection, a wrong password, a server in trouble. `askAtMs`: when it wants to be asked again. */
+  /** No request can succeed now: no connection, a wrong password or a server error. `askAtMs` is the server's retry time. */
   | { readonly kind: 'failed'; readonly why: string; readonly askAtMs?: number };
 
 export interface Connector {
-  /** What an operator wrote as the address of the server, as `ExternalIssuer.url` has it; null: it is none. */
+  /** Normalises the server URL that an operator entered for `ExternalIssuer.url`. Returns null if it is invalid. */
   addressOf(written: string): string | null;
-  /** Which key a person's certificate is to be for; null: the authority does not say. */
+  /** The key algorithm that the CA requires, or null if it does not say. */
   wantedKey?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<KeyAlgorithm | null>;
   ask(ports: ConnectorPorts, issuer: ExternalIssuer, request: EnrolmentRequest): Promise<IssuerResponse>;
 }
 
-// What the answers of all servers above HTTP have in common: when to come back, a line for operators.
+// Helpers shared by the HTTP-based connectors.
 
 export type HttpResponse = Extract<ExchangeResult, { kind: 'ok' }>;
 
 const MESSAGE_CHARS_MAX = 200;
 
-/** RFC 9110 §10.2.3: seconds, or a date; null: it does not say, or nothing that can be read. */
+/** The Retry-After time (RFC 9110 §10.2.3, seconds or a date), or null if it is missing or invalid. */
 export function retryAfter({ headers }: Pick<HttpResponse, 'headers'>, atMs: number): number | null {
   return parseRetryAfter(headers['retry-after']?.[0], atMs);
 }
 
-/** A server's words, short enough for a list. */
+/** Shortens a server's message to one line that fits in a table. */
 export function shortLine(text: string): string {
   const line = text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\s]+/gu, ' ').trim();
   return line.length > MESSAGE_CHARS_MAX ? `${line.slice(0, MESSAGE_CHARS_MAX)}…` : line;

@@ -1,4 +1,4 @@
-/** Which connector speaks which protocol. */
+/** The connector for each protocol. */
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { acme } from './acme.ts';
 import type { Connector } from './connector.ts';

@@ -1,6 +1,6 @@
 /**
- * Enrollment over Secure Transport: RFC 7030 §4.1 (certificates of the authority) and §4.2 (requests), with the encodings of
- * RFC 8951 §3. `url` is the address of the operations, as in `https://ca.example/.well-known/est/mail`.
+ * Enrollment over Secure Transport: RFC 7030 §4.1 (CA certificates) and §4.2 (requests), with the encodings of RFC 8951
+ * §3. `url` is the base URL of the operations, such as `https://ca.example/.well-known/est/mail`.
  */
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
@@ -15,7 +15,7 @@ import type { ExchangeResult } from '#node/platform/fetch/port.ts';
 import type { Connector, ConnectorPorts, IssuerResponse } from './connector.ts';
 import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
 
-// What an EST server wants of a request (RFC 7030 §4.5.2), as far as a key can follow it.
+// CSR attributes (RFC 7030 §4.5.2). Only those that concern the key are used.
 
 const CURVES: Readonly<Record<string, KeyAlgorithm>> = {
   [OID.p256]: { type: 'ec', curve: 'P-256' },
@@ -24,13 +24,13 @@ const CURVES: Readonly<Record<string, KeyAlgorithm>> = {
 };
 const RSA_BITS = [2048, 3072, 4096] as const;
 
-/** `attributes`: DER. Null: it names no key that can be made here. */
+/** `attributes` is DER. Returns null if it names no key that we can generate. */
 function keyIn(attributes: Uint8Array): KeyAlgorithm | null {
   try {
     const inside = readBer(attributes, TAG.sequence).children();
     while (!inside.atEnd) {
       const item = inside.next();
-      // Some name the curve alone, beside the attributes.
+      // Some servers list the curve as a bare OID.
       const found = item.tag === TAG.oid ? CURVES[item.oid()] : keyOf(item.children());
       if (found) return found;
     }
@@ -51,9 +51,9 @@ function keyOf(attribute: BerCursor): KeyAlgorithm | undefined {
   return bits && { type: 'rsa', bits };
 }
 
-const TIMEOUT_MS = 30_000; // An authority may ask a hardware module, and a directory before.
-const RESPONSE_BYTES_MAX = 1024 * 1024; // All certificates of an authority with a long history.
-const LATER_MS = 3_600_000; // For a server that does not say when (it must).
+const TIMEOUT_MS = 30_000; // A CA may have to query a directory and an HSM.
+const RESPONSE_BYTES_MAX = 1024 * 1024; // Enough for all certificates of a long-lived CA.
+const LATER_MS = 3_600_000; // For a server that omits the mandatory Retry-After.
 
 type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeResult>;
 
@@ -63,14 +63,14 @@ const ask: Connector['ask'] = async (ports, issuer, { request, renews, resume })
     parseResponse(await exchange(operation, request), operation, ports, exchange);
   if (resume !== '') return enrol(resume);
   if (renews) {
-    // Many servers renew only for who shows the old certificate in TLS. To them it is a first request.
+    // Many servers re-enrol only clients that present the old certificate in TLS, so fall back to a first enrolment.
     const renewed = await enrol('simplereenroll');
     if (renewed.kind === 'issued' || renewed.kind === 'later') return renewed;
   }
   return enrol('simpleenroll');
 };
 
-/** §4.5; a server need not say anything. */
+/** §4.5. Servers need not support this. */
 const wantedKey: Connector['wantedKey'] = async (ports, issuer) => {
   const end = await (await exchanger(ports, issuer))('csrattrs');
   if (end.kind !== 'ok' || end.status !== 200) return null;
@@ -95,7 +95,7 @@ async function exchanger(ports: ConnectorPorts, issuer: ExternalIssuer): Promise
     });
 }
 
-/** In lines: servers that read with OpenSSL find nothing in a longer one, and others ignore the line ends. */
+/** Wrapped, because OpenSSL-based servers cannot read longer lines and others ignore the line breaks. */
 const base64Lines = (octets: Uint8Array): Buffer =>
   Buffer.from(
     `${Buffer.from(octets)
@@ -104,7 +104,7 @@ const base64Lines = (octets: Uint8Array): Buffer =>
     'latin1',
   );
 
-/** §3.2.2: the well-known path, with a label where one server has several authorities. */
+/** §3.2.2: the well-known path, with a label if the server hosts several CAs. */
 function addressOf(written: string): string | null {
   const url = URL.parse(written.trim());
   if (url?.protocol !== 'https:' || url.username || url.password || url.search || url.hash) return null;
@@ -137,7 +137,7 @@ async function parseResponse(
   return { kind: 'issued', certificates: [...issued, ...above].map(({ der }) => der) };
 }
 
-/** §4.1. Without them the certificate is as good; partners may miss those between it and the root. */
+/** §4.1. The certificate is usable without them, but recipients may lack the intermediate CAs. */
 async function authorityCertificates(exchange: Exchange): Promise<X509Certificate[]> {
   const end = await exchange('cacerts');
   return end.kind === 'ok' && end.status === 200 ? certificatesInFile(end.bytes) : [];
@@ -148,7 +148,7 @@ function hasWholeChain(certificates: readonly X509Certificate[]): boolean {
   return certificates.every(({ issuer }) => names.has(issuer.key));
 }
 
-/** §4.2.3: plain text for people, with or without a content type. */
+/** §4.2.3: human-readable plain text, with or without a content type. */
 function errorText({ headers, bytes }: HttpResponse): string {
   const [type = 'text/plain'] = headers['content-type'] ?? [];
   if (!/^text\/plain\b/i.test(type)) return '';

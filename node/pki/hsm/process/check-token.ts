@@ -1,4 +1,4 @@
-/** `sealgate hsm check`: every use is tried on the token itself, since what a module lists is not always what it does. */
+/** `sealgate hsm check`: tests every use on the token itself, because modules do not always support what they advertise. */
 import {
   constants,
   createPublicKey,
@@ -22,7 +22,7 @@ function same(found: Uint8Array, requested: Uint8Array): void {
   if (!Buffer.from(found).equals(requested)) throw new Error('the token returned an incorrect result');
 }
 
-/** Rejects when the token cannot be used at all: that says nothing about what it can do. */
+/** Rejects if the token is not usable at all, since that says nothing about its capabilities. */
 export async function checkToken(token: Token): Promise<HsmCheck[]> {
   await token.sealingKeys({});
   const id = `check-${randomBytes(6).toString('hex')}`;
@@ -54,11 +54,11 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
     same(await token.open({ id, name: id, sealed }), secret);
   });
   await tried('guard', async () => {
-    await token.wrappingKey({}); // That `guard` finds it: the gateway may be making it at this moment.
+    await token.wrappingKey({}); // `guard` needs it, and the gateway may be generating it right now.
     const problem = await token.guard({ id });
     if (problem !== null) throw new Error(problem);
   });
-  await token.removeSealingKey({ id }).catch(() => {}); // The rows above have said what is wrong.
+  await token.removeSealingKey({ id }).catch(() => {}); // The rows above already report any problem.
   await tried('move-sealing-key', async () => {
     const key = spkiKey(await token.wrappingKey({}));
     const wrapped = publicEncrypt({ key, oaepHash: 'sha1' }, randomBytes(SECRET_BYTES));

@@ -1,9 +1,9 @@
 /**
- * The PIN: where it comes from, and that none is tried twice which the token has refused.
+ * Reads the PIN, and ensures that a rejected PIN is never tried again automatically.
  *
- * Tokens lock themselves after three wrong PINs, and a process is started again by itself. So a refusal is remembered on disk: by eight
- * bits of a salted hash. They tell the same PIN from another one, but for one in 256, and who finds them learns next to nothing;
- * a typed PIN is always tried.
+ * Tokens lock after three wrong PINs, and this process restarts automatically, so rejections are stored on disk as
+ * eight bits of a salted hash. That distinguishes PINs in 255 of 256 cases while revealing almost nothing. A PIN
+ * entered by hand is always tried.
  */
 import { randomBytes, scryptSync } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -14,10 +14,10 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 export type PinSource = { readonly credential?: string | undefined; readonly file?: string | undefined };
 
-/** Null: none is set, or it is not there; `problem` says which. */
+/** `pin` is null if none is configured or it cannot be read; `problem` says which. */
 export type PinRead = { readonly pin: string } | { readonly pin: null; readonly problem: string };
 
-/** systemd names the folder to those units that have credentials (systemd.exec(5), LoadCredential=). */
+/** systemd sets CREDENTIALS_DIRECTORY for units that have credentials (systemd.exec(5), LoadCredential=). */
 export function readPin(source: PinSource | undefined): PinRead {
   if (!source) return { pin: null, problem: 'no PIN is set: enter it with `sealgate hsm unlock`' };
   const folder = process.env.CREDENTIALS_DIRECTORY;
@@ -30,7 +30,7 @@ export function readPin(source: PinSource | undefined): PinRead {
   try {
     const pin = readPasswordFile(path).replace(/[\r\n]+$/, '');
     if (pin === '') return { pin: null, problem: `${path} is empty` };
-    // Not tried: it would cost one of the few attempts.
+    // Trying it would waste one of the few attempts.
     if (/[\r\n]/.test(pin))
       return { pin: null, problem: `${path} has several lines: it must contain only the PIN` };
     return { pin };
@@ -46,16 +46,16 @@ export interface RefusedPins {
   clear(): void;
 }
 
-/** More than a token takes before it locks itself. */
+/** More attempts than any token allows. */
 const REFUSED_MAX = 20;
 
-/** One file, a line for each since the last PIN that was right. */
+/** Stored in one file, with a line for each PIN rejected since the last successful login. */
 export function refusedPins(path: string): RefusedPins {
   const mark = (pin: string, salt: string): string =>
     `${salt} ${scryptSync(pin, Buffer.from(salt, 'hex'), 1).toString('hex')}`;
   const lines = (): string[] => (readTextIfExists(path) ?? '').split('\n').filter((line) => line !== '');
   const isMarked = (pin: string): boolean => lines().some((line) => mark(pin, line.split(' ')[0]!) === line);
-  /** Each mail that waits for the token asks, and the hash is slow. */
+  /** A cache, because the hash is slow and every message waiting for the token triggers a check. */
   const known = new Set<string>();
   return {
     has(pin) {
@@ -65,7 +65,7 @@ export function refusedPins(path: string): RefusedPins {
     },
     add(pin) {
       known.add(pin);
-      if (isMarked(pin)) return; // Another mark, with a salt of its own, would tell more of it.
+      if (isMarked(pin)) return; // A second entry with a different salt would reveal more bits.
       const all = [...lines(), mark(pin, randomBytes(16).toString('hex'))];
       writeDurable(path, all.slice(-REFUSED_MAX).join('\n'));
     },

@@ -1,4 +1,4 @@
-/** Shapes of the requests to the `hsm` process. */
+/** The request schemas of the `hsm` process. */
 import { z } from 'zod';
 import type { HsmConsolePort, HsmPort } from '#node/pki/hsm/port.ts';
 import { algorithm, scheme, transport } from '#node/pki/keys/operation-schemas.ts';
@@ -9,7 +9,7 @@ const uri = z.string().max(2000);
 const name = z.string().max(4000);
 const nothing = z.strictObject({});
 const CONTENT_KEY_BYTES_MAX = 64;
-/** Longer ones are no PIN of any token, and the module would have to read them. */
+/** No token has longer PINs, so do not pass them to the module. */
 const PIN_CHARS_MAX = 255;
 
 export const REQUESTS: Readonly<Record<keyof HsmPort, z.ZodType>> = {

@@ -1,11 +1,11 @@
 /**
- * Sessions with the token, each in a thread of its own, opened when the others are busy.
+ * A pool of token sessions, each in its own thread, opened on demand.
  *
- * A token may have fewer sessions than are set: then the operation waits for one of those that are open.
+ * If the token allows fewer sessions than configured, operations wait for an open one.
  *
- * A module may take seconds, or never come back: the call fails with `slow` at its timeout, its thread stays busy until the module
- * has answered, and the others serve on. Threads cannot be ended inside a module; when all hang, `isStuck` says that only another
- * process helps.
+ * A module may be slow or hang. The call then fails with `slow` at its timeout, its thread stays busy until the module
+ * returns, and the other threads carry on. A thread cannot be terminated inside a module, so when all of them hang,
+ * `isStuck` reports that the process must be restarted.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
@@ -23,32 +23,32 @@ interface Waiting {
 interface Thread {
   readonly worker: Worker;
   readonly id: number;
-  /** What it does; the caller may have gone. */
+  /** The job in progress. Its caller may have timed out. */
   doing: Waiting | null;
   sinceMs: number;
-  /** The token had no session for it: until then it gets no work. */
+  /** The token had no session for this thread, so it gets no work until then. */
   restsUntilMs: number;
 }
 
 export interface SessionPool {
-  /** Rejects with `slow` after `limitMs`, the time in the queue included. `threadId`: in this thread, while it lives. */
+  /** Rejects with `slow` after `limitMs`, including time in the queue. `threadId` pins the job to that thread while it exists. */
   run(job: ThreadJob, limitMs: number, threadId?: number): Promise<ThreadResult>;
   readonly inUse: number;
   /**
-   * Lets the module look for its tokens anew: many see one that came later only then (C_Finalize), and others mend a
-   * broken connection only then. False: something stays under way, or the module takes longer than `limitMs`.
+   * Reinitialises the module (C_Finalize). Many modules need this to detect a new token, and others to recover a broken
+   * connection. Returns false if an operation is still running or the module takes longer than `limitMs`.
    */
   reload(limitMs: number): Promise<boolean>;
-  /** Every session has hung for so long, or the module when it was to look anew. */
+  /** Whether every session, or a reload, has been hanging for this long. */
   isStuck(forMs: number): boolean;
   stop(): Promise<void>;
 }
 
-/** V8's heap of a thread: it holds one request at a time. */
+/** The V8 heap per thread, which holds one request at a time. */
 const THREAD_HEAP_MB = 64;
 
 const STOP_MS_MAX = 5_000;
-/** So long no new operation begins, that those under way can end before a reload. */
+/** How long new operations are held back so that running ones can finish before a reload. */
 const DRAIN_MS_MAX = 1000;
 /** Other programs may have closed their sessions by then. */
 const REST_MS = 60_000;
@@ -131,7 +131,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
     });
   }
 
-  /** In each thread: some modules, as p11-kit's client, give each that loads them a connection of its own. */
+  /** Finalises in every thread, because some modules, such as p11-kit's client, open a connection per thread. */
   async function finalize(all: Iterable<Thread>): Promise<boolean> {
     if (!isIdle() && !(await drained())) return false;
     isFinalizing = true;
@@ -179,9 +179,9 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
     },
     async stop() {
       queue.length = 0;
-      // Some devices keep sessions that nobody has closed.
+      // Some devices keep sessions that are not closed.
       if (isIdle()) await reload(STOP_MS_MAX, [...threads].slice(0, 1));
-      // One that hangs in the module cannot be ended: the process is.
+      // A thread hanging in the module cannot be terminated; it ends with the process.
       const idle = [...threads].filter(({ doing }) => doing === null);
       await Promise.all(idle.map(({ worker }) => worker.terminate()));
     },

@@ -1,8 +1,9 @@
 /**
- * The `hsm` process: PKCS#11 sessions with a hardware security module, and its PIN. It is there when `hsm` is in the settings.
+ * The `hsm` process, which holds the PKCS#11 sessions and the PIN. It runs only if `hsm` is configured.
  *
- * A vendor's module runs inside it, and may crash or hang: neither `keys` nor a mail goes with it, and the supervisor starts it again.
- * Without a compiler or the vendor's library it runs all the same, says what is missing, and goes on when that is there.
+ * The vendor's module runs inside it, so a crash or hang affects neither `keys` nor any message, and the supervisor
+ * restarts it. If the compiler or the vendor's library is missing, the process still runs, reports the problem, and
+ * continues once it is fixed.
  */
 
 import { existsSync } from 'node:fs';
@@ -23,7 +24,7 @@ import { CONSOLE_REQUESTS, REQUESTS } from './requests.ts';
 import { sessionPool } from './session-pool.ts';
 import { hsmToken } from './token.ts';
 
-/** Every session has hung in the module for so long: nothing but another process helps. */
+/** The process restarts itself when every session has been hanging for this long. */
 const STUCK_MS = 600_000;
 const POLL_MS = 30_000;
 const DEPENDENCY_POLL_MS = 1000;
@@ -54,7 +55,7 @@ async function waitForDependencies(
   first: string,
 ): Promise<RunningProcess> {
   context.log.error({ missing: first }, 'the security module cannot be used');
-  // The compiler is not run at each look: what it said at the start still holds.
+  // Polls do not run the compiler again; the error from start-up still applies.
   const missingNow = (): string | null => missingDependency(hsm.module, () => requireAddon(first));
   let running = serve(
     context,
@@ -87,17 +88,17 @@ async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<Runn
   });
   shutdown.add(await serve(context, { ...token, check: () => checkToken(token) }));
   const checkHealth = (): void => {
-    void token.status({}); // So that the state is known, and a token that is back is ready before a mail needs it.
+    void token.status({}); // Keeps the state current, so that a recovered token is ready before a message needs it.
     if (!pool.isStuck(STUCK_MS)) return;
     log.fatal('the module hangs in every session');
-    process.kill(process.pid, 'SIGKILL'); // Node would wait for the threads, and they for the module.
+    process.kill(process.pid, 'SIGKILL'); // A normal exit would wait for the hanging threads.
   };
   shutdown.add(startJobs(log, [{ name: 'hsm-health', intervalMs: POLL_MS, run: checkHealth }]));
   void token.status({}).then(({ state, lacks }) => log.info({ state, lacks }, 'token status checked'));
   return shutdown;
 }
 
-/** Null: nothing is. `needAddon` throws AddonError when `pkcs11js` cannot be used. */
+/** Returns null if nothing is missing. `needAddon` throws AddonError if `pkcs11js` is unusable. */
 function missingDependency(module: string, needAddon: () => void): string | null {
   try {
     needAddon();

@@ -1,8 +1,9 @@
 /**
- * The token as the rest of the gateway sees it: sessions, login and state together.
+ * The token as the rest of the gateway sees it: its sessions, login and state.
  *
- * One login counts for all sessions of the process. It is done when an operation asks for it, also after the token was away.
- * Some modules, as p11-kit's client, take each thread for a program of its own: then each logs in, one after the other.
+ * One login covers all sessions of the process. It happens on demand, including after the token was unavailable. Some
+ * modules, such as p11-kit's client, treat each thread as a separate application; the threads then log in one after
+ * another.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import type { HsmConsolePort, HsmKey, HsmPort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
@@ -14,17 +15,17 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { type PinSource, type RefusedPins, readPin } from './pin.ts';
 import type { SessionPool } from './session-pool.ts';
 
-/** Small tokens take a minute for an RSA key of 4096 bits. */
+/** Small tokens take a minute to generate a 4096-bit RSA key. */
 const GENERATE_TIMEOUT_MS = 300_000;
-/** Whoever waits for a login may give up before; it goes on, since another one would be another try of the PIN. */
+/** A login continues after its callers time out, because another would cost another PIN attempt. */
 const LOGIN_MS_MAX = 300_000;
-/** An answer of a module that reads the padding itself comes at a multiple of this, whatever it found. */
+/** If the module checks the padding itself, response times are rounded up to a multiple of this to hide the result. */
 const RESPONSE_STEP_MS = 50;
 
-/** What these find is there for everybody: that they work does not say that somebody has logged in. */
+/** These read public objects, so their success does not imply a login. */
 const WITHOUT_PIN: readonly OperationName[] = ['tokenInfo', 'wrappingKey', 'isTrusted', 'trustedKeys'];
 
-/** The state alone does not say what to mend. */
+/** States that need a reason to be actionable. */
 const AMBIGUOUS_STATES: readonly HsmState[] = ['absent', 'no-pin', 'failing'];
 
 export interface TokenOptions {
@@ -59,11 +60,11 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   const { refused, timeoutMs, log } = options;
   let typedPin: string | null = null;
   let state: HsmState = 'absent';
-  /** Of the state; null until the token was asked. */
+  /** The reason for the state. Null until the token is first contacted. */
   let reason: string | null = null;
   let known: TokenInfo = { token: null, lacks: [] };
   let login: Promise<void> | null = null;
-  /** By what is made. Two at a time would make it twice, and one of the two would be found. */
+  /** In-flight key creations. Two concurrent ones would create duplicates, of which lookups find either. */
   const generating = new Map<string, Promise<unknown>>();
 
   function enter(next: HsmState, why = ''): void {
@@ -118,7 +119,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   }
 
   async function logIn(threadId?: number): Promise<void> {
-    // The token may have got another PIN since, which is in the file by now.
+    // The token's PIN may have been changed since, and the file updated.
     if (options.pin && typedPin !== null && refused.has(typedPin)) typedPin = null;
     const read = typedPin === null ? readPin(options.pin) : { pin: typedPin };
     if (read.pin === null) throw unavailable('no-pin', read.problem);
@@ -148,7 +149,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
         if (!(error instanceof LoginNeeded)) throw error;
         if (attempt > 2) throw new HsmError('unavailable', 'the token does not retain the login');
         if (attempt === 2) {
-          threadId = error.threadId; // The login of another thread has not counted for this one.
+          threadId = error.threadId; // Another thread's login did not apply to this one.
           while (login) await loggedIn(limitMs);
         }
         login ??= logIn(threadId).finally(() => {
@@ -243,7 +244,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   };
 }
 
-/** The session is there, and nobody has logged in. */
+/** The session is open but not logged in. */
 class LoginNeeded extends Error {
   readonly threadId: number;
   constructor(threadId: number) {
@@ -252,7 +253,7 @@ class LoginNeeded extends Error {
   }
 }
 
-/** One operation may fail by what it was given. When `status` meets it, the module is broken. */
+/** A single operation may fail because of its input. If `status` fails this way, the module is broken. */
 class ModuleFailed extends HsmError {
   constructor(message: string) {
     super('unavailable', message);

@@ -1,4 +1,4 @@
-/** Words of PKCS#11 that `pkcs11js` has no names for. */
+/** PKCS#11 constants that `pkcs11js` does not define. */
 import pkcs11 from 'pkcs11js';
 import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
 export const CKZ_DATA_SPECIFIED = 1;
@@ -11,7 +11,7 @@ export const CKR_CURVE_NOT_SUPPORTED = 0x140;
 export const CKM_EC_EDWARDS_KEY_PAIR_GEN = 0x1055;
 export const CKM_EDDSA = 0x1057;
 
-// A hash and its mask function, as the parameters of RSA-PSS and RSA-OAEP name them.
+// Each hash and its mask generation function, for RSA-PSS and RSA-OAEP parameters.
 
 export const HASH_PARAMETERS: Readonly<Record<HashName, { readonly hashAlg: number; readonly mgf: number }>> =
   {

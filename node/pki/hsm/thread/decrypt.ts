@@ -1,9 +1,9 @@
 /**
- * Keys of mails, opened by keys in the token: RSA key transport and ECDH.
+ * Recovers message keys with keys in the token: RSA key transport and ECDH.
  *
- * RSA: always octets of the expected length, random ones when anything is wrong with the ciphertext. The token does the raw operation,
- * and the padding is read here, where every fault takes the way and the time of success (node/formats/crypto/rsa-unwrap.ts). A module without
- * raw RSA reads the padding itself; then token.ts evens out the time of the answer.
+ * RSA always returns the expected number of bytes, which are random if the ciphertext is invalid. The token performs
+ * the raw operation and the padding is checked here in constant time (node/formats/crypto/rsa-unwrap.ts). A module
+ * without raw RSA checks the padding itself, and token.ts then masks its timing.
  */
 import { randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
@@ -18,7 +18,7 @@ import { attributesOf, isLoggedIn, NotLoggedIn, rvOf, type TokenSession } from '
 
 export interface Unwrapped {
   readonly key: Uint8Array;
-  /** The module has read the padding: how long it took may say what it found. */
+  /** The module checked the padding, so its timing may leak the result. */
   readonly byModule: boolean;
 }
 
@@ -31,12 +31,12 @@ interface RsaRequest {
 
 export function unwrapRsa(session: TokenSession, request: RsaRequest): Unwrapped {
   const known = session.privateKeys.get(request.uri);
-  // The token is not asked about such a ciphertext, so it could not say that another key has the name by now.
+  // Such a ciphertext never reaches the token, which therefore could not reveal that the cached key has been replaced.
   if (known && !isInRange(request.ciphertext, known.numbers)) session.privateKeys.delete(request.uri);
   const { handle: key, numbers: modulus } = privateKeyOf(session, request.uri, 'rsa');
   const random = randomBytes(request.lengthBytes);
   const bytes = modulus.length;
-  // Some senders drop leading zeros of the number. Length and size of it are visible to everybody.
+  // Some senders drop leading zeros. The ciphertext's length and value are public, so returning early leaks nothing.
   const missing = bytes - request.ciphertext.length;
   if (missing < 0) return { key: random, byModule: false };
   const ciphertext = Buffer.concat([Buffer.alloc(missing), request.ciphertext]);
@@ -49,7 +49,7 @@ export function unwrapRsa(session: TokenSession, request: RsaRequest): Unwrapped
   return { key: unpadKey(block, request.transport, random), byModule: false };
 }
 
-/** Modules in FIPS mode refuse 0, 1 and the modulus less 1, too (NIST SP 800-56B §7.1.2.1): a mail with them would wait for ever. */
+/** Modules in FIPS mode also reject 0, 1 and n - 1 (NIST SP 800-56B §7.1.2.1), so such a message would be deferred for ever. */
 function isInRange(ciphertext: Uint8Array, modulus: Buffer): boolean {
   const [number, n] = [ciphertext, modulus].map((octets) =>
     BigInt(`0x0${Buffer.from(octets).toString('hex')}`),
@@ -81,7 +81,7 @@ function mechanismOf(transport: KeyTransport): Mechanism {
   return { mechanism: pkcs11.CKM_RSA_PKCS_OAEP, parameter };
 }
 
-/** What modules say of a wrong padding; SoftHSM has only the general one. */
+/** The errors that modules return for invalid padding. SoftHSM only returns the general one. */
 const WRONG_PADDING = [
   pkcs11.CKR_ENCRYPTED_DATA_INVALID,
   pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE,
@@ -98,7 +98,7 @@ function keyByModule(
   ciphertext: Buffer,
   random: Buffer,
 ): Buffer {
-  const wasLoggedIn = isLoggedIn(session); // Some modules never say so.
+  const wasLoggedIn = isLoggedIn(session); // Some modules never report being logged in.
   let found = random;
   try {
     const opened = decrypted(session, key, mechanismOf(transport), ciphertext);
@@ -106,7 +106,7 @@ function keyByModule(
   } catch (error) {
     if (!WRONG_PADDING.includes(rvOf(error) ?? -1)) throw error;
   }
-  // Asked each time: a module says the same of a token that has gone away meanwhile, and then the mail waits.
+  // Always checked: modules return the same errors if the token has disappeared, and the message must then be deferred.
   if (!isLoggedIn(session) && wasLoggedIn) throw new NotLoggedIn();
   return found;
 }
@@ -117,7 +117,7 @@ export function deriveSharedSecret(
 ): Buffer {
   const { p11, handle } = session;
   const key = privateKeyOf(session, uri, 'curve');
-  const peer = publicKeyFrom(peerPublicKey).export({ format: 'jwk' }); // Node has seen that the point is on its curve.
+  const peer = publicKeyFrom(peerPublicKey).export({ format: 'jwk' }); // Node has verified that the point is on its curve.
   const curve = CURVES[peer.crv as keyof typeof CURVES];
   if (!curve?.parameters.equals(key.numbers))
     throw new HsmError('wrong-key-type', 'the two keys are not on the same curve');

@@ -1,4 +1,4 @@
-/** Key pairs that live in the token: made, found, removed. */
+/** Generates, finds and removes key pairs in the token. */
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import { keyUri, parseKeyUri } from '#node/pki/hsm/key-uri.ts';
 import type { HsmKey } from '#node/pki/hsm/port.ts';
@@ -64,7 +64,7 @@ export function generate(
   const recipes = templatesFor(algorithm);
   const privateHalf = [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }];
   const existing = findWhole(session, half(pkcs11.CKO_PUBLIC_KEY, id), privateHalf);
-  // Of two private keys with one id, either would sign.
+  // With two private keys under one id, either might be used to sign.
   if (!existing && findObjects(session, privateHalf).length > 0)
     throw new HsmError(
       'wrong-key-type',
@@ -82,7 +82,7 @@ export function findKey(session: TokenSession, { id: name }: { id: string }): st
   return found.length > 0 ? keyUri({ token, serial, id }) : null;
 }
 
-/** The public half; one alone is what a module has left that broke off, and goes. */
+/** Returns the public key of a complete pair. An orphaned one, left by an interrupted module, is deleted. */
 export function findWhole(session: TokenSession, publicHalf: Template, privateHalf: Template): Handle | null {
   const found = findObjects(session, publicHalf);
   if (found.length === 0 || findObjects(session, privateHalf).length > 0) return found[0] ?? null;
@@ -90,7 +90,7 @@ export function findWhole(session: TokenSession, publicHalf: Template, privateHa
   return null;
 }
 
-/** Modules differ in how they want a curve named. */
+/** Modules differ in how they expect a curve to be named. */
 function firstThatWorks<T>(variants: readonly T[], attempt: (variant: T) => Handle): Handle {
   for (const [index, variant] of variants.entries()) {
     try {
@@ -139,11 +139,11 @@ function templateOf(uri: string): Template {
 
 const CLASS_OF_PRIVATE = { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PRIVATE_KEY };
 
-/** `wrong-key-type` when it is of the other kind. What is known of it is asked once a session: a device may be far away. */
+/** Throws `wrong-key-type` for a key of the other kind. Cached per session, because the device may be remote. */
 export function privateKeyOf(session: TokenSession, uri: string, kind: PrivateKey['kind']): PrivateKey {
   const known = session.privateKeys.get(uri);
   if (known?.kind === kind) return known;
-  const key = findPrivateKey(session, uri); // Another one may have taken its name.
+  const key = findPrivateKey(session, uri); // Another key may have taken its name.
   session.privateKeys.set(uri, key);
   if (key.kind !== kind)
     throw new HsmError('wrong-key-type', `this is ${kind === 'rsa' ? 'not an' : 'an'} RSA key`);
@@ -163,7 +163,7 @@ function findPrivateKey(session: TokenSession, uri: string): PrivateKey {
   const [numbers] = attributesOf(session, handle, [
     kind === 'rsa' ? pkcs11.CKA_MODULUS : pkcs11.CKA_EC_PARAMS,
   ]);
-  // Some modules write a zero before the modulus; its length is that of a ciphertext.
+  // Some modules prefix the modulus with a zero byte, but its length must equal that of a ciphertext.
   const start = kind === 'rsa' ? numbers!.findIndex((octet) => octet !== 0) : 0;
   return { handle, kind, numbers: numbers!.subarray(start) };
 }
@@ -171,7 +171,7 @@ function findPrivateKey(session: TokenSession, uri: string): PrivateKey {
 export function remove(session: TokenSession, { uri }: { uri: string }): void {
   const { p11, handle } = session;
   const template = templateOf(uri);
-  const ours = { type: pkcs11.CKA_LABEL, value: LABEL }; // What somebody else has made is not ours to remove.
+  const ours = { type: pkcs11.CKA_LABEL, value: LABEL }; // Never remove keys that others created.
   for (const side of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY])
     for (const object of findObjects(session, [{ type: pkcs11.CKA_CLASS, value: side }, ...template, ours]))
       p11.C_DestroyObject(handle, object);

@@ -1,7 +1,7 @@
 /**
- * Whether the token keeps its word: a sealing key is neither read nor wrapped for a key that nobody trusts.
+ * Tests that the token protects sealing keys: they can be neither read nor wrapped with an untrusted key.
  *
- * It is judged by what it does, not by the attributes that it shows: one that knows no trust and wraps nothing keeps its keys, too.
+ * The test checks behaviour, not reported attributes. A token that supports neither trust nor wrapping also passes.
  */
 import pkcs11, { type Handle } from 'pkcs11js';
 import type { KeyGuard } from '#node/pki/hsm/port.ts';
@@ -22,13 +22,13 @@ const TRANSIENT_ERRORS: readonly number[] = [
   pkcs11.CKR_USER_NOT_LOGGED_IN,
 ];
 
-/** Null when it does; else what it gave away. */
+/** Returns null if the key is protected, otherwise a description of the leak. */
 export function guard(session: TokenSession, { id }: { id: string }): string | null {
   const ignored = ignoredFor(session, findObject(session, sealingKey(id), `sealing key ${id}`));
   return ignored && LEAK_MESSAGES[ignored];
 }
 
-/** As `HsmPort.ignoredGuard`. */
+/** See `HsmPort.ignoredGuard`. */
 export function ignoredGuard(session: TokenSession): KeyGuard | null {
   const key = trialKey(session);
   try {
@@ -38,7 +38,7 @@ export function ignoredGuard(session: TokenSession): KeyGuard | null {
   }
 }
 
-/** Of the session where the token has such keys: then nothing is written, and a crash leaves nothing behind. */
+/** Uses a session key if the token supports them, so that nothing is written and a crash leaves nothing behind. */
 function trialKey({ p11, handle }: TokenSession): Handle {
   const make = (isStored: boolean): Handle =>
     p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
@@ -58,7 +58,7 @@ function trialKey({ p11, handle }: TokenSession): Handle {
 
 function ignoredFor(session: TokenSession, key: Handle): KeyGuard | null {
   const { p11, handle } = session;
-  wrappingKey(session); // Made here, and trusted by nobody.
+  wrappingKey(session); // Generated locally, and not marked as trusted.
   const untrusted = findObject(session, wrappingHalf(pkcs11.CKO_PUBLIC_KEY), 'wrapping key');
   if (!refuses(() => attributesOf(session, key, [pkcs11.CKA_VALUE]))) return 'CKA_SENSITIVE';
   const variants = [
@@ -67,12 +67,12 @@ function ignoredFor(session: TokenSession, key: Handle): KeyGuard | null {
     () => p11.C_WrapKey(handle, { mechanism: pkcs11.CKM_RSA_PKCS }, untrusted, key, Buffer.alloc(1024)),
   ];
   if (!variants.every(refuses)) return 'CKA_WRAP_WITH_TRUSTED';
-  // A token that has gone meanwhile refuses everything: this throws then.
+  // A token that has disappeared would also refuse everything. This throws in that case.
   for (const object of [key, untrusted]) attributesOf(session, object, [pkcs11.CKA_LABEL]);
   return null;
 }
 
-/** An AES key that whoever has the PIN can make, and knows. */
+/** Tries to wrap with an AES key, which anyone who has the PIN could create and know. */
 function wrapByNewKey({ p11, handle }: TokenSession, key: Handle): void {
   const other = p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
     { type: pkcs11.CKA_TOKEN, value: false },

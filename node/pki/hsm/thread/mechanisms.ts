@@ -1,4 +1,4 @@
-/** What Sealgate wants of a module, and which mechanisms that takes. */
+/** The PKCS#11 mechanisms that each of Sealgate's uses requires. */
 import pkcs11 from 'pkcs11js';
 import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
 import { CKM_EDDSA } from './constants.ts';
@@ -17,7 +17,7 @@ const requirement = (name: string, mechanism: number, flag: number): Requirement
   flag,
 });
 
-/** Each use with the ways to it; each way with all that it takes. */
+/** For each use, a list of alternatives, each listing all the mechanisms it needs. */
 const USES: Readonly<Record<HsmUse, readonly (readonly Requirement[])[]>> = {
   seal: [
     [

@@ -1,4 +1,4 @@
-/** What a thread can be asked to do with its session. */
+/** The operations that a thread can perform on its session. */
 
 import pkcs11 from 'pkcs11js';
 import type { HsmStatus } from '#node/pki/hsm/port.ts';
@@ -54,18 +54,18 @@ export const OPERATIONS = {
 
 export type OperationName = keyof typeof OPERATIONS;
 
-// One attempt to log in. Whether there may be another is for pin.ts to say: tokens lock themselves after three wrong PINs.
+// The result of one login attempt. pin.ts decides whether to allow another, since tokens lock after three wrong PINs.
 
 export type LoginResult = 'done' | 'refused' | 'locked' | 'last-try';
 
 const WRONG = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE];
 
-/** `byHand`: a person has just typed it. Nobody but a person uses up the last try that a token has left. */
+/** `byHand`: the PIN was just entered by a person. Only then is the token's final attempt used. */
 export function logIn(session: TokenSession, { pin, byHand }: { pin: string; byHand: boolean }): LoginResult {
   const { p11, handle, slot } = session;
   if (isLoggedIn(session)) {
     if (!byHand) return 'done';
-    p11.C_Logout(handle); // A typed PIN is tried, or a wrong one would seem right.
+    p11.C_Logout(handle); // Log out first, or a wrong PIN would appear to work.
   }
   const { flags } = p11.C_GetTokenInfo(slot);
   if (flags & pkcs11.CKF_USER_PIN_LOCKED) return 'locked';

@@ -1,4 +1,4 @@
-/** Public keys between PKCS#11 attributes and SubjectPublicKeyInfo. */
+/** Converts public keys between PKCS#11 attributes and SubjectPublicKeyInfo. */
 import { createHash, createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
 import pkcs11, { type Handle } from 'pkcs11js';
 import { encodeDer, oid } from '#node/formats/crypto/asn1/der-writer.ts';
@@ -12,7 +12,7 @@ export const CURVES: Readonly<Record<CurveName, { readonly parameters: Buffer; r
   'P-384': { parameters: encodeDer(oid('1.3.132.0.34')), bytes: 48 },
   'P-521': { parameters: encodeDer(oid('1.3.132.0.35')), bytes: 66 },
 };
-/** PKCS#11 3.0 has the curve's name, later the OID of RFC 8410; modules take one of them. */
+/** PKCS#11 3.0 specifies the curve's name, and later versions the OID of RFC 8410. Modules accept one or the other. */
 export const ED25519_PARAMETERS = [
   encodeDer(oid('1.3.101.112')),
   Buffer.from('130c656477617264733235353139', 'hex'),
@@ -23,7 +23,7 @@ const UNCOMPRESSED = 0x04;
 
 const spkiOf = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
 
-/** The public key of a pair that was found or made. */
+/** The SubjectPublicKeyInfo of a public key object. */
 export function publicKeyOf(session: TokenSession, object: Handle): Buffer {
   const [type] = attributesOf(session, object, [pkcs11.CKA_KEY_TYPE]);
   const keyType = type!.readUInt32LE(0);
@@ -36,7 +36,7 @@ export function publicKeyOf(session: TokenSession, object: Handle): Buffer {
     return spkiFrom({ kty: 'OKP', crv: 'Ed25519', x: written!.subarray(-32).toString('base64url') });
   const [crv, curve] = Object.entries(CURVES).find(([, known]) => known.parameters.equals(parameters!)) ?? [];
   if (!curve) throw new HsmError('wrong-key-type', 'a key on a curve that Sealgate does not use');
-  const point = written!.subarray(-(2 * curve.bytes + 1)); // In an OCTET STRING, as it should be, or bare.
+  const point = written!.subarray(-(2 * curve.bytes + 1)); // Wrapped in an OCTET STRING as specified, or bare.
   const isPoint = point[0] === UNCOMPRESSED && [UNCOMPRESSED, DER_OCTET_STRING].includes(written![0]!);
   if (!isPoint) throw new HsmError('wrong-key-type', 'the module returned an EC point in an unknown format');
   const x = point.subarray(1, 1 + curve.bytes);
@@ -46,7 +46,7 @@ export function publicKeyOf(session: TokenSession, object: Handle): Buffer {
 
 const spkiFrom = (jwk: JsonWebKey): Buffer => spkiOf(createPublicKey({ key: jwk, format: 'jwk' }));
 
-/** Modulus and exponent of an RSA key; `malformed` for any other. */
+/** The modulus and exponent of an RSA key. Throws `malformed` for other keys. */
 export function rsaNumbers(spki: Uint8Array): { modulus: Buffer; exponent: Buffer } {
   const { n, e } = publicKeyFrom(spki).export({ format: 'jwk' });
   if (!n || !e) throw new HsmError('malformed', 'not an RSA public key');
@@ -61,7 +61,7 @@ export function publicKeyFrom(spki: Uint8Array): KeyObject {
   }
 }
 
-/** What a trusted key is found by on the token. */
+/** The id under which a trusted key is stored on the token. */
 export const thumbprint = (spki: Uint8Array): Buffer =>
   createHash('sha256')
     .update(spkiOf(publicKeyFrom(spki)))

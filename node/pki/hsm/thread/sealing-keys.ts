@@ -1,10 +1,10 @@
 /**
- * Keys that seal secrets, and their way from one token to another.
+ * Sealing keys, and their transfer between tokens.
  *
- * Sealing takes two steps: the token encrypts 32 zero octets under a fresh random vector, which gives a key for this one secret; the
- * secret is sealed with it here, by AES-256-GCM, its name as additional data. So a module needs AES-CBC, which all have, and
- * not GCM, which some lack and others do only with vectors of their own (docs/adr/0013). What was sealed is
- * `1 | vector (16) | tag (16) | ciphertext`.
+ * Sealing takes two steps. The token encrypts 32 zero bytes under a fresh random IV, which yields a key for this one
+ * secret. The secret is then encrypted here with AES-256-GCM, with its name as additional data. A module therefore
+ * needs only AES-CBC, which all support, and not GCM, which some lack and others allow only with their own IVs
+ * (docs/adr/0013). The sealed format is `1 | IV (16) | tag (16) | ciphertext`.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
@@ -25,7 +25,7 @@ const FORMAT = 1;
 const VECTOR_BYTES = 16;
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
-/** The vector is used once, with its own key. */
+/** A fixed nonce is safe, because each derived key is used only once. */
 const NONCE = Buffer.alloc(12);
 
 const SEALING_LABEL = 'Sealgate sealing key';
@@ -33,7 +33,7 @@ const WRAPPING_LABEL = 'Sealgate wrapping key';
 const WRAPPING_ID = Buffer.from('sealgate-wrapping');
 const WRAPPING_BITS = 3072;
 
-/** SHA-1 is what every module has for it; OAEP does not rest on its collisions (RFC 8017 §B.1). */
+/** Every module supports OAEP with SHA-1, and OAEP does not rely on collision resistance (RFC 8017 §B.1). */
 export const OAEP = {
   mechanism: pkcs11.CKM_RSA_PKCS_OAEP,
   parameter: {
@@ -50,7 +50,7 @@ export const sealingKey = (id: string): Template => [
   { type: pkcs11.CKA_ID, value: Buffer.from(id) },
 ];
 
-/** What a sealing key is, and what may be done with it. */
+/** A sealing key's type and permitted operations. */
 export const guardedAttributes: Template = [
   { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
   { type: pkcs11.CKA_PRIVATE, value: true },
@@ -63,7 +63,7 @@ export const guardedAttributes: Template = [
   { type: pkcs11.CKA_UNWRAP, value: false },
 ];
 
-/** The same whether it is made here or comes from another token. */
+/** The same for generated and imported keys. */
 const sealingAttributes = (id: string): Template => [
   ...sealingKey(id),
   { type: pkcs11.CKA_TOKEN, value: true },
@@ -89,12 +89,12 @@ export function removeSealingKey(session: TokenSession, { id }: { id: string }):
   for (const key of findObjects(session, sealingKey(id))) session.p11.C_DestroyObject(session.handle, key);
 }
 
-/** Ciphertext in CBC mode of a random vector looks random: a key for whoever has the key, and nobody else. */
+/** Derives a key from the IV. The CBC output is pseudorandom to anyone without the sealing key. */
 function keyOfVector(session: TokenSession, id: string, vector: Buffer): Buffer {
   const { p11, handle } = session;
   const key = findObject(session, sealingKey(id), `sealing key ${id}`);
   p11.C_EncryptInit(handle, { mechanism: pkcs11.CKM_AES_CBC, parameter: vector }, key);
-  // Some modules want more room than they fill.
+  // Some modules require a larger output buffer than they use.
   return Buffer.from(p11.C_Encrypt(handle, Buffer.alloc(KEY_BYTES), Buffer.alloc(2 * KEY_BYTES)));
 }
 
@@ -138,7 +138,7 @@ export const wrappingHalf = (side: number): Template => [
 export function wrappingKey(session: TokenSession): Buffer {
   const { p11, handle } = session;
   const publicHalf = wrappingHalf(pkcs11.CKO_PUBLIC_KEY);
-  // Without a login nobody sees whether the private half is still there.
+  // Without a login, the private key is invisible, so its presence cannot be checked.
   const existing = isLoggedIn(session)
     ? findWhole(session, publicHalf, wrappingHalf(pkcs11.CKO_PRIVATE_KEY))
     : findObjects(session, publicHalf)[0];
@@ -181,7 +181,7 @@ const trustedObject = (session: TokenSession, spki: Uint8Array): Handle | undefi
 export const isTrusted = (session: TokenSession, { publicKey }: { publicKey: Uint8Array }): boolean =>
   trustedObject(session, publicKey) !== undefined;
 
-/** Also those that somebody has marked with the vendor's tool: the token gives its keys to them all the same. */
+/** Includes keys marked with the vendor's tool, since the token wraps for those too. */
 export const trustedObjects = (session: TokenSession): Handle[] =>
   findObjects(session, [
     { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PUBLIC_KEY },
@@ -207,12 +207,12 @@ export function wrapSealingKey(
   try {
     return Buffer.from(session.p11.C_WrapKey(session.handle, OAEP, wrapping, key, Buffer.alloc(1024)));
   } catch (error) {
-    if (rvOf(error) === pkcs11.CKR_KEY_NOT_WRAPPABLE) throw notTrusted(); // The token's own word.
+    if (rvOf(error) === pkcs11.CKR_KEY_NOT_WRAPPABLE) throw notTrusted(); // The token itself refused.
     throw error;
   }
 }
 
-/** What a module says of octets that were not wrapped for it; SoftHSM has only the general one. */
+/** The errors that modules return for data not wrapped for them. SoftHSM only returns the general one. */
 const UNWRAP_ERRORS = [
   pkcs11.CKR_WRAPPED_KEY_INVALID,
   pkcs11.CKR_WRAPPED_KEY_LEN_RANGE,
@@ -227,7 +227,7 @@ export function takeSealingKey(
 ): void {
   if (exists(session, id)) return;
   const { p11, handle } = session;
-  // There are several when somebody has deleted a public half, or two gateways made the pair in one token at the same time.
+  // There can be several if a public key was deleted, or two gateways generated the pair in one token concurrently.
   const halves = findObjects(session, wrappingHalf(pkcs11.CKO_PRIVATE_KEY));
   if (halves.length === 0) throw new HsmError('no-such-key', 'the token has no wrapping key');
   for (const half of halves) {

@@ -1,8 +1,9 @@
 /**
- * A thread with one session: it does one operation after the other, and may hang in the module without anybody else.
+ * A worker thread with one session. It runs operations one at a time, and can hang in the module without affecting
+ * other threads.
  *
- * A session that the token has forgotten is opened anew and the operation done again, once: none of them does harm when it is done
- * twice. The login is the whole process's; when it is missing, the pool's owner hears it (token.ts).
+ * If the token has dropped the session, it is reopened and the operation retried once; all operations are safe to
+ * repeat. The login belongs to the whole process, so a missing one is reported to the pool's owner (token.ts).
  */
 import { parentPort, threadId, workerData } from 'node:worker_threads';
 import pkcs11, { type PKCS11 } from 'pkcs11js';
@@ -39,10 +40,10 @@ export type ThreadResult =
   | { readonly kind: 'log-in'; readonly threadId: number }
   | { readonly kind: 'absent'; readonly message: string }
   | { readonly kind: 'no-session'; readonly message: string }
-  /** The module's own word, `CKR_…`. */
+  /** The module's own error, `CKR_…`. */
   | { readonly kind: 'failed'; readonly message: string };
 
-/** After these the session is of no use, or the handles that are known by it. */
+/** Errors that invalidate the session or its cached handles. */
 const SESSION_LOST_ERRORS: readonly number[] = [
   pkcs11.CKR_SESSION_HANDLE_INVALID,
   pkcs11.CKR_SESSION_CLOSED,
@@ -54,9 +55,9 @@ const SESSION_LOST_ERRORS: readonly number[] = [
   pkcs11.CKR_TOKEN_NOT_RECOGNIZED,
   pkcs11.CKR_SLOT_ID_INVALID,
   pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED,
-  pkcs11.CKR_OPERATION_ACTIVE, // A fault in the middle of an operation has left it open.
+  pkcs11.CKR_OPERATION_ACTIVE, // An earlier failure left an operation open.
 ];
-/** Of a token that is away, when the session is opened. */
+/** Errors from opening a session on an absent token. */
 const TOKEN_ABSENT_ERRORS: readonly number[] = [
   pkcs11.CKR_DEVICE_REMOVED,
   pkcs11.CKR_DEVICE_ERROR,
@@ -76,7 +77,7 @@ const WRONG_KEY: readonly number[] = [
   pkcs11.CKR_ATTRIBUTE_TYPE_INVALID,
 ];
 
-/** Of errors that an administrator can mend. */
+/** Hints for errors that an administrator can fix. */
 const ERROR_HINTS: Readonly<Record<number, string>> = {
   [pkcs11.CKR_SESSION_READ_ONLY]: 'the token is write-protected',
   [pkcs11.CKR_TOKEN_WRITE_PROTECTED]: 'the token is write-protected',
@@ -85,7 +86,10 @@ const ERROR_HINTS: Readonly<Record<number, string>> = {
   [pkcs11.CKR_PIN_EXPIRED]: "the PIN has expired: change it with the vendor's tool",
 };
 
-/** Their answer says that the token has a key for good. A login rewrites the file that all keys of a SoftHSM token depend on. */
+/**
+ * Operations whose result implies that a key is stored durably. A login rewrites the file that all keys of a SoftHSM
+ * token depend on.
+ */
 const PERSISTENT_OPERATIONS: readonly ThreadJob['operation'][] = [
   'logIn',
   'wrappingKey',
@@ -117,11 +121,11 @@ function forget(): void {
   try {
     lost?.p11.C_CloseSession(lost.handle);
   } catch {
-    // It is closed already.
+    // Already closed.
   }
 }
 
-/** Modules count their handles from the beginning afterwards: one from before may be another key then, or another thread's session. */
+/** Modules reuse handles afterwards, so an old handle could refer to another key or another thread's session. */
 function finalize(): void {
   try {
     p11?.C_Finalize();
@@ -179,7 +183,7 @@ function runJob(job: ThreadJob): ThreadResult {
           code: 'wrong-key-type',
           message: `the key does not permit this operation: ${message}`,
         };
-      // NSS says CKR_HOST_MEMORY of a key whose login has ended.
+      // NSS returns CKR_HOST_MEMORY for a key whose login has ended.
       const lacksLogin = job.operation !== 'logIn' && job.operation !== 'tokenInfo' && isSurelyPublic();
       forget();
       if (attempt === 1 && SESSION_LOST_ERRORS.includes(rv)) continue;

@@ -1,4 +1,4 @@
-/** Signatures by keys in the token. The digest is made here: a large mail does not go through the module. */
+/** Signs with keys in the token. The digest is computed here, so that large messages do not pass through the module. */
 import { createHash } from 'node:crypto';
 import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
 import { encodeDer, integer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
@@ -47,13 +47,13 @@ function signature({ p11, handle }: TokenSession, key: Handle, mechanism: Mechan
   return Buffer.from(p11.C_Sign(handle, data, Buffer.alloc(SIGNATURE_BYTES_MAX)));
 }
 
-/** Some modules refuse a digest that is longer than the key, instead of taking its first bits (FIPS 186-5 §6.4.1). */
+/** Some modules reject a digest longer than the key instead of truncating it (FIPS 186-5 §6.4.1). */
 function leftmost(digest: Buffer, key: PrivateKey): Buffer {
   const curve = Object.values(CURVES).find(({ parameters }) => parameters.equals(key.numbers));
   return digest.subarray(0, curve?.bytes);
 }
 
-/** PKCS#11 has r and s side by side, CMS and X.509 an Ecdsa-Sig-Value (RFC 3279 §2.2.3). */
+/** Converts PKCS#11's concatenated r and s to the Ecdsa-Sig-Value of CMS and X.509 (RFC 3279 §2.2.3). */
 function ecdsa(rs: Buffer): Buffer {
   const unsigned = (half: Buffer): bigint => BigInt(`0x${half.toString('hex')}`);
   const bytes = rs.length / 2;

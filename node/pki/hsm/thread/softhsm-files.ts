@@ -1,23 +1,23 @@
 /**
- * SoftHSM keeps its objects in files, and never asks the system to put them on the disk. A device has a key for good when it answers.
- * The gateway counts on that: it drops the old cluster key a moment later, and a power cut would leave neither. So it syncs the files.
+ * Syncs SoftHSM's files to disk, which it never does itself. A real device has stored a key durably when it responds,
+ * and the gateway relies on that: it drops the old cluster key moments later, so a power cut could otherwise lose both.
  */
 import { closeSync, existsSync, fsyncSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { TokenFacts } from './token-session.ts';
 
-/** Linux writes a file back within a minute. Older ones are left alone: a token may have thousands. */
+/** Linux writes files back within a minute. Older files are skipped, since a token may have thousands. */
 const RECENT_MS = 10 * 60_000;
-/** Within so long a file may change once more and show the same time. */
+/** Timestamp granularity: within this time a file can change again and keep its ctime. */
 const TICK_MS = 2000;
-/** Of other users' tokens in the same folder, and of objects that were destroyed a moment ago. */
+/** From other users' tokens in the same folder, and from objects that were just destroyed. */
 const IGNORED_ERRORS = ['EACCES', 'ENOENT'];
 
-/** When each recent file was changed, as this thread has synced it. */
+/** The ctime of each recent file when this thread last synced it. */
 const synced = new Map<string, number>();
 
-/** Where SoftHSM looks, in its order (softhsm2.conf(5)); the last three are as Debian, Red Hat and its own build have it. */
+/** SoftHSM's search order (softhsm2.conf(5)). The last three are the defaults of Debian, Red Hat and a source build. */
 const settingsFiles = (): (string | undefined)[] => [
   process.env.SOFTHSM2_CONF,
   join(homedir(), '.config/softhsm2/softhsm2.conf'),
@@ -31,7 +31,7 @@ function tokensFolder(): string | undefined {
   return file && /^\s*directories\.tokendir\s*=\s*([^#\n]*[^#\s])/m.exec(readFileSync(file, 'utf8'))?.[1];
 }
 
-/** Nothing for any other module. Throws when the disk refuses. */
+/** Does nothing for other modules. Throws on a disk error. */
 export function syncSoftHsm({ manufacturer }: Pick<TokenFacts, 'manufacturer'>): void {
   const folder = manufacturer.startsWith('SoftHSM') ? tokensFolder() : undefined;
   if (folder !== undefined) syncRecent(folder, Date.now() - RECENT_MS);

@@ -1,8 +1,8 @@
 /**
- * One session with the token, and what is known by it. Calls block the thread that they are made in, and no other.
+ * One token session and its caches. Calls block only the calling thread.
  *
- * Objects are found by class, `CKA_ID` and label. A handle is kept as long as the session: when the token forgets it, the session is
- * opened anew (session-thread.ts).
+ * Objects are found by class, `CKA_ID` and label. Handles are cached for the life of the session, which is reopened if
+ * the token drops them (session-thread.ts).
  */
 import pkcs11, { type Handle, type PKCS11, type Template } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
@@ -29,16 +29,16 @@ export interface TokenFacts {
   readonly flags: number;
 }
 
-/** There is no such token at the moment. */
+/** The token is not currently present. */
 export class TokenAbsent extends Error {}
 
-/** The library cannot be loaded, or does not start. */
+/** The library cannot be loaded or initialised. */
 export class ModuleLoadError extends Error {}
 
 export interface PrivateKey {
   readonly handle: Handle;
   readonly kind: 'rsa' | 'curve';
-  /** The modulus of an RSA key, `CKA_EC_PARAMS` of one on a curve. */
+  /** The modulus of an RSA key, or `CKA_EC_PARAMS` of an elliptic-curve key. */
   readonly numbers: Buffer;
 }
 
@@ -47,17 +47,17 @@ export interface TokenSession {
   readonly handle: Handle;
   readonly slot: Handle;
   readonly token: TokenFacts;
-  /** By what they were looked for. */
+  /** Handles, keyed by search template. */
   readonly found: Map<string, Handle>;
-  /** By their URIs. */
+  /** Keyed by URI. */
   readonly privateKeys: Map<string, PrivateKey>;
-  /** Flags of mechanisms that were asked for. */
+  /** The flags of the mechanisms queried so far. */
   readonly mechanisms: Map<number, number>;
 }
 
 const OBJECTS_MAX = 1000;
 
-/** Loads the module into this process, or finds it there. Threads share it. */
+/** Loads the module into this process unless it is already loaded. Threads share it. */
 export function loadModule(path: string): PKCS11 {
   const p11 = new pkcs11.PKCS11();
   try {
@@ -99,7 +99,7 @@ function initialize(p11: PKCS11): void {
   }
 }
 
-/** `ü` is one character or two, as the keyboard has it. */
+/** `ü` may be composed or decomposed, depending on how it was typed. */
 const asCompared = (text: string): string => text.normalize('NFC');
 
 function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: TokenFacts } {
@@ -125,7 +125,7 @@ function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: 
   return first;
 }
 
-/** Null for one that goes away at this moment, or that nobody has initialised. */
+/** Returns null for a token that is uninitialised or has just disappeared. */
 function factsOf(p11: PKCS11, slot: Handle): TokenFacts | null {
   try {
     const info = p11.C_GetTokenInfo(slot);
@@ -145,7 +145,7 @@ function factsOf(p11: PKCS11, slot: Handle): TokenFacts | null {
   }
 }
 
-/** CKR_… of an error of the module; null for any other. */
+/** The CKR_… code of a module error, or null for other errors. */
 export const rvOf = (error: unknown): number | null =>
   error instanceof pkcs11.Pkcs11Error ? error.code : null;
 
@@ -159,7 +159,7 @@ export const isLoggedIn = ({ p11, handle }: TokenSession): boolean =>
 export const isPublic = ({ p11, handle }: TokenSession): boolean =>
   PUBLIC.includes(p11.C_GetSessionInfo(handle).state);
 
-/** Nobody has logged in, and a token shows its private objects to nobody else: it seems empty. */
+/** The session is not logged in, so private objects are hidden and the token appears empty. */
 export class NotLoggedIn extends Error {}
 
 export function findObjects(session: TokenSession, template: Template): Handle[] {
@@ -173,13 +173,14 @@ export function findObjects(session: TokenSession, template: Template): Handle[]
     p11.C_FindObjectsFinal(handle);
   }
   if (found.length > 0) return found;
-  // SoftHSM without its folder finds nothing and tells no error, also when the folder is back: until the module is loaded anew.
+  // If its folder goes missing, SoftHSM silently finds nothing until the module is reloaded, even after the folder
+  // returns.
   if (factsOf(p11, session.slot) === null) throw new TokenAbsent('the token is not responding');
   if (wasPublic || isPublic(session)) throw new NotLoggedIn();
   return found;
 }
 
-/** The first one; `what` names it in `no-such-key`. */
+/** Returns the first match. `what` names the object in the `no-such-key` error. */
 export function findObject(session: TokenSession, template: Template, what: string): Handle {
   const key = template
     .map(({ type, value }) => `${type}=${Buffer.from(String(value)).toString('hex')}`)

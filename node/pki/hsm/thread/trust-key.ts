@@ -1,9 +1,9 @@
 /**
- * The security officer's part: a wrapping key of another gateway is put on the token and marked as trusted (CKA_TRUSTED), or
- * taken off it again.
+ * The security officer's operations: storing another gateway's wrapping key on the token as trusted (CKA_TRUSTED), and
+ * removing it.
  *
- * The token lets nobody else do that. It runs in the process of the command: the PIN of the security officer is never with the
- * gateway, and a token has one kind of user in a process at a time.
+ * The token allows nobody else to do this. It runs in the CLI process, because the gateway must never hold the security
+ * officer's PIN, and a process can log in as only one kind of user at a time.
  */
 import pkcs11 from 'pkcs11js';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
@@ -24,7 +24,7 @@ import {
 
 const LABEL = 'Sealgate trusted key';
 
-/** Rejects with `unavailable` for a wrong PIN, which is tried once. False: it was trusted already. */
+/** Returns false if the key was already trusted. Throws `unavailable` for a wrong PIN, which is tried only once. */
 export function trustKey(choice: TokenChoice, soPin: string, spki: Uint8Array): boolean {
   const { modulus, exponent } = rsaNumbers(spki);
   const id = thumbprint(spki);
@@ -53,7 +53,7 @@ export function trustKey(choice: TokenChoice, soPin: string, spki: Uint8Array): 
   });
 }
 
-/** `sha256`: as `keyFingerprint` writes it. Rejects as `trustKey` does. False: it was not trusted. */
+/** `sha256` is in the format of `keyFingerprint`. Returns false if the key was not trusted. Throws like `trustKey`. */
 export function distrustKey(choice: TokenChoice, soPin: string, sha256: string): boolean {
   return asOfficer(choice, soPin, (session) => {
     const named = trustedObjects(session).filter(

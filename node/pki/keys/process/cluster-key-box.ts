@@ -1,9 +1,10 @@
 /**
- * The box in which a gateway gets the cluster keys, sealed to its node key, the wrapping key first. Inside:
+ * The box that delivers the cluster keys to a gateway, sealed to its node key, with the current wrapping key first.
+ * Formats:
  *
- *   32 octets                       one key, as the first versions made it
- *   2 | u8 count | count × 32       octets only: every version reads this
- *   3 | u8 count | each: 1 | 32 octets, or 2 | id (16) | u16 length | the key, wrapped for the gateway's token
+ *   32 bytes                        a single key (legacy)
+ *   2 | u8 count | count × 32       software keys only; every version reads this
+ *   3 | u8 count | each: 1 | 32 bytes, or 2 | id (16) | u16 length | the key, wrapped for the gateway's token
  */
 import type { KeyObject } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
@@ -15,11 +16,11 @@ import { CLUSTER_KEY_BYTES, SoftwareClusterKey } from './wrapping.ts';
 const SOFTWARE_ONLY = 2;
 const MIXED = 3;
 const ENTRY = { octets: 1, token: 2 } as const;
-export const CLUSTER_KEYS_MAX = 16; // Values are wrapped anew with each replacement; older keys open what a slow gateway wrapped.
+export const CLUSTER_KEYS_MAX = 16; // Every rotation rewraps all values. Older keys are kept for what a lagging gateway wrapped.
 
 export type AnyClusterKey = SoftwareClusterKey | TokenKey;
 
-/** `giver`: the gateway that does it. */
+/** `sender` is the gateway that seals the box. */
 export async function sealClusterKeys(
   holder: ClusterKeyHolder,
   keys: readonly AnyClusterKey[],
@@ -52,7 +53,7 @@ async function tokenEntry(
   return Buffer.concat([Buffer.from([ENTRY.token]), Buffer.from(key.id, 'hex'), length, wrapped]);
 }
 
-/** `node`: whose box it is, for messages. `tokens`: null where the settings name no security module. */
+/** `node` is the box's owner, for error messages. `tokens` is null if no HSM is configured. */
 export function openClusterKeys(
   node: string,
   nodeKey: KeyObject,

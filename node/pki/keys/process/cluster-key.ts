@@ -1,8 +1,8 @@
 /**
- * The cluster keys that this gateway holds: the one that wraps, and those before it, which still open what they wrapped.
+ * The cluster keys that this gateway holds: the current wrapping key, and earlier ones that still unwrap old values.
  *
- * They lie in the vault as `cluster-key/<node>` (cluster-key-box.ts). A key is replaced (replace-cluster-key.ts) by giving
- * all gateways the new one as a further key first, so none ever meets a value that it cannot open.
+ * They are stored in the vault as `cluster-key/<node>` (cluster-key-box.ts). A rotation (replace-cluster-key.ts) first
+ * distributes the new key to all gateways as an additional one, so that no gateway ever meets a value it cannot unwrap.
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { KeyStoreKind } from '#domain/cluster/master-key-store.ts';
@@ -16,7 +16,7 @@ import { CLUSTER_KEY_BYTES, SoftwareClusterKey } from './wrapping.ts';
 
 export const clusterKeyName = (node: string): string => `cluster-key/${node}`;
 
-/** Nothing has this name. To delete it rewrites the files of the vault without what was replaced. */
+/** Deletes a name that never exists, which makes the vault rewrite its files without the replaced values. */
 export const forgetReplaced = (vault: Pick<VaultPort, 'delete'>, node: string): Promise<void> =>
   vault.delete(`${clusterKeyName(node)}/before`);
 
@@ -24,16 +24,16 @@ interface ClusterKeyDeps {
   readonly vault: Pick<VaultPort, 'get' | 'put' | 'replace' | 'delete'>;
   readonly node: string;
   readonly nodeKey: KeyObject;
-  /** Null: the settings name no security module. */
+  /** Null if no HSM is configured. */
   readonly tokens: TokenKeys | null;
 }
 
 export class ClusterKey {
   readonly #deps: ClusterKeyDeps;
   #keys: readonly AnyClusterKey[];
-  /** The box that has nothing left to be taken. */
+  /** The last box found to contain no key that still has to be imported into the token. */
   #settled: Buffer | null = null;
-  /** The last one of `make`. */
+  /** The last key created by `make`. */
   #made: { readonly purpose: string; readonly key: AnyClusterKey } | null = null;
 
   private constructor(holder: ClusterKeyDeps, keys: readonly AnyClusterKey[]) {
@@ -42,8 +42,8 @@ export class ClusterKey {
   }
 
   /**
-   * Opens this gateway's keys. Where the vault has none they are made, which only a gateway on its own may do
-   * (`mayMake`): in a cluster another gateway gives them, and until then the answer is `unavailable`.
+   * Loads this gateway's keys. If the vault has none, only a standalone gateway may create one (`mayMake`). In a
+   * cluster another gateway must supply them, and until then this rejects with `unavailable`.
    */
   static async load(holder: ClusterKeyDeps, mayMake: boolean): Promise<ClusterKey> {
     const { vault, node, nodeKey, tokens } = holder;
@@ -60,19 +60,20 @@ export class ClusterKey {
     return new ClusterKey(holder, openClusterKeys(node, nodeKey, tokens, sealed));
   }
 
-  /** The wrapping key first. */
+  /** The current wrapping key comes first. */
   get keys(): readonly AnyClusterKey[] {
     return this.#keys;
   }
 
-  /** Where the wrapping key lies. */
+  /** Where the wrapping key is stored. */
   get home(): KeyStoreKind {
     return this.#wrapping instanceof TokenKey ? 'token' : 'software';
   }
 
   /**
-   * A new one that wraps nothing yet; for the same purpose the same again. What could not be given to all is tried every few seconds:
-   * a key for each attempt would fill the token, and push the keys out of the boxes that still open something.
+   * Creates a key that wraps nothing yet, or returns the one already created for this purpose. A failed distribution is
+   * retried every few seconds, and a new key per attempt would fill the token and push keys that are still needed out
+   * of the boxes.
    */
   async make(home: KeyStoreKind, purpose: string): Promise<AnyClusterKey> {
     const key = (await this.#madeFor(purpose)) ?? (await this.#makeNew(home));
@@ -95,7 +96,7 @@ export class ClusterKey {
     return tokens.make();
   }
 
-  /** Reads the box again: another gateway may have replaced the key since. */
+  /** Reloads the box, since another gateway may have rotated the key. */
   async refresh(): Promise<void> {
     const { vault, node, nodeKey, tokens } = this.#deps;
     const sealed = await vault.get(clusterKeyName(node));
@@ -105,8 +106,9 @@ export class ClusterKey {
   }
 
   /**
-   * Has the token take what came wrapped for it, and leaves only the ids of those keys in the box: who has the wrapped form and
-   * the PIN could make a key of it that the token does not guard. False: the token lacks a key, and it must be given again.
+   * Imports wrapped keys into the token and leaves only their ids in the box, because anyone with the wrapped form and
+   * the PIN could unwrap it as an unprotected key. Returns false if the token lacks a key, which must then be sent
+   * again.
    */
   async settle(): Promise<boolean> {
     const { vault, node, nodeKey, tokens } = this.#deps;
@@ -119,7 +121,7 @@ export class ClusterKey {
     if (inToken.some((key) => key.isWrapped)) {
       const tokenKey = await tokens.call((hsm) => hsm.wrappingKey({}));
       const own = { node, nodeKey: rawPublicKey(createPublicKey(nodeKey)), tokenKey };
-      // Another gateway may have given newer ones meanwhile: then the next look does it.
+      // Another gateway may have stored newer keys meanwhile. The next poll handles those.
       if (!(await vault.replace(name, sealed, await sealClusterKeys(own, keys, node)))) return true;
       await forgetReplaced(vault, node);
       await this.refresh();
@@ -128,8 +130,8 @@ export class ClusterKey {
   }
 
   /**
-   * Gives gateways these keys, the wrapping one first. Done again it is the same. Nothing is written when a token gives the keys to
-   * one of them not, as to one that it does not trust yet.
+   * Distributes these keys, wrapping key first, to the gateways. Idempotent. Writes nothing if the token refuses to
+   * wrap for any of them, for example one it does not trust yet.
    */
   async give(holders: readonly ClusterKeyHolder[], keys: readonly AnyClusterKey[]): Promise<void> {
     const { vault, node } = this.#deps;
@@ -138,7 +140,7 @@ export class ClusterKey {
       boxes.set(clusterKeyName(holder.node), await sealClusterKeys(holder, keys, node));
     for (const [name, box] of boxes) {
       const before = await vault.get(name);
-      // Replaced, not only covered: a gateway that was away does not bring back a box with older keys.
+      // Replace rather than overwrite, so that a gateway that was offline cannot bring back a box with older keys.
       if (!before || !(await vault.replace(name, before, box))) await vault.put(name, box);
     }
   }
@@ -147,7 +149,7 @@ export class ClusterKey {
     return this.#wrapping.wrap(name, secret);
   }
 
-  /** `unavailable` when no key of this gateway opens it. */
+  /** Rejects with `unavailable` if none of this gateway's keys can unwrap the value. */
   async unwrap(name: string, wrapped: Uint8Array): Promise<Buffer> {
     const opened = await this.#tryAll(name, wrapped);
     if (opened) return opened;
@@ -157,7 +159,7 @@ export class ClusterKey {
     throw new KeysError('unavailable', `vault value ${name} cannot be unwrapped with this cluster key`);
   }
 
-  /** Whether the newest key has wrapped it. */
+  /** Whether the value is wrapped with the current key. */
   isCurrent(name: string, wrapped: Uint8Array): boolean {
     return this.#wrapping.hasWrapped(name, wrapped);
   }
@@ -179,7 +181,7 @@ export class ClusterKey {
   }
 }
 
-/** Before anything depends on it: a token may make a key, and not be able to use it. */
+/** Run before anything depends on the key: a token may be able to generate a key but not use it. */
 async function selfTest(key: AnyClusterKey): Promise<void> {
   const secret = randomBytes(CLUSTER_KEY_BYTES);
   const opened = await key.unwrap('try', await key.wrap('try', secret));

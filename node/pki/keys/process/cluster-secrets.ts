@@ -1,9 +1,9 @@
 /**
- * The cluster's own secrets that are no one's: the keys that spooled mails and records of decisions are sealed to, and the
- * key of the status MAC.
+ * The cluster-wide secrets: the keys that spooled messages and decision records are sealed to, and the key of the
+ * status MAC.
  *
- * They lie in the vault under the cluster key, so every gateway opens what another one spooled and knows its marks. A
- * removed gateway knows them, so another series is begun then: the newest one seals and marks.
+ * They are stored in the vault under the cluster key, so every gateway can open what another spooled and verify its
+ * MACs. A removed gateway knows them, so its removal starts a new series. The newest series seals and signs.
  */
 
 import type { KeyObject } from 'node:crypto';
@@ -24,11 +24,9 @@ import {
 } from '#node/storage/spool/sealed-box.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
-// A key pair of the cluster that files are sealed to: the private half lies in the vault, the public one in a file for
-// whoever seals.
+// Sealing key pairs: the private key is in the vault, and the public key in a file for the processes that seal.
 //
-// A removed gateway knows it, so another series is begun then: the newest one seals, the older ones still open what was
-// sealed to them.
+// The newest series seals. Older ones still open what was sealed to them.
 
 export const FIRST_SERIES = 0;
 
@@ -39,16 +37,16 @@ const nameOfSeries = (name: string, series: number): string =>
 export class SealingKeys {
   readonly #vaultKeys: VaultKeys;
   readonly #name: string;
-  /** Of each series. */
+  /** Keyed by series. */
   readonly #keys = new Map<number, KeyObject>();
 
-  /** `name`: in the vault. */
+  /** `name` is the key's name in the vault. */
   constructor(vaultKeys: VaultKeys, name: string) {
     this.#vaultKeys = vaultKeys;
     this.#name = name;
   }
 
-  /** Begins a series; one that was begun already, here or on another gateway, stays as it is. */
+  /** Starts a series, unless this or another gateway already has. */
   async begin(series: number): Promise<void> {
     const make = (): Buffer => newBoxKey().privateKey;
     const pkcs8 = await this.#vaultKeys.secret(nameOfSeries(this.#name, series), make);
@@ -67,22 +65,25 @@ export class SealingKeys {
     }
   }
 
-  /** Opens the box in front of a sealed file. `malformed` when it is not sealed to this cluster. */
+  /** Opens the box at the start of a sealed file. Rejects with `malformed` if it is not sealed to this cluster. */
   async openBox(box: Uint8Array): Promise<Buffer> {
     return openWithSecret(await this.secretOf(box), box);
   }
 
-  /** For this box and the others of its ephemeral key. `malformed` as above. */
+  /** The secret for this box and all others with the same ephemeral key. Rejects like `openBox`. */
   async secretOf(box: Uint8Array): Promise<BoxSecret> {
     const found = this.#tryAll(box);
     if (found) return found;
-    await this.refresh(this.#newest()); // Sealed by a gateway that has heard of a new series before this one.
+    await this.refresh(this.#newest()); // It may have been sealed by a gateway that learnt of a new series first.
     const again = this.#tryAll(box);
     if (!again) throw new KeysError('malformed', `the box is not sealed to a ${this.#name} of this cluster`);
     return again;
   }
 
-  /** The raw public half, once there is one. Written only when it differs, so that a reader never sees half of it. */
+  /**
+   * Writes the raw public key, if there is one. The file is written only if it differs, so that readers never see a
+   * partial key.
+   */
   publish(path: string): void {
     const key = this.#keys.get(this.#newest());
     if (!key) return;
@@ -99,7 +100,7 @@ export class SealingKeys {
       try {
         const secret = boxSecretOf(this.#keys.get(series)!, box);
         openWithSecret(secret, box);
-        // Of its own: the one that is kept there is erased when many others come, perhaps before this one is sent.
+        // Return a copy: the cached secret is zeroed on eviction, possibly before this one is sent.
         return { ...secret, shared: Uint8Array.from(secret.shared) };
       } catch {
         // Sealed to another series, or to none.
@@ -111,7 +112,7 @@ export class SealingKeys {
 
 const MAC_KEY_BYTES = 32;
 const SPOOL = 'spool-key';
-/** Begins like the other one: a gateway of an older version that replaces the cluster key wraps it anew, too. */
+/** Has the `spool-key` prefix so that an older version that rotates the cluster key rewraps it too. */
 const DECISIONS = 'spool-key-decisions';
 const MAC = 'mac-key/status-header';
 
@@ -129,21 +130,24 @@ export class ClusterSecrets {
   }
 
   /**
-   * Makes those of the first series where there are none yet; but for `decisions`, see `beginDecisions`. What could not be
-   * loaded is loaded when it is first needed.
+   * Creates the first series if it is missing, except for `decisions` (see `beginDecisions`). Anything that cannot be
+   * loaded now is loaded on first use.
    */
   async load(): Promise<void> {
     await this.#beginMail(FIRST_SERIES);
     await this.refresh(FIRST_SERIES);
   }
 
-  /** Apart: a gateway that was upgraded while the log takes no changes must open its mails, and can do so without this. */
+  /**
+   * Separate from `load`, because a gateway that was upgraded while the log is read-only must still open its messages,
+   * which does not need this key.
+   */
   async beginDecisions(): Promise<void> {
     await this.decisions.begin(FIRST_SERIES);
     await this.decisions.refresh(FIRST_SERIES);
   }
 
-  /** Begins a series; one that was begun already, here or on another gateway, stays as it is. */
+  /** Starts a series, unless this or another gateway already has. */
   async begin(series: number): Promise<void> {
     await this.#beginMail(series);
     await this.decisions.begin(series);
@@ -174,19 +178,19 @@ export class ClusterSecrets {
     return createHmac('sha256', createSecretKey(this.#macKey)).update(data).digest();
   }
 
-  /** The public halves, for `receive` and `protect`. */
+  /** Writes the public keys for `receive` and `protect`. */
   publish({ spoolPublicKey, decisionsPublicKey }: Layout): void {
     this.spool.publish(spoolPublicKey);
     this.decisions.publish(decisionsPublicKey);
   }
 }
 
-// The key of the status MAC that gateways share which are no cluster: one stands before a content scanner, one behind it. In
-// a cluster the key is among the secrets of the cluster (cluster-secrets.ts).
+// The status MAC key shared by gateways that are not a cluster, such as one before and one after a content scanner. A
+// cluster uses one of its own secrets instead.
 
 const CHARACTERS_MIN = 32; // `openssl rand -base64 32` gives 44.
 
-/** Throws with the path when the file cannot serve: a gateway that used another key would have its word thrown away. */
+/** Throws with the path if the file is unusable, since a status signed with a different key would be discarded. */
 export function readStatusKey(path: string): Buffer {
   const text = readFileSync(path, 'utf8').trim();
   if (text.length < CHARACTERS_MIN)

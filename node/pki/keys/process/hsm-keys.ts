@@ -1,9 +1,9 @@
 /**
- * Keys that live in a hardware security module (HSM): done here where this gateway reaches the key, else by another gateway that
- * does.
+ * Operations on keys in a hardware security module (HSM), performed locally if this gateway can reach the key and
+ * otherwise by another gateway.
  *
- * `unavailable` while nobody can do it: what needs the key waits. No other key ever takes its place. A ciphertext changes neither
- * the way that an operation takes nor its outcome: a wrong one gives random octets (see `unwrapRsa`).
+ * If none can, the result is `unavailable` and the caller waits; another key is never substituted. The ciphertext
+ * affects neither an operation's route nor its outcome: an invalid one yields random bytes (see `unwrapRsa`).
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -19,9 +19,9 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 
-// Operations with keys in hardware security modules that this gateway does not reach, by way of its `peer` process.
+// Forwarding to other gateways goes through the local `peer` process.
 
-const EXTRA_TIMEOUT_MS = 1000; // `peer` itself may be away.
+const EXTRA_TIMEOUT_MS = 1000; // `peer` itself may be unavailable.
 
 export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSocket'>): {
   readonly ask: HsmKeysDeps['ask'];
@@ -67,11 +67,11 @@ type Hsm = Pick<
 >;
 
 export interface HsmKeysDeps {
-  /** This gateway, as key records name it. */
+  /** This gateway's name in key records. */
   readonly node: string;
-  /** Null: this gateway has none. */
+  /** Null if this gateway has no HSM. */
   readonly hsm: Hsm | null;
-  /** One of these gateways does it; null: any other. Rejects as KeysPort does. */
+  /** Forwards to one of these gateways, or to any other if null. Rejects like KeysPort. */
   ask(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult>;
 }
 
@@ -92,7 +92,7 @@ export class HsmKeys {
     this.#deps = deps;
   }
 
-  /** In this gateway's module; without one in that of another gateway. */
+  /** Generates the key in this gateway's HSM, or in another gateway's if it has none. */
   async generate(keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
     if (this.#deps.hsm) return this.#generateHere(this.#deps.hsm, keyId, algorithm);
     return (await this.#forward(null, { do: 'generate', keyId, algorithm })) as MadeInHsm;
@@ -107,7 +107,7 @@ export class HsmKeys {
       try {
         return checked(key, operation, await useHere(hsm, uri, operation));
       } catch (error) {
-        // A handle proves that the module signs. Another one may have a mechanism that this one lacks.
+        // A handle only proves that the module can sign. Another gateway's may have a mechanism that this one lacks.
         const { code } = error as KeysError;
         if ((code !== 'unavailable' && code !== 'wrong-key-type') || others.length === 0) throw error;
       }
@@ -117,25 +117,30 @@ export class HsmKeys {
       return checked(key, operation, (await this.#forward(others, operation)) as Uint8Array);
     } catch (error) {
       if ((error as KeysError).code !== 'unavailable' || uri !== undefined || !hsm) throw error;
-      // Its token may have come here. Another key of that name would open every mail to random octets, so it is proved first.
+      // The key's token may have been moved here. Verify it first, since a different key of that name would decrypt
+      // every message to random bytes.
       const found = await proveIn(hsm, key).catch(() => null);
       if (!found || found.kind === 'lacking') throw error;
       return checked(key, operation, await useHere(hsm, `pkcs11:id=${keyId};type=private`, operation));
     }
   }
 
-  /** As `KeysPort.proveHandle`. */
+  /** See `KeysPort.proveHandle`. */
   async prove(key: HsmKeyRef): Promise<HandleProof> {
     const { node, hsm } = this.#deps;
     if (!hsm) return { kind: 'lacking' };
     const found = await proveIn(hsm, key);
     if (found.kind !== 'lacking' || key.residence[node] === undefined) return found;
-    // A module whose store is away may seem empty, as SoftHSM does. Then it has no wrapping key either, and can make none.
+    // A module whose store is unavailable may appear empty, as SoftHSM does. It then has no wrapping key and cannot
+    // create one, so this throws.
     await hsm.wrappingKey({}).catch(rethrowAsKeysError);
     return proveIn(hsm, key);
   }
 
-  /** What other gateways ask of this one. `residenceOf`: by the log, `no-such-key` for a key that is in no module. */
+  /**
+   * Serves operations forwarded by other gateways. `residenceOf` consults the log and rejects with `no-such-key` for a
+   * non-HSM key.
+   */
   forGateways(residenceOf: (keyId: string) => Promise<Residence>): ForwardedOperationsPort {
     return {
       operateFor: async ({ gateway, operation }) => {
@@ -195,7 +200,7 @@ const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
     ? `key ${keyId} was made in an HSM, and ${IN_NO_TOKEN}`
     : `key ${keyId} is in an HSM, and no HSM is set up on this gateway`;
 
-/** What is signed is neither a mail nor a certificate, and the signature goes nowhere. */
+/** Signs a random challenge that cannot be mistaken for a message or certificate, and discards the signature. */
 async function proveIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<HandleProof> {
   const uri = await hsm.findKey({ id: keyId }).catch(rethrowAsKeysError);
   if (uri === null) return { kind: 'lacking' };
@@ -213,7 +218,7 @@ async function proveIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<Handl
   }
 }
 
-/** A module may have another key under this name, as after a restored backup: nobody could verify what it signs. */
+/** Verifies signatures, because a module may hold a different key under this name, for example after a restore. */
 function checked({ keyId, publicKey }: HsmKeyRef, operation: KeyOperation, response: Uint8Array): Uint8Array {
   if (operation.do !== 'sign' || verifySignature(operation, publicKey, operation.tbs, response))
     return response;
@@ -228,7 +233,7 @@ async function useHere(hsm: Hsm, uri: string, operation: KeyOperation): Promise<
       const { do: _, keyId: __, ...request } = operation;
       const random = randomBytes(operation.lengthBytes);
       return hsm.unwrapRsa({ uri, ...request }).catch((error: Error & { code?: string }) => {
-        // What a module says against a ciphertext must not be heard outside.
+        // A module's verdict on a ciphertext must not leak.
         if (error.code === 'malformed') return random;
         return rethrowAsKeysError(error);
       });
@@ -241,8 +246,8 @@ async function useHere(hsm: Hsm, uri: string, operation: KeyOperation): Promise<
 }
 
 /**
- * A module that lacks a key which the log says it has is the wrong one, or was emptied: as if it were away, until somebody puts in the
- * right one.
+ * A module that lacks a key the log says it has is the wrong one or was wiped. Treat it as unavailable until the right
+ * one is installed.
  */
 function rethrowAsKeysError({ code, message }: Error & { readonly code?: string }): never {
   switch (code) {

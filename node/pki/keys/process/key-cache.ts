@@ -1,8 +1,8 @@
 /**
- * Opened private keys: reads a key's first event, opens the sealed secret in it, and keeps the most used ones open.
+ * A cache of decrypted private keys, each read from the sealed secret in its stream's first event.
  *
- * The secret is looked up when it is first needed, so a start costs nothing however many keys there are. A key stays
- * open for OPEN_MS_MAX at most: an erased subject's keys are gone by then from a process that goes on running.
+ * Keys are loaded on first use, so start-up time does not depend on their number. A key is cached for at most
+ * OPEN_MS_MAX, which bounds how long an erased subject's keys stay in a running process.
  */
 
 import { createPrivateKey, type KeyObject } from 'node:crypto';
@@ -23,7 +23,7 @@ import type { VaultKeys } from './vault-keys.ts';
 
 const OPEN_KEYS_MAX = 5_000; // About 10 KB each in OpenSSL: 50 MB at most.
 const OPEN_MS_MAX = 10 * 60_000;
-const HSM_KEY_CACHE_MS = 5_000; // Soon another gateway may reach it, too.
+const HSM_KEY_CACHE_MS = 5_000; // Short, because another gateway may soon be able to reach the key too.
 /** The event that carries a key's secret is the first of its stream. */
 const SECRET_VERSION = 1;
 
@@ -50,11 +50,10 @@ export class KeyCache {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
   readonly #vaultKeys: VaultKeys;
   readonly #now: () => number;
-  /** Keys that the log no longer gives, in memory until then. */
+  /** Keys that are no longer in the log, lent until `untilMs`. */
   readonly #lent = new Map<string, { readonly key: OpenedKey; readonly untilMs: number }>();
-  /** Made in a hardware security module a moment ago; the log counts as soon as it has them. */
+  /** HSM keys that were just generated. The log takes precedence once it has them. */
   readonly #unrecorded = new Map<string, HsmKeyRef>();
-  /** In the order of last use. */
   readonly #open = new LRUCache<string, { key: Promise<OpenedKey>; untilMs: number }>({ max: OPEN_KEYS_MAX });
 
   constructor(
@@ -67,7 +66,10 @@ export class KeyCache {
     this.#now = now;
   }
 
-  /** `no-such-key` when no event carries it, or its subject was erased; `malformed` when it does not open there. */
+  /**
+   * Rejects with `no-such-key` if no event carries the key or its subject was erased, and with `malformed` if it cannot
+   * be decrypted.
+   */
   async get(keyId: string): Promise<OpenedKey> {
     const lent = this.#lent.get(keyId);
     if (lent && this.#now() < lent.untilMs) return lent.key;
@@ -81,8 +83,8 @@ export class KeyCache {
   }
 
   /**
-   * Seals a new secret for the event at `place`, and keeps the key open: it is usable before that event is recorded.
-   * `secret` is zeroed.
+   * Seals a new secret for the event at `place` and caches the key, so that it is usable before that event is recorded.
+   * Zeroes `secret`.
    */
   async seal(form: KeyForm, secret: Uint8Array, subject: string, place: SecretPlace): Promise<SealedSecret> {
     const keyId = keyIdOf(place);
@@ -97,19 +99,19 @@ export class KeyCache {
     }
   }
 
-  /** `malformed` for a key that is in the log already. */
+  /** Rejects with `malformed` if the key is already in the log. */
   async refuseKnown(keyId: string): Promise<void> {
     const recorded = await this.#ledger.readStream(keyStream(keyId));
     if (recorded.length > 0) throw new KeysError('malformed', `key ${keyId} already exists`);
   }
 
-  /** One that was just made in a hardware security module: usable before its event is recorded. */
+  /** Makes a newly generated HSM key usable before its event is recorded. */
   cacheHsmKey(key: HsmKeyRef): void {
     this.#unrecorded.set(key.keyId, key);
     setTimeout(() => this.#unrecorded.delete(key.keyId), OPEN_MS_MAX).unref();
   }
 
-  /** By which URIs gateways reach it in hardware security modules; `no-such-key` for one that is in none. */
+  /** An HSM key's URI on each gateway. Rejects with `no-such-key` for a non-HSM key. */
   async residenceOf(keyId: string): Promise<Residence> {
     const residence = await this.#residenceInLog(keyId);
     if (!residence) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);
@@ -126,7 +128,7 @@ export class KeyCache {
     this.#lent.delete(keyId);
   }
 
-  /** SubjectPublicKeyInfo as recorded; `no-such-key` when no event carries it. */
+  /** The recorded SubjectPublicKeyInfo. Rejects with `no-such-key` if no event carries it. */
   async publicKeyOf(keyId: string): Promise<Buffer> {
     const [first] = await this.#ledger.readStream(keyStream(keyId));
     const recorded = first && recordedPublicKey.safeParse(parseCanonicalJson(first.payload));
@@ -143,7 +145,7 @@ export class KeyCache {
     return entry;
   }
 
-  /** Null for a key that is sealed in the log; empty for one that no gateway reaches at present. */
+  /** Null for a key that is sealed in the log; empty for an HSM key that no gateway can currently reach. */
   async #residenceInLog(keyId: string): Promise<Residence | null> {
     const [first, ...later] = await this.#ledger.readStream(keyStream(keyId));
     const created = first && recordedResidence.safeParse(parseCanonicalJson(first.payload));
@@ -186,7 +188,7 @@ export class KeyCache {
   }
 }
 
-/** The key that an event at this place makes. */
+/** The id of the key that an event at this place creates. */
 export function keyIdOf(place: SecretPlace): string {
   const keyId = place.stream.slice(keyStream('').length);
   if (place.stream !== keyStream(keyId) || keyId === '' || place.version !== SECRET_VERSION) {

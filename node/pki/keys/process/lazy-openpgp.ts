@@ -1,4 +1,4 @@
-/** What `keys` does with the OpenPGP library, which takes 6 MB: it is loaded with the first OpenPGP key. */
+/** Lazy wrappers for the OpenPGP library, which takes 6 MB and is loaded only when the first OpenPGP key is used. */
 import { lazy } from '#node/platform/runtime/lazy.ts';
 
 export const makeOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).makeOpenPgpKey);

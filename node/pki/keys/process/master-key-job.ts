@@ -1,8 +1,9 @@
 /**
- * Carries out what the log says of the place of the cluster key (domain/cluster/master-key-store.ts): moves it, gives it to gateways
- * that have come since, and takes the secrets that a move has begun.
+ * Reconciles the cluster key's location with the log (domain/cluster/master-key-store.ts): moves the key, distributes it to
+ * gateways that joined later, and loads the secrets that a move created.
  *
- * One gateway moves; another one goes on when it is lost. What cannot be done now is done at a later look.
+ * One gateway performs a move, and another continues if it fails. Anything that cannot be done now is retried at a
+ * later poll.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -29,10 +30,10 @@ import { type ClusterKey, clusterKeyName, forgetReplaced } from './cluster-key.t
 import type { KeyReplacer } from './replace-cluster-key.ts';
 
 const POLL_MS = 2000;
-const MARKER_BYTES = 16; // Of no meaning: the vault takes no value again that was erased.
-const JOB = 'key-replacement'; // The same lock as for a key that a removed gateway knows.
+const MARKER_BYTES = 16; // The marker is random because the vault rejects a value that was erased before.
+const JOB = 'key-replacement'; // The same lock as for the rotation after a gateway is removed.
 
-/** Stands in the vault while the token of a gateway lacks the cluster key. */
+/** This vault entry exists while a gateway's token lacks the cluster key. */
 const wantedName = (node: string): string => `cluster-key-wanted/${node}`;
 
 export interface MasterKeyJobPorts {
@@ -45,13 +46,13 @@ export interface MasterKeyJobPorts {
   readonly replacing: KeyReplacer;
   readonly log: Log;
   leads(job: string): Promise<boolean>;
-  /** Another series of the cluster's own secrets was begun. */
+  /** Called when a new series of the cluster secrets has been started. */
   takeSecrets(series: number): Promise<void>;
 }
 
 interface Gateways {
   readonly holders: readonly ClusterKeyHolder[];
-  /** How many were removed from the cluster. */
+  /** The number of gateways removed from the cluster. */
   readonly removals: number;
 }
 
@@ -60,7 +61,7 @@ export class MasterKeyJob {
   #timer: NodeJS.Timeout | null = null;
   #running: Promise<void> = Promise.resolve();
   #closed = false;
-  /** How many moves this process has followed to their end. */
+  /** The number of completed moves that this process has applied. */
   #movesTaken = 0;
   #problem = '';
 
@@ -68,7 +69,7 @@ export class MasterKeyJob {
     this.#ports = ports;
   }
 
-  /** Why the last look did not get through; empty: it did. */
+  /** Why the last poll failed. Empty if it succeeded. */
   get problem(): string {
     return this.#problem;
   }
@@ -102,7 +103,7 @@ export class MasterKeyJob {
     }
   }
 
-  /** The same trouble is said once. */
+  /** Logs each problem only once. */
   #report(problem: string): void {
     if (problem === this.#problem) return;
     this.#problem = problem;
@@ -140,7 +141,7 @@ export class MasterKeyJob {
     log.info({ to, wrapped }, 'the cluster key was moved');
   }
 
-  /** After a move: mails are sealed to new keys, and what the database keeps of the old ones goes. */
+  /** After a move: seals messages to the new keys, and purges the old ones from the database. */
   async #take(state: KeyStoreState): Promise<void> {
     const { node, ledger, clusterKey, takeSecrets } = this.#ports;
     const { removals } = await this.#gateways(state);
@@ -162,7 +163,7 @@ export class MasterKeyJob {
     );
   }
 
-  /** To gateways that have come since, and to those whose token was replaced. */
+  /** Sends the key to gateways that joined later, or whose token was replaced. */
   async #give(state: KeyStoreState): Promise<void> {
     const { node, ledger, clusterKey, log } = this.#ports;
     const { holders } = await this.#gateways(state);
@@ -190,7 +191,7 @@ export class MasterKeyJob {
   }
 }
 
-// Tells the other gateways this one's security module: its wrapping key, and whose keys are marked as trusted there.
+// Publishes this gateway's HSM to the other gateways: its wrapping key, and whose keys it trusts.
 
 export interface OwnTokenPorts {
   readonly node: string;
@@ -202,7 +203,7 @@ type TokenFacts = Omit<GatewayToken, 'node' | 'trusts'>;
 
 export class OwnToken {
   readonly #ports: OwnTokenPorts;
-  /** Of the token that answered first: it is another one only after a restart. */
+  /** Read once, from the first token that responds. The token can only change with a restart. */
   #known: TokenFacts | null = null;
   #lacksClusterKey = false;
 
@@ -211,20 +212,20 @@ export class OwnToken {
   }
 
   /**
-   * A copy may have the serial number of its original, as SoftHSM's has. It shows only by lacking a key that the other has made. Then it
-   * is published as a separate token, which shows which trust is missing.
+   * A copy can have the same serial number as its original, as with SoftHSM, and is recognisable only by lacking a key
+   * that the original generated. It is then published as a separate token, which shows which trust is missing.
    */
   noteClusterKey(isThere: boolean): void {
     this.#lacksClusterKey = !isThere;
   }
 
-  /** What the log says after it. Rejects with the errors of the log and the security module. */
+  /** Returns the resulting state. Rejects with errors from the log or the HSM. */
   async publish(): Promise<KeyStoreState> {
     const { node, ledger, hsm } = this.#ports;
     const stored = await ledger.readStream(KEY_STORE_STREAM);
     const state = foldStream(keyStoreDecider, stored);
     this.#known ??= await this.#readToken().catch((error: Error) => {
-      // A token that has the key serves on, also when it is too full for a trial.
+      // A token that holds the key stays in service even if it is too full for a test key.
       if (state.home === 'token') return null;
       throw error;
     });
@@ -236,7 +237,7 @@ export class OwnToken {
     for (const other of state.tokens) {
       if (other.node === node) continue;
       const pending = hsm.isTrusted({ publicKey: fromBase64Url(other.wrappingKey) });
-      // A token that is away has withdrawn nothing.
+      // An unreachable token has not withdrawn its trust.
       if (await (before.includes(other.node) ? pending.catch(() => true) : pending)) trusts.push(other.node);
     }
     const at = Date.now();
@@ -258,7 +259,7 @@ export class OwnToken {
     if (state !== 'ready' || !token) return null;
     const facts = { token: tokenUri(token), wrappingKey: toBase64Url(await hsm.wrappingKey({})) };
     const lacking = (requested: HsmUse) => lacks.find(({ use }) => use === requested)?.mechanism;
-    // A token that gives the key to whoever has the PIN cannot hold it either.
+    // A token that reveals keys to anyone with the PIN cannot hold the cluster key either.
     const toSeal = lacking('seal') ?? (await hsm.ignoredGuard({}));
     if (toSeal) return { ...facts, lacks: { to: 'seal', mechanism: toSeal } };
     const toShare = lacking('move-sealing-key');

@@ -1,6 +1,6 @@
 /**
- * The cluster's own small authorities (of gateways, of the engine's members, of its clients): their private keys lie in
- * the vault, and are used here only. A series is one key; a new one is begun with each renewal and each generation.
+ * The cluster's internal CAs (for gateways, etcd members and etcd clients). Their private keys are stored in the vault
+ * and used only here. Each series is one key; every renewal and every generation starts a new one.
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
@@ -8,7 +8,7 @@ import type { NodeAuthorityName } from '#node/pki/keys/port.ts';
 import { signWith } from './private-operations.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
-const CURVE = 'P-256'; // What every version of the engine reads.
+const CURVE = 'P-256'; // Supported by every version of etcd.
 
 export class NodeAuthorities {
   readonly #vaultKeys: VaultKeys;
@@ -17,7 +17,7 @@ export class NodeAuthorities {
     this.#vaultKeys = vaultKeys;
   }
 
-  /** SubjectPublicKeyInfo, DER; the key is made when it is first asked for. */
+  /** SubjectPublicKeyInfo, DER. The key is generated on first use. */
   async publicKey(authority: NodeAuthorityName, series: number): Promise<Buffer> {
     const key = await this.#key(authority, series);
     return createPublicKey(key).export({ format: 'der', type: 'spki' });

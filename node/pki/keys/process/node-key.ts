@@ -1,9 +1,9 @@
 /**
- * The node key: this gateway's X25519 key pair, in a file that only the `keys` process may read.
+ * The node key: this gateway's X25519 key pair, generated at first start and stored in a file that only the `keys`
+ * process can read.
  *
- * The cluster key lies in the vault sealed to it. Made at the first start.
- * A file that is there but cannot be read is an error, never a reason to make a new key: with a new one nothing sealed
- * before could be opened again.
+ * The cluster key in the vault is sealed to it. An existing but unreadable file is therefore an error, never a reason
+ * to generate a new key, which could open nothing sealed before.
  */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ export function loadNodeKey(folder: string): KeyObject {
   }
 }
 
-/** File and folder are synced before the key is used: a key lost in a power cut would take every secret with it. */
+/** Syncs the file and its folder before the key is used, since losing it in a power cut would lose every secret. */
 function makeKeyFile(path: string): Buffer {
   const { privateKey } = newBoxKey();
   const pem = Buffer.from(

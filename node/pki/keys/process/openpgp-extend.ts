@@ -1,24 +1,24 @@
-/** Adds a subkey to encrypt to. The earlier ones stay: they open old mail, and mail of partners who have an old copy. */
+/** Adds an encryption subkey. Earlier subkeys are kept, to decrypt old mail and mail from senders with an old copy of the key. */
 import type { PrivateKey } from 'openpgp';
 import { packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { openPackets } from './openpgp-packet.ts';
 
-const RSA_BITS_MIN = 3072; // As long as new keys are; an old RSA or DSA primary key may be shorter.
+const RSA_BITS_MIN = 3072; // The size of new keys. An old RSA or DSA primary key may be shorter.
 
 interface ExtendedKey {
-  /** Open transferable secret key with all subkeys. */
+  /** The unlocked transferable secret key with all subkeys. */
   readonly secretKey: Uint8Array;
-  /** The public packet of the new one, and the signature that binds it. */
+  /** The new subkey's public packet and binding signature. */
   readonly subkey: Uint8Array;
 }
 
-/** `no-such-key` when the secret of the primary key is not here: only that can bind a subkey. */
+/** Rejects with `no-such-key` if the primary secret key, which is needed to bind a subkey, is missing. */
 export async function extendedOpenPgpKey(key: PrivateKey): Promise<ExtendedKey> {
   if (!openPackets(key).some((packet) => packet === key.keyPacket))
     throw new KeysError('no-such-key', 'the secret of the primary key is kept elsewhere');
   const { bits } = key.keyPacket.getAlgorithmInfo();
-  // Without an end of its own: it ends with the primary key, and is prolonged with it.
+  // The subkey has no expiry of its own, so it expires and is extended with the primary key.
   const rsaBits = Math.max(bits ?? 0, RSA_BITS_MIN);
   const extended = await key.addSubkey({ rsaBits }).catch((error: Error) => {
     throw new KeysError('wrong-key-type', `no subkey for this key: ${error.message}`);

@@ -1,7 +1,8 @@
 /**
- * Turns an OpenPGP secret key packet into a key of `node:crypto`, which signs faster than JavaScript and in libuv's pool.
+ * Converts an OpenPGP secret key packet to a `node:crypto` key, which signs faster than JavaScript and in libuv's
+ * thread pool.
  *
- * Null for algorithms that Sealgate never signs or unwraps with by itself (DSA, ElGamal, X25519 …).
+ * The result is null for algorithms that Sealgate never uses directly (DSA, ElGamal, X25519 …).
  */
 import { constants, createHash, createPrivateKey, type KeyObject, privateEncrypt } from 'node:crypto';
 import { enums } from 'openpgp';
@@ -20,7 +21,7 @@ import { signAsync } from './private-operations.ts';
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex'); // RFC 8410 §7, the 32-octet seed follows
 const PKCS8_ED448 = Buffer.from('3047020100300506032b6571043b0439', 'hex'); // the same with 57 octets
 
-/** A conversion costs more than an Ed25519 signature; it is kept as long as openpgp.js's packet is. */
+/** A conversion costs more than an Ed25519 signature, so it is cached for the life of the packet. */
 const converted = new WeakMap<SecretPacket, KeyObject | null>();
 
 export function keyObjectOf(packet: SecretPacket): KeyObject | null {
@@ -58,7 +59,7 @@ function octetsOfNumber(value: bigint): Buffer {
   return Buffer.from(hex.padStart(hex.length + (hex.length % 2), '0'), 'hex');
 }
 
-/** OpenPGP keeps p⁻¹ mod q, JWK wants q⁻¹ mod p: the primes change places. */
+/** OpenPGP stores p⁻¹ mod q and JWK expects q⁻¹ mod p, so the primes are swapped. */
 function rsaKey({ n, e, d, p, q, u }: RsaParams): KeyObject {
   const dq = octetsOfNumber(numberOf(d) % (numberOf(p) - 1n));
   const dp = octetsOfNumber(numberOf(d) % (numberOf(q) - 1n));
@@ -76,7 +77,7 @@ function rsaKey({ n, e, d, p, q, u }: RsaParams): KeyObject {
   return createPrivateKey({ key: jwk, format: 'jwk' });
 }
 
-/** RFC 5915: ECPrivateKey, which knows the Brainpool curves that JWK does not. */
+/** Uses ECPrivateKey (RFC 5915), because JWK does not support the Brainpool curves. */
 function ecKey({ oid, Q, d }: EcParams): KeyObject {
   const body = Buffer.concat([
     der(0x02, Buffer.from([1])),
@@ -99,7 +100,7 @@ function pkcs8Key(prefix: Buffer, seed: Uint8Array): KeyObject {
   return key;
 }
 
-// Signature values for OpenPGP: what stands at the end of a signature packet (RFC 9580 §5.2.3), made with one private key.
+// OpenPGP signature values: the algorithm-specific fields at the end of a signature packet (RFC 9580 §5.2.3).
 
 type SigningHash = Exclude<HashName, 'sha1'>; // RFC 9580 §9.5: signing with SHA-1 is not allowed.
 

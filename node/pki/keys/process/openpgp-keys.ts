@@ -1,6 +1,4 @@
-/**
- * Makes and imports OpenPGP keys: out comes the open transferable secret key, to be sealed, and the public one.
- */
+/** Generates and imports OpenPGP keys, returning the unlocked transferable secret key (to be sealed) and the public key. */
 import { encryptKey, enums, generateKey, type PrivateKey, readPrivateKey } from 'openpgp';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { fingerprintOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
@@ -10,13 +8,13 @@ import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { EcParams, SecretPacket } from './openpgp-packet.ts';
 import { openPackets } from './openpgp-packet.ts';
 
-// Private keys on elliptic curves as GnuPG 2.1.5 and others wrote them: the secret number with zero octets in front, which
-// RFC 9580 §3.2 forbids and openpgp.js refuses ("Error reading MPIs"). The number is the same without them.
+// GnuPG 2.1.5 and others wrote elliptic-curve secret scalars with leading zero octets, which RFC 9580 §3.2 forbids and
+// openpgp.js rejects ("Error reading MPIs"). Removing them does not change the value.
 
 const CURVE_ALGORITHMS: readonly number[] = [enums.publicKey.ecdsa, enums.publicKey.ecdh];
-const WIDEST_CURVE = 'nistP521'; // Its numbers have 66 octets: more than any other with zeros in front.
+const WIDEST_CURVE = 'nistP521'; // Its 66-octet scalars are longer than any other curve's padded ones.
 
-/** Of a transferable secret key, the packets that are not locked; the others are opened by `openPadded`. */
+/** Removes the padding from the unlocked packets of a transferable secret key. `openPadded` handles locked ones. */
 function withoutPadding(secretKey: Uint8Array): Uint8Array {
   const pieces: Uint8Array[] = [];
   for (const { tag, start, body, end } of packetsOf(secretKey)) {
@@ -27,7 +25,7 @@ function withoutPadding(secretKey: Uint8Array): Uint8Array {
   return Buffer.concat(pieces);
 }
 
-/** RFC 9580 §5.5.3, version 4. Null where nothing has to be changed. */
+/** RFC 9580 §5.5.3, version 4. Returns null if nothing needs to change. */
 function unpaddedBody(body: Buffer): Buffer | null {
   const algorithm = body[5] ?? 0;
   if (body[0] !== 4 || !CURVE_ALGORITHMS.includes(algorithm)) return null;
@@ -49,16 +47,16 @@ function unpaddedBody(body: Buffer): Buffer | null {
 
 export type LockedPacket = SecretPacket & { decrypt(passphrase: string): Promise<void> };
 
-/** Whether it was opened, and its number then refused. */
+/** Whether the packet was decrypted but its scalar then rejected. */
 const isPadded = (error: Error, { algorithm }: SecretPacket): boolean =>
   error.message === 'Error reading MPIs' && CURVE_ALGORITHMS.includes(algorithm);
 
-/** Opens such a packet. Rejects as `decrypt` does. */
+/** Decrypts a packet with a padded scalar. Rejects like `decrypt`. */
 async function openPadded(packet: LockedPacket, passphrase: string): Promise<void> {
   const shown = packet as unknown as { publicParams: EcParams; privateParams: { d: Uint8Array } };
   const { publicParams } = shown;
   const octets = (publicParams.Q.length - 1) / 2; // An uncompressed point: 04, x, y.
-  // The library takes the length of the number from the curve, and fills it up with zeros.
+  // The library takes the scalar's length from the curve and pads it with zeros.
   shown.publicParams = { ...publicParams, oid: WIDEST_CURVE as never };
   try {
     await packet.decrypt(passphrase);
@@ -70,20 +68,20 @@ async function openPadded(packet: LockedPacket, passphrase: string): Promise<voi
   shown.privateParams = { d: d.slice(-octets) };
 }
 
-const SECRET_KEY_BYTES_MAX = 1024 * 1024; // Our own key with many certifications; not a flooded one.
-const RSA_BITS_MIN = 1024; // Below it refused, for reading too.
+const SECRET_KEY_BYTES_MAX = 1024 * 1024; // Enough for a key with many certifications, but not a flooded one.
+const RSA_BITS_MIN = 1024; // Shorter keys are rejected, even for decryption.
 
 export interface MadeOpenPgpKey {
   readonly secretKey: Uint8Array;
   readonly publicKey: Uint8Array;
   readonly fingerprint: string;
-  /** Of the parts whose secret is in `secretKey`. */
+  /** The fingerprints of the keys whose secret is in `secretKey`. */
   readonly secretParts: readonly string[];
 }
 
 /**
- * A primary key that signs and one subkey that decrypts (key separation), version 4 with the algorithm
- * ids of RFC 6637 and 4880bis, since GnuPG 2.2 knows no newer ones; SEIPDv2 is announced for who can send it.
+ * Generates a signing primary key and one encryption subkey (key separation). They are version 4, with the algorithm
+ * ids of RFC 6637 and 4880bis, because GnuPG 2.2 knows no newer ones. SEIPDv2 is advertised for senders who support it.
  */
 export async function makeOpenPgpKey(request: {
   userId: { name: string; address?: string };
@@ -112,7 +110,7 @@ export async function makeOpenPgpKey(request: {
   return madeOf(privateKey);
 }
 
-/** `wrong-password` when the passphrase does not open every secret packet that is there. */
+/** Rejects with `wrong-password` unless the passphrase decrypts every secret packet. */
 export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string): Promise<MadeOpenPgpKey> {
   if (secretKey.length > SECRET_KEY_BYTES_MAX) throw new KeysError('malformed', 'the key is too large');
   const key = await readImported(isArmoured(secretKey) ? unarmoured(secretKey) : secretKey);
@@ -132,7 +130,7 @@ export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string
   for (const packet of packets) {
     const { bits = RSA_BITS_MIN } = packet.getAlgorithmInfo();
     if (bits < RSA_BITS_MIN) throw new KeysError('malformed', `a key of ${bits} bits is too short`);
-    // A secret whose public half was exchanged would give itself away with its first signature (KOpenPGP, 2022).
+    // A secret key whose public part was swapped would leak with its first signature (KOpenPGP, 2022).
     await packet.validate().catch(() => {
       throw new KeysError('malformed', 'the private and public parts of the key do not match');
     });
@@ -161,7 +159,7 @@ function unarmoured(text: Uint8Array): Uint8Array {
   throw new KeysError('malformed', 'no armoured private key found');
 }
 
-/** Reads an open or locked transferable secret key. */
+/** Parses a transferable secret key, locked or not. */
 export async function readOpenPgpSecret(secretKey: Uint8Array): Promise<PrivateKey> {
   try {
     return await readPrivateKey({ binaryKey: Uint8Array.from(secretKey), config: { enforceGrammar: true } });
@@ -185,12 +183,12 @@ function madeOf(key: PrivateKey): MadeOpenPgpKey {
   };
 }
 
-// An OpenPGP key of ours for another program: the secret key under a passphrase, as every GnuPG reads it (RFC 9580 §3.7.2.1:
-// iterated and salted, AES-256 with a SHA-1 checksum; GnuPG 2.2 knows no AEAD here).
+// Export of our OpenPGP keys, passphrase-protected in a form that every GnuPG reads (RFC 9580 §3.7.2.1: iterated and
+// salted, AES-256 with a SHA-1 checksum; GnuPG 2.2 does not support AEAD here).
 
 /**
- * Binary transferable secret key, with all that `publicKey` says: it was prolonged and certified since the secret was sealed.
- * Parts whose secret is elsewhere stay without one.
+ * Returns the binary transferable secret key, merged with `publicKey`, which may have been extended and certified since
+ * the secret was sealed. Keys whose secret is stored elsewhere stay public.
  */
 export async function lockedOpenPgpKey(
   key: PrivateKey,

@@ -28,12 +28,12 @@ export interface EdParams {
   readonly seed: Uint8Array;
 }
 
-/** Public and private parameters of an opened packet together. */
+/** The public and private parameters of a decrypted packet. */
 export function paramsOf<T>(packet: SecretPacket): T {
   return { ...packet.publicParams, ...packet.privateParams } as T;
 }
 
-/** All packets of a key whose secret is there and open. */
+/** The key's packets whose secret is present and decrypted. */
 export function openPackets(key: PrivateKey): SecretPacket[] {
   return [key.keyPacket, ...key.subkeys.map((subkey) => subkey.keyPacket)].filter(
     (packet): packet is SecretPacket => 'privateParams' in packet && packet.privateParams !== null,

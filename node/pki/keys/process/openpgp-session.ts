@@ -1,9 +1,9 @@
 /**
  * Decrypts the session key of an OpenPGP message with one of our keys (RFC 9580 §5.1).
  *
- * A PKESK that names one of our subkeys and does not decrypt yields a random session key, so that the failure shows only
- * where any wrong key shows: at the integrity check of the data. A PKESK for an anonymous recipient is a
- * trial by its nature; it counts only when it decrypts.
+ * A PKESK that names one of our subkeys but fails to decrypt yields a random session key, so the failure appears only
+ * at the integrity check, like any wrong key. A PKESK for an anonymous recipient is inherently a trial, and counts only
+ * if it decrypts.
  */
 import { constants, privateDecrypt, randomBytes } from 'node:crypto';
 import { setImmediate as letOthersGo } from 'node:timers/promises';
@@ -20,13 +20,13 @@ import { keyObjectOf } from './openpgp-key-object.ts';
 import { openPackets, type SecretPacket } from './openpgp-packet.ts';
 
 /**
- * Private key operations for one message. A usual one needs one; a message to many anonymous recipients wants one for each
- * of them, and a stranger must not keep this process busy with it.
+ * Private key operations per message. A normal message needs one, but each anonymous recipient costs another, and an
+ * outsider must not be able to tie up this process.
  */
 const TRIALS_MAX = 32;
 const RANDOM_KEY_BYTES = 32;
 
-/** What openpgp.js keeps in a PKESK packet; its declarations name none of it. */
+/** The fields of openpgp.js's PKESK packet, which its type declarations omit. */
 interface Pkesk {
   readonly version: number;
   readonly publicKeyID: { isWildcard(): boolean; toHex(): string };
@@ -64,14 +64,14 @@ export async function sessionKeyOf(key: PrivateKey, pkesk: Uint8Array): Promise<
 const packetsNamed = (key: PrivateKey, packet: Pkesk): SecretPacket[] =>
   openPackets(key).filter((secret) => secret.getKeyID().toHex() === packet.publicKeyID.toHex());
 
-/** For an anonymous recipient: subkeys of its algorithm, or the primary key where it stands alone. */
+/** For an anonymous recipient: the subkeys with its algorithm, or the primary key if there are none. */
 function packetsToTry(key: PrivateKey, packet: Pkesk): SecretPacket[] {
   const fitting = openPackets(key).filter((secret) => secret.algorithm === packet.publicKeyAlgorithm);
   const subkeys = fitting.filter((secret) => secret !== key.keyPacket);
   return subkeys.length > 0 ? subkeys : fitting;
 }
 
-/** A packet that cannot be read is for someone else as far as we can tell. */
+/** An unreadable packet is assumed to be for someone else. */
 async function packetsIn(pkesk: Uint8Array, allowed: Map<enums.packet, object>): Promise<AnyPacket[]> {
   try {
     return await PacketList.fromBinary(Uint8Array.from(pkesk), allowed, {
@@ -116,7 +116,7 @@ function openRsa(packet: Pkesk, secret: SecretPacket): OpenPgpSessionKey | null 
   try {
     block = privateDecrypt({ key, padding: constants.RSA_NO_PADDING }, padded);
   } catch {
-    return null; // Not smaller than the modulus: public knowledge, no oracle.
+    return null; // The value is not below the modulus. That is public, so it is no oracle.
   }
   const opened = unpadSessionKey(block, packet.version === 6);
   block.fill(0);
@@ -128,13 +128,13 @@ function cipherName(number: number | null): string {
   return name ?? 'unknown';
 }
 
-// Session key out of a raw RSA block of a PKESK packet, without a data-dependent branch until one answer stands.
+// Extracts the session key from a PKESK's raw RSA block, with no data-dependent branch until the result is known.
 //
 // The block is `00 02 | at least 8 non-zero octets | 00 | [cipher] | key | checksum` (RFC 9580 §12.1.1, §5.1.6). The
-// key's length is not known before, so each possible layout is checked over the whole block, always all of them.
+// key length is not known in advance, so every possible layout is always checked over the whole block.
 
 interface UnpaddedSessionKey {
-  /** OpenPGP's number of the cipher; null where the packet has none (PKESK version 6). */
+  /** The OpenPGP cipher id, or null if the packet has none (PKESK version 6). */
   readonly cipher: number | null;
   readonly key: Buffer;
 }
@@ -142,7 +142,7 @@ interface UnpaddedSessionKey {
 const PADDING_MIN = 8;
 const KEY_BYTES = [32, 24, 16] as const; // AES-256 and Twofish; AES-192 and 3DES; AES-128, CAST5 and Blowfish
 
-/** RFC 9580 §9.3: ciphers by the length of their keys. IDEA (1) is not read; its key is accepted so that this can be reported. */
+/** RFC 9580 §9.3: ciphers by key length. IDEA (1) is not supported, but its key is accepted so that this can be reported. */
 const CIPHERS: Readonly<Record<(typeof KEY_BYTES)[number], readonly number[]>> = {
   32: [9, 10],
   24: [8, 2],
@@ -156,7 +156,7 @@ export function unpadSessionKey(block: Uint8Array, withoutCipher: boolean): Unpa
   for (const keyBytes of KEY_BYTES) {
     const head = withoutCipher ? 0 : 1;
     const start = block.length - head - keyBytes - 2;
-    if (start < 3 + PADDING_MIN) continue; // The modulus is too small: public knowledge.
+    if (start < 3 + PADDING_MIN) continue; // The modulus is too small, which is public.
     const ok =
       paddingFits(block, start) &
       cipherFits(block, start, keyBytes, head) &

@@ -1,6 +1,4 @@
-/**
- * Makes and checks X.509-style private keys (PKCS#8): RSA, EC, Ed25519, X25519, ML-KEM, ML-DSA.
- */
+/** Generates and validates PKCS#8 private keys: RSA, EC, Ed25519, X25519, ML-KEM, ML-DSA. */
 import {
   createPrivateKey,
   createPublicKey,
@@ -20,7 +18,7 @@ import { writePkcs12 } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { KeyAlgorithm, Pkcs12Listing } from '#node/pki/keys/port.ts';
 
-const RSA_BITS_MIN = 1024; // Below it refused, for reading too.
+const RSA_BITS_MIN = 1024; // Shorter keys are rejected, even for decryption.
 const RSA_BITS_MAX = 8192; // A larger private key would hold up every other signature of this process.
 const CURVES = [
   'prime256v1',
@@ -36,7 +34,7 @@ const makePair = promisify(generateKeyPair) as unknown as (
   options: object,
 ) => Promise<{ privateKey: KeyObject; publicKey: KeyObject }>;
 
-/** PKCS#8 DER (zero it after use) and SubjectPublicKeyInfo DER. RSA keys are made in libuv's pool. */
+/** Returns PKCS#8 DER (zero it after use) and SubjectPublicKeyInfo DER. RSA keys are generated in libuv's thread pool. */
 export async function makeKey(algorithm: KeyAlgorithm): Promise<{ pkcs8: Buffer; publicKey: Buffer }> {
   const { privateKey } = await pairFor(algorithm);
   return { pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }), publicKey: publicPart(privateKey) };
@@ -54,8 +52,8 @@ function publicPart(privateKey: KeyObject): Buffer {
 }
 
 /**
- * Reads an imported key, DER or PEM: `malformed` unless it is a key we can use whose two halves belong together,
- * `wrong-password` for a PEM that another password protects.
+ * Parses an imported key, DER or PEM. Throws `malformed` unless the key is supported and its public and private parts
+ * match, and `wrong-password` if the password does not decrypt the PEM.
  */
 export function checkedPrivateKey(octets: Uint8Array, password = ''): { pkcs8: Buffer; publicKey: Buffer } {
   const key =
@@ -67,13 +65,13 @@ export function checkedPrivateKey(octets: Uint8Array, password = ''): { pkcs8: B
 
 const SEQUENCE = 0x30; // The first octet of every key in DER.
 
-/** PKCS#8, and what OpenSSL wrote before it. */
+/** Accepts PKCS#8 and OpenSSL's traditional formats. */
 function keyOfDer(key: Buffer): KeyObject {
   for (const type of ['pkcs8', 'pkcs1', 'sec1'] as const) {
     try {
       return createPrivateKey({ key, format: 'der', type });
     } catch {
-      // The next form.
+      // Try the next format.
     }
   }
   throw new KeysError('malformed', 'not a private key in PKCS#8');
@@ -85,7 +83,7 @@ function keyOfPem(key: Buffer, password: string): KeyObject {
     try {
       return createPrivateKey({ key, format: 'pem', passphrase: octets });
     } catch {
-      // The next form.
+      // Try the next encoding of the password.
     }
   }
   throw isLocked
@@ -129,7 +127,7 @@ function opensForItself(key: KeyObject): string | null {
     : 'the private and public parts of the key do not match';
 }
 
-/** A faulty key must be found before a wrong signature of it gives away the secret (RSA with CRT). */
+/** A faulty key must be detected before a bad signature leaks its secret (RSA with CRT). */
 function signsForItself(key: KeyObject, hash: string | null): string | null {
   const probe = Buffer.from('sealgate import check');
   try {
@@ -141,18 +139,18 @@ function signsForItself(key: KeyObject, hash: string | null): string | null {
   }
 }
 
-// Private keys in PKCS#12 files: what a file that comes in holds, one out of it, some into a file that goes out.
+// PKCS#12 files: listing, importing and exporting private keys.
 
 interface KeyFromPkcs12 {
   readonly pkcs8: Buffer;
   readonly publicKey: Buffer;
-  /** That of the key first, then all others of the file. */
+  /** The key's own certificate first, then all others in the file. */
   readonly certificates: Uint8Array[];
   /** How many keys the file holds. */
   readonly keyCount: number;
 }
 
-/** What a file holds, without its secrets. Errors: `wrong-password`, `malformed`. */
+/** Lists a file's contents without its secrets. Errors: `wrong-password`, `malformed`. */
 export function listPkcs12(p12: Uint8Array, password: string): Pkcs12Listing {
   const { keys, certificates } = contentOf(p12, password);
   const listed = keys.map(({ pkcs8, friendlyName, certificate }) => {
@@ -168,7 +166,7 @@ export function listPkcs12(p12: Uint8Array, password: string): Pkcs12Listing {
   return { keys: listed, certificates };
 }
 
-/** The key number `index` of a file. Errors: `wrong-password`, `malformed`. */
+/** Extracts the key at `index`. Errors: `wrong-password`, `malformed`. */
 export function keyFromPkcs12(p12: Uint8Array, password: string, index: number): KeyFromPkcs12 {
   const { keys, certificates } = contentOf(p12, password);
   const found = keys[index];

@@ -1,6 +1,4 @@
-/**
- * KeysPort inside the `keys` process: each method on the opened keys. Requests are already checked (serve.ts).
- */
+/** The implementation of KeysPort in the `keys` process. Requests have already been validated (serve.ts). */
 import type { KeyObject } from 'node:crypto';
 import { createPrivateKey } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
@@ -45,7 +43,7 @@ interface Destination {
   readonly place: SecretPlace;
 }
 
-/** What the gateway is in its cluster. */
+/** The gateway's cluster-related keys and services. */
 export interface Membership {
   readonly clusterKey: ClusterKey;
   readonly replacing: KeyReplacer;
@@ -58,9 +56,9 @@ export interface KeysDeps {
   readonly keys: KeyCache;
   readonly resident: HsmKeys;
   readonly cluster: ClusterSecrets;
-  /** Of the status MAC, in place of the cluster's; null: none is shared. */
+  /** A shared status MAC key that overrides the cluster's, or null. */
   readonly statusKey: Buffer | null;
-  /** Tells the processes that seal mails which key is the newest. */
+  /** Publishes the newest public keys for the processes that seal messages. */
   publishSealingKeys(): void;
   masterKeyProblem(): string;
   readonly membership: Membership;
@@ -101,7 +99,7 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     async proveHandle({ keyId }) {
       const key = await keys.get(keyId);
       if (key.form !== 'resident') return { kind: 'lacking' };
-      return resident.prove({ ...key, residence: await keys.residenceOf(keyId) }); // As it is now, not as it was opened.
+      return resident.prove({ ...key, residence: await keys.residenceOf(keyId) }); // The current residence, not the cached one.
     },
     residentUse: async () => resident.usage(),
     generateOpenPgp: async (request) => sealOpenPgp(await makeOpenPgpKey(request), request),
@@ -200,10 +198,7 @@ function openPgpOf(key: OpenedKey): Extract<OpenedKey, { form: 'openpgp' }>['key
   return opened.key;
 }
 
-/**
- * The private key of an authority that is kept in a safe: erased here for good, and back in memory for an hour when
- * something has to be signed with it.
- */
+/** Operations on an offline CA's private key: erasing it permanently, and lending it back to memory for an hour. */
 function authorityKeys(
   keys: KeyCache,
   vault: Pick<VaultPort, 'delete'>,

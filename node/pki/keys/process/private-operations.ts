@@ -1,6 +1,4 @@
-/**
- * What one opened private key does: sign, unwrap, agree. Signing runs in libuv's pool.
- */
+/** Operations on a software private key: sign, unwrap, agree. Signing runs in libuv's thread pool. */
 import {
   constants,
   createPublicKey,
@@ -16,7 +14,7 @@ import type { OpenedKey } from './key-cache.ts';
 
 export type SoftwareKey = Exclude<OpenedKey, { form: 'resident' }>;
 
-/** For what needs the private key itself. `key-stays` for one in a hardware security module. */
+/** For operations that need the key material. Throws `key-stays` for an HSM key. */
 export function softwareKey(opened: OpenedKey): SoftwareKey {
   if (opened.form !== 'resident') return opened;
   throw new KeysError(
@@ -25,7 +23,7 @@ export function softwareKey(opened: OpenedKey): SoftwareKey {
   );
 }
 
-/** The key itself, when it is not an OpenPGP key and is of one of the types; of any, when none is named. */
+/** Returns the key if it is not an OpenPGP key and has one of these types, or any type if none is given. */
 export function keyOfType(opened: SoftwareKey, ...types: readonly string[]): KeyObject {
   const type = opened.form === 'pkcs8' ? (opened.key.asymmetricKeyType ?? '') : 'OpenPGP';
   if (opened.form !== 'pkcs8' || (types.length > 0 && !types.includes(type))) {
@@ -58,13 +56,13 @@ export async function signWith(
   }
 }
 
-/** It is read, never sent. */
+/** SHA-1 is accepted but never produced. */
 export function refuseSha1(scheme: SignatureScheme): void {
   if ('hash' in scheme && scheme.hash === 'sha1')
     throw new KeysError('wrong-key-type', 'signing with SHA-1 is not allowed');
 }
 
-/** `malformed` for a ciphertext of another length; what else is wrong with it shows in nothing (NIST FIPS 203 §6.3). */
+/** Throws `malformed` only for a ciphertext of the wrong length. Other defects are rejected implicitly (NIST FIPS 203 §6.3). */
 export function decapsulateWith(opened: SoftwareKey, ciphertext: Uint8Array): Buffer {
   const key = keyOfType(opened, 'ml-kem-512', 'ml-kem-768', 'ml-kem-1024');
   try {
@@ -74,7 +72,7 @@ export function decapsulateWith(opened: SoftwareKey, ciphertext: Uint8Array): Bu
   }
 }
 
-/** Raw shared secret. `malformed` for a peer key that is none, is on another curve, or yields a constant. */
+/** The raw shared secret. Throws `malformed` for a peer key that is invalid, is on another curve, or yields a constant. */
 export function sharedSecretWith(opened: SoftwareKey, peerPublicKey: Uint8Array): Buffer {
   const privateKey = keyOfType(opened, 'ec', 'x25519');
   try {
@@ -85,9 +83,12 @@ export function sharedSecretWith(opened: SoftwareKey, peerPublicKey: Uint8Array)
   }
 }
 
-// A signature in libuv's pool: the event loop goes on meanwhile, and both cores sign.
+// Signing in libuv's thread pool keeps the event loop free and uses several cores.
 
-/** A bare key signs by PKCS#1 v1.5 if it is RSA, and in DER if it is EC. With options Node 24 throws and catches two exceptions. */
+/**
+ * A bare key signs with PKCS#1 v1.5 (RSA) or in DER (EC). Prefer it: with options, Node 24 internally throws and
+ * catches two exceptions.
+ */
 export function signAsync(
   hash: string | null,
   data: Uint8Array,

@@ -1,16 +1,16 @@
 /**
- * Replaces the cluster key: after a gateway was removed, so that nothing that is wrapped from then on opens with what that
- * gateway knows; or to move it into the security modules of the gateways, or out of them. Values of before are wrapped anew.
+ * Rotates the cluster key and rewraps all values: after a gateway is removed, so that it cannot open anything wrapped
+ * later, or to move the key into or out of the gateways' HSMs.
  *
- *   spread   every gateway gets the new key beside the one that wraps
- *   switch   the new one wraps, on every gateway; the old ones still open
- *   begin    what was known of the cluster's own secrets: another series, wrapped by the new key
- *   wrap     each value anew, where it stands as it was read: what was erased meanwhile stays erased
- *   drop     only of a move: every gateway loses the older keys
+ *   spread   every gateway gets the new key in addition to the current one
+ *   switch   the new key becomes current on every gateway; old keys still unwrap
+ *   begin    a new series of the cluster secrets is started under the new key
+ *   wrap     each value is rewrapped by compare-and-swap, so one erased meanwhile stays erased
+ *   drop     only for a move: the older keys are removed from every gateway
  *   done
  *
- * The phase lies in the vault as `key-replacement`. Asked again for the same replacement it goes on, on any gateway; one
- * that broke off while it was spread begins anew, since nothing is wrapped with its key yet.
+ * The phase is stored in the vault as `key-replacement`, so any gateway can resume the same rotation. One that was
+ * interrupted during `spread` starts over, since nothing is wrapped with its key yet.
  */
 import { z } from 'zod';
 import type { KeyStoreKind } from '#domain/cluster/master-key-store.ts';
@@ -22,7 +22,7 @@ import { type AnyClusterKey, CLUSTER_KEYS_MAX } from './cluster-key-box.ts';
 import type { ClusterSecrets } from './cluster-secrets.ts';
 
 const STATE = 'key-replacement';
-/** What is wrapped under the cluster key. */
+/** The name prefixes of the values wrapped with the cluster key. */
 const WRAPPED = [
   ...['data-key/', 'spool-key', 'mac-key/', 'node-ca/', 'token-key/', 'order-key', 'webmail-names'],
 ];
@@ -38,15 +38,15 @@ type State = z.infer<typeof stateSchema>;
 export interface ReplacementPorts {
   readonly vault: Pick<VaultPort, 'get' | 'put' | 'replace' | 'delete' | 'names'>;
   readonly clusterKey: ClusterKey;
-  /** Begins another series of the secrets that every gateway knows. Done again it is the same. */
+  /** Starts a new series of the cluster secrets. Idempotent. */
   beginSecrets(): Promise<void>;
   /** Called after each value is rewrapped. */
   onProgress(done: number, of: number): void;
 }
 
 /**
- * `holders`: every gateway that may know the new key. `moveTo`: where it shall lie; null: where it does. The number of values
- * wrapped anew by this call.
+ * `holders` are the gateways that may hold the new key. `moveTo` is where to store it, or null for the current
+ * location. Returns the number of values that this call rewrapped.
  */
 async function replaceClusterKey(
   ports: ReplacementPorts,
@@ -90,7 +90,7 @@ async function spread(
   holders: readonly ClusterKeyHolder[],
   home: KeyStoreKind,
 ): Promise<State> {
-  // With the holders: one that was removed since the last attempt may know the key of that.
+  // Includes the holders, because one removed since the last attempt may know that attempt's key.
   const purpose = JSON.stringify([replacement, home, ...holders.map(({ node }) => node)]);
   const fresh = await ports.clusterKey.make(home, purpose);
   const [wrapping, ...older] = ports.clusterKey.keys.filter(({ id }) => id !== fresh.id);
@@ -120,7 +120,7 @@ async function giveAll(
   await clusterKey.refresh();
 }
 
-/** What was moved is nowhere else any more: neither in a box, nor in what the database keeps of older ones. */
+/** After a move, the old keys must remain neither in a box nor in the database's old versions. */
 async function dropOlder(
   ports: ReplacementPorts,
   state: State,
@@ -131,12 +131,12 @@ async function dropOlder(
   if (wrapping?.id !== state.keyId)
     throw new KeysError('unavailable', 'the new cluster key is not active on this gateway yet');
   await clusterKey.give(holders, [wrapping]);
-  // What a slow gateway has wrapped with an older key until now: this process still has that.
+  // Catch values that a lagging gateway wrapped with an older key, while this process still has it.
   await rewrap(ports);
   await clusterKey.refresh();
 }
 
-/** Until a look finds nothing that another key has wrapped. */
+/** Repeats until a pass finds nothing wrapped with another key. */
 async function rewrap({ vault, clusterKey, onProgress }: ReplacementPorts): Promise<number> {
   let wrapped = 0;
   for (;;) {
@@ -156,14 +156,14 @@ async function rewrap({ vault, clusterKey, onProgress }: ReplacementPorts): Prom
   }
 }
 
-// Replacements of the cluster key that this process carries out: one after the other, and how far the running one is.
+// The rotations that this process runs, one at a time, with progress reporting.
 
 export interface ReplacementRequest {
   readonly replacement: string;
-  /** Of the cluster's own secrets: the one that is begun. */
+  /** The series of the cluster secrets to start. */
   readonly series: number;
   readonly holders: readonly ClusterKeyHolder[];
-  /** Null: the key lies where it does. */
+  /** Null keeps the current location. */
   readonly moveTo: KeyStoreKind | null;
 }
 
@@ -180,7 +180,7 @@ export class KeyReplacer {
     return this.#progress;
   }
 
-  /** The number of values that were wrapped anew. */
+  /** Returns the number of values rewrapped. */
   run(requested: ReplacementRequest): Promise<number> {
     const running = this.#last.then(() => this.#runNow(requested));
     this.#last = running.catch(() => {});

@@ -1,4 +1,4 @@
-/** Shapes of the requests to the `keys` process: everything that comes over the socket is checked against them first. */
+/** The request schemas of the `keys` process. Every request on the socket is validated against them first. */
 
 import { z } from 'zod';
 import { PASSWORD_FORMS } from '#domain/partners/pdf/password-form.ts';
@@ -11,7 +11,7 @@ import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/restricted-po
 
 const octets = z.instanceof(Uint8Array);
 const keyId = z.string().regex(/^[0-9A-Za-z._-]{1,128}$/);
-/** No `|`: it separates the parts of the additional data. */
+/** `|` is excluded because it separates the fields of the additional data. */
 const subject = z.string().regex(/^(person|authority|partner|connection|import)\/[^|\p{Cc}]{1,400}$/u);
 const place = z.strictObject({
   stream: z.string().regex(/^key\/[0-9A-Za-z._-]{1,128}$/),
@@ -29,7 +29,7 @@ const webmailPlace = z.strictObject({
   kind: z.enum([ACCOUNT_OPENED, PASSWORD_RESET]),
 });
 const newPassword = { form: z.enum(PASSWORD_FORMS), bits: z.number().int().min(80).max(256) };
-const PASSWORD_CHARS_MAX = 1000; // A guess from outside; what is kept is shorter.
+const PASSWORD_CHARS_MAX = 1000; // For login attempts from outside; stored passwords are shorter.
 const pdfPassword = z.string().min(1).max(PASSWORD_CHARS_MAX);
 const tokenPurpose = z.enum([
   'pdf-reply',
@@ -39,16 +39,16 @@ const tokenPurpose = z.enum([
   'sign-in-ticket',
   'server-password',
 ]);
-/** Most tokens stand in a link; that of a webhook holds CA certificates. */
+/** Most tokens must fit in a link, but a webhook's holds CA certificates. */
 const tokenBytesMax = (purpose: string): number => (purpose === 'server-password' ? 20_000 : 4096);
 const ORDER_BYTES_MAX = 65_536;
 
 const SESSION_KEY_BYTES_MAX = 64;
 const LIFETIME_SECONDS_MAX = 100 * 366 * 86_400;
 
-const OWNERS_MAX = 1000; // Addresses of ours in one key.
+const OWNERS_MAX = 1000; // The number of our addresses in one key.
 
-const LENT_MS_MAX = 3_600_000; // As long as it takes to make an authority and to sign lists.
+const LENT_MS_MAX = 3_600_000; // Long enough to create a CA and sign CRLs.
 
 const nodeId = z.string().regex(/^[a-z0-9-]{3,80}$/);
 const nodeKey = octets.refine((key) => key.length === 32);
@@ -171,7 +171,7 @@ export const REQUESTS = {
   signOrder: z.strictObject({ data: octets.refine((data) => data.length <= ORDER_BYTES_MAX) }),
 } satisfies Record<keyof KeysPort, z.ZodType>;
 
-/** Those of the socket that only `protect` may use. */
+/** Requests on the socket that only `protect` may use. */
 export const PDF_REQUESTS = {
   pdfPassword: z.strictObject({ stream: pdfStream, version }),
   pdfMailbox: z.strictObject({ stream: pdfStream, version }),
@@ -179,12 +179,12 @@ export const PDF_REQUESTS = {
   webmailNameKey: z.strictObject({}),
 } satisfies Record<keyof PdfKeysPort, z.ZodType>;
 
-/** Those of the socket that only `web` may use. */
+/** Requests on the socket that only `web` may use. */
 export const DECISION_REQUESTS = {
   openRecords: z.strictObject({ box: octets }),
 } satisfies Record<keyof DecisionKeysPort, z.ZodType>;
 
-/** What `peer` brings from other gateways. */
+/** Requests that `peer` forwards from other gateways. */
 export const GATEWAY_REQUESTS = {
   operateFor: z.strictObject({
     gateway: nodeId,

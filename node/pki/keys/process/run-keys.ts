@@ -1,6 +1,4 @@
-/**
- * Brings the `keys` process up over a ledger: node key, cluster key, the cluster's own secrets, then the socket.
- */
+/** Starts the `keys` process on a ledger: loads the node key, the cluster key and the cluster secrets, then opens the sockets. */
 import { existsSync } from 'node:fs';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
 import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -31,14 +29,14 @@ export type KeysLedger = Pick<LedgerPort, 'identity' | 'readStream' | 'vault'>;
 
 const DECISIONS_RETRY_MS = 5000;
 
-/** The security module of this gateway, and what it takes to tell others of it and to move the cluster key. */
+/** This gateway's HSM, and what is needed to publish it and to move the cluster key. */
 export interface KeysToken {
   readonly hsm: HsmPort;
   readonly append: LedgerPort['append'];
   leads(job: string): Promise<boolean>;
 }
 
-/** `statusKeyFile`: of the settings. `hsm`, `token`: null where this gateway has no security module. */
+/** `statusKeyFile` comes from the settings. `hsm` and `token` are null if this gateway has no HSM. */
 export async function runKeys(
   layout: Layout,
   ledger: KeysLedger,
@@ -55,7 +53,7 @@ export async function runKeys(
   const tokens = token && new TokenKeys(token.hsm);
   const ownToken =
     token && new OwnToken({ node, hsm: token.hsm, ledger: { ...ledger, append: token.append } });
-  // First of all: the others give a new gateway the cluster key only when they know its token.
+  // Publish first: other gateways send a new one the cluster key only once they know its token.
   await ownToken
     ?.publish()
     .catch((error: Error) => log.warn({ problem: error.message }, 'could not publish the HSM token'));
@@ -66,7 +64,7 @@ export async function runKeys(
     await cluster.load();
     cluster.publish(layout);
   };
-  // Without its security module it serves what needs no cluster key, and the rest when the module is back.
+  // While the HSM is unavailable, still serve the operations that do not need the cluster key.
   await load().catch((error: Error) => {
     if (clusterKey.home !== 'token') throw error;
     log.warn({ problem: error.message }, 'operations that need the cluster key are waiting for the HSM');
@@ -132,7 +130,7 @@ export async function runKeys(
   };
 }
 
-/** Tries again while the log takes no changes; gives the function that ends it. */
+/** Retries until the attempt succeeds, for example once the log is writable. Returns a function that stops retrying. */
 function retryUntilDone(attempt: () => Promise<void>): () => Promise<void> {
   let stopped = false;
   let timer: NodeJS.Timeout | null = null;

@@ -1,8 +1,9 @@
 /**
- * Sealed secrets: a private key or a PDF password as it stands in its event, AES-256-GCM under its subject's data key.
+ * Sealed secrets: a private key or PDF password as stored in its event, encrypted with AES-256-GCM under its subject's
+ * data key.
  *
- * Additional data is `stream|version|kind` of the event that carries it, so a secret copied into another event does not
- * open there. The plaintext starts with one octet that says what follows (SecretForm).
+ * The additional data is the event's `stream|version|kind`, so a secret copied into another event cannot be decrypted.
+ * The plaintext starts with one byte that gives its type (SecretForm).
  */
 
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
@@ -47,7 +48,10 @@ export function sealSecret(
   return { v: 1, subject, nonce, ciphertext };
 }
 
-/** `malformed` when it is not this data key's, was changed, or was moved from another event. Zero `secret` after use. */
+/**
+ * Throws `malformed` if the secret belongs to another data key, was modified, or was moved from another event. Zero
+ * `secret` after use.
+ */
 export function openSecret(
   dataKey: Uint8Array,
   sealed: SealedSecret,

@@ -1,9 +1,9 @@
 /**
- * Tokens that leave the gateway in links and come back from strangers: AES-256-GCM under a key of the cluster; and the
- * signature on orders to the messenger.
+ * Tokens that leave the gateway in links and come back from untrusted clients, encrypted with AES-256-GCM under a
+ * cluster-wide key. Also signs orders to the messenger.
  *
- * Whoever has a token learns nothing from it and can change nothing in it; every gateway opens what another one made.
- * Layout: version (1) | nonce (12) | ciphertext | tag (16), base64url. The purpose is additional data.
+ * A token's holder can neither read nor modify it, and any gateway can open it. Layout: version (1) | nonce (12) |
+ * ciphertext | tag (16), in base64url. The purpose is the additional data.
  */
 import {
   createCipheriv,
@@ -39,7 +39,7 @@ export class SealedTokens {
     return Buffer.concat(sealed).toString('base64url');
   }
 
-  /** `malformed` for whatever this cluster did not seal for this purpose. */
+  /** Rejects with `malformed` unless this cluster sealed the token for this purpose. */
   async open(purpose: TokenPurpose, token: string): Promise<Uint8Array> {
     const sealed = Buffer.from(token, 'base64url');
     const tagAt = sealed.length - TAG_BYTES;
@@ -57,7 +57,7 @@ export class SealedTokens {
     }
   }
 
-  /** Ed25519 over `data` with the key that orders to the messenger are signed with; the public key is raw. */
+  /** Signs `data` with the Ed25519 key for messenger orders. The returned public key is raw. */
   async signOrder(data: Uint8Array): Promise<{ signature: Uint8Array; publicKey: Uint8Array }> {
     const pkcs8 = await this.#vaultKeys.secret('order-key', () =>
       generateKeyPairSync('ed25519').privateKey.export({ format: 'der', type: 'pkcs8' }),

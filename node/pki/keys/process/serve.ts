@@ -1,7 +1,7 @@
 /**
- * Serves a port of the `keys` process on its socket: checks each request's shape, then hands it on.
+ * Serves a port of the `keys` process on its socket, validating each request first.
  *
- * A request of the wrong shape is refused with `malformed` and without a word of its content.
+ * An invalid request is rejected with `malformed`, without quoting any of its content.
  */
 import type { ZodType } from 'zod';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
@@ -10,7 +10,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 
 type Calls = Readonly<Record<string, (request: never) => Promise<unknown>>>;
 
-/** `requests` has the shape of every method of the port. */
+/** `requests` has a schema for every method of the port. */
 export function serveKeys<Port extends { readonly [Method in keyof Port]: Calls[string] }>(
   socketPath: string,
   port: Port,
@@ -31,7 +31,7 @@ export function serveKeys<Port extends { readonly [Method in keyof Port]: Calls[
   }
   return ipcServer(socketPath, {
     calls,
-    // The error's text may quote what it failed on: only its kind and place are logged.
+    // The error's message may quote secrets, so only its name and location are logged.
     onFault: (error, method) =>
       log.error({ method, fault: (error as Error).name, at: placeOf(error) }, 'fault'),
   });

@@ -1,9 +1,9 @@
 /**
- * The `keys` process: the only one that holds private keys. It signs and unwraps on request and gives no key out. What a
- * hardware security module holds it has done there, by the `hsm` process.
+ * The `keys` process, the only one that holds private keys. It signs and unwraps on request and never hands out a key.
+ * Operations on HSM keys are delegated to the `hsm` process.
  *
- * It reads nothing from outside, listens on a Unix socket only, and should run with RLIMIT_CORE 0 and its own user.
- * Fails to start, with a clear error, when the node key does not open the cluster key.
+ * It reads no external input, listens only on Unix sockets, and should run as its own user with RLIMIT_CORE 0. It fails
+ * to start, with a clear error, if the node key cannot open the cluster key.
  */
 
 import { hsmClient } from '#node/pki/hsm/client.ts';

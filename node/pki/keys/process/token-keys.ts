@@ -1,9 +1,9 @@
 /**
- * Cluster keys that live in a security module: it wraps and opens, and no process ever has them.
+ * Cluster keys stored in an HSM, which wraps and unwraps with them so that no process ever holds them.
  *
- * Layout of what one has wrapped: version (2) | id of the key (16) | what the token made of it. Opened values are kept for
- * KEPT_MS_MAX, so that a mail seldom waits for the token; an erased one is gone from the vault, where everybody looks first.
- * `unavailable` while the token is away: what needs it waits.
+ * Layout of a wrapped value: version (2) | key id (16) | the token's output. Unwrapped values are cached for
+ * CACHE_MS_MAX so that messages rarely wait for the token. Erasure is unaffected, because callers always read the vault
+ * first. While the token is unreachable, operations reject with `unavailable` and callers wait.
  */
 import { randomBytes } from 'node:crypto';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
@@ -35,7 +35,7 @@ interface Kept {
 export class TokenKeys {
   readonly #hsm: TokenPort;
   readonly #now: () => number;
-  /** In the order of their opening. */
+  /** In insertion order. */
   readonly #opened = new Map<string, Kept>();
 
   constructor(hsm: TokenPort, now: () => number = () => performance.now()) {
@@ -49,12 +49,12 @@ export class TokenKeys {
     return new TokenKey(this, id, new Uint8Array());
   }
 
-  /** `wrapped`: for this token; empty when the key was made in it. */
+  /** `wrapped` is the key wrapped for this token, or empty if it was generated there. */
   key(id: string, wrapped: Uint8Array): TokenKey {
     return new TokenKey(this, id, wrapped);
   }
 
-  /** What the token answers; every refusal but those in `expected` is `unavailable`. */
+  /** Calls the token. Any error whose code is not in `expected` becomes `unavailable`. */
   async call<T>(call: (hsm: TokenPort) => Promise<T>, expected: readonly string[] = []): Promise<T> {
     try {
       return await call(this.#hsm);
@@ -64,7 +64,7 @@ export class TokenKeys {
     }
   }
 
-  /** A copy of what `open` gave for this value. */
+  /** Returns a copy of the cached result of `open` for this value. */
   async kept(name: string, wrapped: Uint8Array, open: () => Promise<Buffer | null>): Promise<Buffer | null> {
     const place = `${name}\n${Buffer.from(wrapped).toString('base64')}`;
     let found = this.#opened.get(place);
@@ -128,12 +128,12 @@ export class TokenKey implements WrappingKey {
     this.#keys.forget();
   }
 
-  /** It came wrapped, and may be in the token by now. */
+  /** The key arrived wrapped. It may have been imported into the token since. */
   get isWrapped(): boolean {
     return this.#wrapped.length > 0;
   }
 
-  /** Puts it into the token, if it came wrapped for that. False: the token has not got it, and it must be given again. */
+  /** Imports the key into the token if it arrived wrapped. Returns false if the token lacks it and it must be sent again. */
   async isHere(): Promise<boolean> {
     const there = await this.#keys.call((hsm) => hsm.sealingKeys({}));
     if (there.includes(this.id)) return true;
@@ -145,14 +145,15 @@ export class TokenKey implements WrappingKey {
       );
       return true;
     } catch (error) {
-      if ((error as { code?: string }).code === 'malformed') return false; // For a token that was there before.
+      if ((error as { code?: string }).code === 'malformed') return false; // It was wrapped for a previous token.
       throw error;
     }
   }
 
   /**
-   * For the token whose wrapping key is given; empty for this one, which has it. Another gateway with the same wrapping key uses this
-   * very token, or a copy of it that lacks newer keys: for a copy the security officer has marked that key as trusted.
+   * Wraps the key for the token with this wrapping key, or returns empty if that is this token. Another gateway with
+   * the same wrapping key uses either this very token or a copy that lacks newer keys; for a copy, the security officer
+   * has marked that key as trusted.
    */
   async wrappedFor(tokenKey: Uint8Array, isOwn: boolean): Promise<Uint8Array> {
     const own = await this.#keys.call((hsm) => hsm.wrappingKey({}));
@@ -164,7 +165,7 @@ export class TokenKey implements WrappingKey {
     return this.#use((hsm) => hsm.wrapSealingKey({ id: this.id, forKey: tokenKey }));
   }
 
-  /** A key that another token has made comes into this one when it is first used. */
+  /** A key from another token is imported on first use. */
   async #use<T>(call: (hsm: TokenPort) => Promise<T>, expected: readonly string[] = []): Promise<T> {
     const isGiven = this.isWrapped;
     try {

@@ -1,10 +1,10 @@
 /**
- * The keys that lie in the vault under the cluster key: the data key of each subject, the cluster's own keys (spool,
- * status header), and the private keys of its own authorities.
+ * The keys stored in the vault under the cluster key: each subject's data key, the cluster secrets (spool, status
+ * header), and the private keys of the cluster's internal CAs.
  *
- * Names in the vault: `data-key/<subject>`, `spool-key[-decisions][/<series>]`, `mac-key/<purpose>[/<series>]`,
- * `node-ca/<authority>-<series>`, `token-key/<purpose>`, `order-key`, `webmail-names`.
- * Deleting `data-key/<subject>` erases the subject: no copy of a data key is kept here.
+ * Vault names: `data-key/<subject>`, `spool-key[-decisions][/<series>]`, `mac-key/<purpose>[/<series>]`,
+ * `node-ca/<authority>-<series>`, `token-key/<purpose>`, `order-key`, `webmail-names`. Deleting `data-key/<subject>`
+ * erases the subject, since data keys are never cached here.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -27,12 +27,12 @@ export class VaultKeys {
     this.#clusterKey = clusterKey;
   }
 
-  /** The data key of a subject, made at its first secret. The caller zeroes it after use. */
+  /** A subject's data key, created with its first secret. The caller zeroes it after use. */
   dataKeyFor(subject: string): Promise<Buffer> {
     return this.secret(`data-key/${subject}`, () => randomBytes(KEY_BYTES));
   }
 
-  /** The data key of a subject that has secrets. `no-such-key` when the subject was erased. */
+  /** A subject's existing data key. Rejects with `no-such-key` if the subject was erased. */
   async existingDataKey(subject: string): Promise<Buffer> {
     const name = `data-key/${subject}`;
     const wrapped = await this.#vault.get(name);
@@ -65,13 +65,13 @@ export class VaultKeys {
     }
   }
 
-  /** Null when there is none under this name. */
+  /** Returns null if there is no such secret. */
   async existing(name: string): Promise<Buffer | null> {
     const wrapped = await this.#vault.get(name);
     return wrapped && this.#clusterKey.unwrap(name, wrapped);
   }
 
-  /** Numbers of the series of a secret, `<name>/<number>`, as far as they have come to this gateway. */
+  /** The series numbers of a secret (`<name>/<number>`) that have replicated to this gateway. */
   async series(name: string): Promise<number[]> {
     const names = await this.#vault.names(`${name}/`);
     return names
@@ -79,20 +79,20 @@ export class VaultKeys {
       .filter((n) => Number.isSafeInteger(n) && n > 0);
   }
 
-  /** A secret of the cluster under `name`; the one that `make` yields is kept when there is none yet. */
+  /** Returns the cluster secret `name`, storing the result of `make` if it does not exist yet. */
   async secret(name: string, make: () => Buffer): Promise<Buffer> {
     const found = await this.existing(name);
     if (found) return found;
     const clusterKey = this.#clusterKey;
-    // What is wrapped from now on must be closed to a gateway that was removed meanwhile.
+    // Use the newest key, which a gateway that was removed meanwhile does not know.
     await clusterKey.refresh();
     const fresh = make();
     const own = await clusterKey.wrap(name, fresh);
     fresh.fill(0);
-    // Another gateway may do the same now: what stands afterwards counts.
+    // Another gateway may be doing the same, so use whichever value was stored.
     const wrapped = await this.#vault.put(name, own, { onlyIfAbsent: true });
     const secret = await clusterKey.unwrap(name, wrapped);
-    // While it was put the key may have been moved, and then the one that wrapped it is nowhere any more.
+    // The cluster key may have been moved meanwhile, in which case the one that wrapped this value is about to be gone.
     await clusterKey.refresh();
     if (!clusterKey.isCurrent(name, wrapped))
       await this.#vault.replace(name, wrapped, await clusterKey.wrap(name, secret));

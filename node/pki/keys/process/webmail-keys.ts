@@ -1,6 +1,6 @@
 /**
- * Keys and first passwords of webmail accounts inside the `keys` process. The private key of an account is used here for one
- * thing: to lock it with another password.
+ * The keys and initial passwords of webmail accounts, in the `keys` process. An account's private key is used here only
+ * to lock it with a new password.
  */
 
 import { createHmac, randomBytes } from 'node:crypto';
@@ -25,8 +25,8 @@ import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 const NAME_BYTES = 16;
-const SHOWN_WITHIN_MS = 120_000; // An operator looks at once.
-const LOCKS_AT_ONCE = 2; // 64 MiB each, and half of the threads that signatures need, too.
+const SHOWN_WITHIN_MS = 120_000; // An operator views it immediately.
+const LOCKS_AT_ONCE = 2; // Each takes 64 MiB, and two use half of the threads that signatures also need.
 
 const recorded = z.object({ password: recordedSecretSchema, key: recordedSecretSchema.optional() });
 
@@ -40,7 +40,7 @@ export class WebmailKeys {
     this.#vaultKeys = vaultKeys;
   }
 
-  /** What the webmail servers name accounts with: who has it can find out whether an address has one. */
+  /** The key from which webmail servers derive account names. Its holder can test whether an address has an account. */
   nameKey(): Promise<Buffer> {
     return this.#vaultKeys.secret('webmail-names', () => randomBytes(32));
   }
@@ -60,7 +60,7 @@ export class WebmailKeys {
     return { name, publicKey, key, ...(await this.#password(subject, place, form, bits, privateKey)) };
   }
 
-  /** `opened`: version of the event that carries the account's key. */
+  /** `opened` is the version of the event that carries the account's key. */
   async reset(
     stream: string,
     opened: number,
@@ -72,7 +72,7 @@ export class WebmailKeys {
     return this.#password(sealed.subject, place, form, bits, secret);
   }
 
-  /** That the event `version` carries. */
+  /** The password in event `version`. */
   async password(stream: string, version: number): Promise<string> {
     const { secret } = await this.#open(stream, version, 'password', 'password');
     const password = secret.toString('utf8');
@@ -80,7 +80,7 @@ export class WebmailKeys {
     return password;
   }
 
-  /** As `password`, for an operator: the event that resets it says who wants it and why, just now. */
+  /** Like `password`, for an operator. Requires that the reset event was just recorded, with a reason. */
   async show(stream: string, version: number): Promise<string> {
     const event = (await this.#ledger.readStream(stream)).find((item) => item.version === version);
     const isNow = event && Math.abs(Date.now() - event.atMs) <= SHOWN_WITHIN_MS;
@@ -89,7 +89,7 @@ export class WebmailKeys {
     return this.password(stream, version);
   }
 
-  /** A new one, sealed, and the private key locked with it; zeroes `privateKey`. */
+  /** Generates and seals a new password, and locks the private key with it. Zeroes `privateKey`. */
   async #password(
     subject: string,
     place: SecretPlace,
@@ -124,7 +124,7 @@ export class WebmailKeys {
   }
 }
 
-/** What the webmail servers know an account by: the address cannot be read from it. */
+/** An account's name on the webmail servers, which does not reveal the address. */
 function accountName(nameKey: Uint8Array, address: string): string {
   return createHmac('sha256', nameKey)
     .update(addressKey(address))

@@ -1,8 +1,8 @@
 /**
- * Wrapping of vault values under a cluster key, bound to the value's name in the vault: a value that someone moved to
- * another name (one person's data key put in another's place) does not open.
+ * Wraps vault values with a cluster key, bound to the value's name, so that a value moved to another name (such as one
+ * user's data key in another's place) cannot be unwrapped.
  *
- * A key of octets is used here, with AES-256-GCM. Layout: version (1) | nonce (12) | ciphertext | tag (16).
+ * Software keys use AES-256-GCM. Layout: version (1) | nonce (12) | ciphertext | tag (16).
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 
@@ -11,16 +11,16 @@ const VERSION = 1;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-/** A cluster key, wherever it lies. */
+/** A cluster key, in software or in an HSM. */
 export interface WrappingKey {
-  /** Names it without telling it. */
+  /** Identifies the key without revealing it. */
   readonly id: string;
   wrap(name: string, secret: Uint8Array): Promise<Buffer>;
-  /** Null when it was not wrapped by this key under this name. The caller zeroes it after use. */
+  /** Returns null unless this key wrapped the value under this name. The caller zeroes the result after use. */
   unwrap(name: string, wrapped: Uint8Array): Promise<Buffer | null>;
   /** Whether this key has wrapped it. */
   hasWrapped(name: string, wrapped: Uint8Array): boolean;
-  /** Out of the memory of this process. */
+  /** Removes the key from this process's memory. */
   forget(): void;
 }
 
@@ -39,7 +39,7 @@ export class SoftwareClusterKey implements WrappingKey {
   }
 
   async wrap(name: string, secret: Uint8Array): Promise<Buffer> {
-    const nonce = randomBytes(NONCE_BYTES); // Random: far fewer than 2^32 values are ever wrapped under one cluster key.
+    const nonce = randomBytes(NONCE_BYTES); // A random nonce is safe: far fewer than 2^32 values are ever wrapped with one cluster key.
     const cipher = createCipheriv('aes-256-gcm', this.octets, nonce).setAAD(Buffer.from(name));
     const sealed = [cipher.update(secret), cipher.final(), cipher.getAuthTag()];
     return Buffer.concat([Buffer.from([VERSION]), nonce, ...sealed]);

@@ -1,6 +1,7 @@
 /**
- * Appends only what every gateway of the cluster reads (domain/kernel/log-format.ts): a form of a newer format waits, as without
- * a quorum, until the last one is upgraded. The first that is written raises the format of the log before it.
+ * Appends only events that every gateway in the cluster can read (domain/kernel/log-format.ts). An event of a newer
+ * format fails as if there were no quorum until the last gateway is upgraded. The first such event is preceded by one
+ * that raises the log's format.
  */
 import { randomUUID } from 'node:crypto';
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -14,7 +15,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { logAsLedger } from './log-as-ledger.ts';
 
-/** `view`: of the cluster, as it is known now; `self` and what all members read count. */
+/** `view` returns the current cluster view, for `self` and the format that each member reads. */
 export function gatedAppend(
   log: LocalLog,
   view: () => Promise<Pick<ClusterView, 'self' | 'members'>>,
@@ -47,23 +48,23 @@ export function gatedAppend(
   }
 }
 
-/** What no format names is older than all of them. */
+/** An event that no format lists counts as format 1. */
 function formatNeeded(batch: readonly Draft[]): number {
   return Math.max(1, ...batch.map((draft) => formatOf(draft) ?? 1));
 }
 
 /**
- * The newest format of the log that this gateway reads, and what it does with a log that is beyond it.
+ * The newest log format that this gateway reads.
  *
- * SEALGATE_TEST_READS_FORMAT lowers it: for tests alone, which play an older version beside newer ones with it. Such a
- * gateway announces, writes and refuses as that version would.
+ * SEALGATE_TEST_READS_FORMAT lowers it, so that tests can simulate an older version among newer ones. Such a gateway
+ * announces, writes and refuses as that version would.
  */
 export function readsFormat(): number {
   const played = Number(process.env.SEALGATE_TEST_READS_FORMAT ?? LOG_FORMAT);
   return Math.min(LOG_FORMAT, Math.max(1, Math.trunc(played) || 1));
 }
 
-/** The format that a log has reached, by its events of LOG_FORMAT_STREAM. */
+/** A log's current format, from the events in LOG_FORMAT_STREAM. */
 export async function formatReached(log: {
   readStream(stream: string): AsyncIterable<StoredEvent>;
 }): Promise<number> {
@@ -72,7 +73,7 @@ export async function formatReached(log: {
   return foldStream(logFormatDecider, stored);
 }
 
-/** Throws when this version must not go on with the log. */
+/** Throws if the log's format is too new for this version. */
 export async function refuseNewerLog(log: Parameters<typeof formatReached>[0]): Promise<void> {
   const reached = await formatReached(log);
   const reads = readsFormat();

@@ -1,6 +1,6 @@
 /**
- * The log of a gateway that must record nothing now: what is here can be read, the vault beside it is its own, appends
- * are refused with the reason.
+ * A read-only view of the log, for a gateway that must not record anything now. It uses the local vault, and rejects
+ * appends with the given reason.
  */
 import { type Appended, LogError, type LogObstacle, type LogStatus } from '#consensus/event-log.ts';
 import type { LevelEventLog } from '#consensus/level-event-log.ts';

@@ -1,10 +1,10 @@
 /**
- * Who this gateway is to the log: its node id, the cluster's id, and the Ed25519 key that signs its events. Made at the
- * first start, kept in the ledger's folder, read by the ledger only.
+ * This gateway's identity in the log: its node id, the cluster id, and the Ed25519 key that signs its events. It is
+ * created at first start, stored in the ledger's folder, and read only by the ledger.
  *
- * The node id is the configured name and eight hex digits: it stays when the name is changed, and a gateway that is set
- * up anew under the same name is another node. A file that is there but cannot be read is an error, never a reason to
- * make a new one: with another key nothing recorded before would verify.
+ * The node id is the configured name plus eight hex digits, so it survives a rename, and a gateway reinstalled under
+ * the same name is a different node. An existing but unreadable file is an error, never a reason to create a new one,
+ * since nothing recorded before would verify with a new key.
  */
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, randomUUID } from 'node:crypto';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ const identitySchema = z.strictObject({
   format: z.literal(1),
   clusterId: z.uuid(),
   node: z.string().regex(/^[a-z0-9-]{3,80}$/),
-  /** Raw Ed25519, base64url: must be that of the key file. */
+  /** Raw Ed25519, base64url. Must match the key file. */
   publicKey: z.string(),
 });
 
@@ -29,7 +29,7 @@ export interface LedgerIdentity {
   readonly node: string;
   readonly publicKey: Buffer;
   readonly signer: Signer;
-  /** For the key ring: the public key as Node has it. */
+  /** The public key as a KeyObject, for the key ring. */
   readonly verifyKey: KeyObject;
 }
 
@@ -63,7 +63,7 @@ function newIdentity(folder: string, nodeName: string): LedgerIdentity {
 
 export const newNodeId = (nodeName: string): string => `${nodeName}-${randomBytes(4).toString('hex')}`;
 
-/** The identity file is written last: without it nothing was signed yet, so a start that was cut off begins again. */
+/** The identity file is written last. Nothing is signed before it exists, so an interrupted first start simply begins again. */
 export function writeIdentity(
   folder: string,
   { clusterId, node, signingKey }: { clusterId: string; node: string; signingKey: string },

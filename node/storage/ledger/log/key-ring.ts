@@ -1,6 +1,7 @@
 /**
- * Whose signatures this gateway's log may hold: its own on a gateway of its own, in a cluster the fold of the cluster's
- * events (projections/gateways.ts). The log starts with the founder's signature, which the cluster file names.
+ * The keys whose signatures this gateway's log may contain: its own if it is standalone, otherwise those recorded in
+ * the cluster's events (projections/gateways.ts). The log starts with the signature of the founder, which the cluster
+ * file names.
  */
 import type { KeyObject } from 'node:crypto';
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -25,14 +26,14 @@ export class ClusterKeyRing {
     this.#founder = founder;
   }
 
-  /** The same ring, to be folded further apart from this one. */
+  /** An independent copy of the ring. */
   copy(): ClusterKeyRing {
     const copied = new ClusterKeyRing(this.#founder);
     copied.gateways.restore(this.gateways.save());
     return copied;
   }
 
-  /** Events of the log in order; those of other streams are ignored. */
+  /** Applies events in log order, ignoring those of other streams. */
   note(events: readonly StoredEvent[]): boolean {
     const ours = events.filter(({ stream }) => stream === CLUSTER_STREAM);
     for (const event of ours) this.gateways.apply(event);
@@ -49,22 +50,22 @@ export class ClusterKeyRing {
     return raw ? this.#key(raw) : null;
   };
 
-  /** Of every gateway that ever was a member, raw. */
+  /** The raw keys of every gateway that has ever been a member. */
   publicKeys(): Record<string, Uint8Array> {
     const { signers } = this.gateways;
     return Object.fromEntries(signers.map(({ node, publicKey }) => [node, fromBase64Url(publicKey)]));
   }
 
   /**
-   * Whether what this gateway signs is believed by the others, as far as the log is known here. What is not believed
-   * would stand in the engine and stop the log of all.
+   * Whether the other gateways accept this one's signatures, according to the local log. An event that they reject
+   * would remain in etcd and halt everyone's log.
    */
   isTrusted({ node, publicKey }: Pick<LedgerIdentity, 'node' | 'publicKey'>): boolean {
     const last = this.gateways.signers.findLast((span) => span.node === node);
     return !last || last.publicKey === publicKey.toString('base64url');
   }
 
-  /** May what it says change whose signatures count? */
+  /** Whether an event can change the set of accepted signers. */
   static changesKeys({ stream }: { readonly stream: string }): boolean {
     return stream === CLUSTER_STREAM;
   }

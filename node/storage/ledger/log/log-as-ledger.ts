@@ -1,4 +1,4 @@
-/** The log of this process as `execute` wants it: for commands that the ledger itself gives. */
+/** Adapts the local log for `execute`, for commands that the ledger itself issues. */
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

@@ -1,4 +1,4 @@
-/** The quorum's failures as other processes know them: an error with the code `no-quorum`. */
+/** Translates quorum failures into errors with the code `no-quorum`, which other processes expect. */
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 
 export async function withQuorumErrors<T>(pending: Promise<T>): Promise<T> {
