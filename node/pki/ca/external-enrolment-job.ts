@@ -53,7 +53,7 @@ export async function enrolDuePeople(
     const { url } = issuer;
     if (silent.has(url)) continue;
     const actor = `node/${node}`;
-    const meta = { requestId: randomUUID(), actor, reason: 'other authority', atMs: ports.nowMs() };
+    const meta = { requestId: randomUUID(), actor, reason: 'external CA', atMs: ports.nowMs() };
     try {
       if (signal.aborted || !(await isActive())) return;
       const end = await requestFromIssuer(

@@ -113,7 +113,7 @@ async function issueCertificate(
     const facts = factsOfCertificate(certificate, null);
     const atMs = nowMs();
     const command = { type: 'RecordIssuedCertificate', authorityId, ...facts, at: atMs } as const;
-    const reason = 'certificate of a server of the gateway';
+    const reason = 'gateway server certificate';
     const meta = { requestId: sha256, actor: `node/${node}`, reason, atMs };
     await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
   }

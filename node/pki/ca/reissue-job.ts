@@ -55,7 +55,7 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
   const meta = (): CommandMeta => ({
     requestId: randomUUID(),
     actor: `node/${ports.node}`,
-    reason: 'certificates issued anew',
+    reason: 'bulk certificate reissue',
     atMs: nowMs(),
   });
   const submit = (command: ReissueCommand) =>

@@ -199,7 +199,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     async ask(name, recipient, withinMs) {
       const address = known(recipient);
       const source = search().sources.find((item) => item.name === name);
-      if (!source) return { kind: 'refused', why: 'it was removed meanwhile' };
+      if (!source) return { kind: 'refused', why: 'the source has been removed' };
       const entry = begin(source, address);
       if (!entry.answer) return NOT_FOUND; // Another message has used the answer meanwhile.
       const waitMs = paused.has(serverOf(source, address)) ? Math.min(withinMs, RETRY_WAIT_MS) : withinMs;

@@ -143,7 +143,7 @@ async function send(url: string, { authority }: Server, lookup: LookupRequest): 
   if (response.status === 400) return { kind: 'refused', why: 'HTTP status 400' };
   if (response.status !== 200) return badStatus(response);
   return isWebPage(response.bytes)
-    ? { kind: 'silent', why: 'it answers with a web page' }
+    ? { kind: 'silent', why: 'the server returned a web page' }
     : openPgpFile(response.bytes);
 }
 

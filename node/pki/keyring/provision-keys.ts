@@ -38,7 +38,7 @@ export function keyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
     const meta = {
       requestId: randomUUID(),
       actor: `node/${ports.node}`,
-      reason: 'first mail to be signed',
+      reason: 'first message to be signed',
       atMs: ports.nowMs(),
     };
     if (method === 'smime') await ports.authority.enrol({ address, name, atFirstNeed: true }, meta);

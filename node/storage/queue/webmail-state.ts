@@ -43,7 +43,7 @@ const serverSchema = z.object({
 
 const stateSchema = z.object({
   v: z.literal(1),
-  /** Sorted by name. With a single server, losing its disk loses the messages. */
+  /** One entry per server. With a single server, losing its disk loses the messages. */
   servers: z.array(serverSchema),
   /** Submissions from external users that the pipeline could not accept. Their files remain on the gateway. */
   refusedPosts: z.number(),
