@@ -40,7 +40,7 @@ function statusLines(status: ConsoleStatus | null): string[] {
 
 export function screenText(status: ConsoleStatus | null, hasRootPassword: boolean): string {
   const choices = hasRootPassword
-    ? ['l  log in (to change the network, then run sealgate-console network)']
+    ? ['l  log in (then change the network with: sealgate-console network)']
     : ['n  change the network', 'p  set a password for root, which locks this menu'];
   const lines = ['Sealgate email encryption gateway', '', ...statusLines(status), '', ...choices, ''];
   // Some of this text comes from gateway processes, which must not be able to send control sequences to root's
