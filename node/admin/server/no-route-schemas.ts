@@ -1,4 +1,4 @@
-/** Input is checked by `zod`, so no route has a JSON schema. Told so, Fastify does not load its two compilers for them: 2 MB. */
+/** Input is checked by `zod`, so no route has a JSON schema. These options stop Fastify from loading its two schema compilers (2 MB). */
 import type { FastifyServerOptions } from 'fastify';
 
 function refuse(): never {

@@ -1,5 +1,5 @@
 /**
- * The management over HTTP: the page and its API for signed-in operators, and the same API for the command line over a
+ * The admin server over HTTP: the page and its API for signed-in operators, and the same API for the command line over a
  * Unix socket that only the gateway's own user can open.
  */
 

@@ -1,14 +1,10 @@
 /**
- * What the management (page, API, command line) needs of the rest of the gateway: read models and commands.
+ * What all services share: the actor of a command, refusals and pages.
  *
- * Each topic has its port in `<topic>/<topic>-port.ts`; `<topic>-adapter.ts` fulfils it from the ledger, the projections, the
- * keys process and the mailbox. Procedures never touch the log's payloads, a key or a mail's content but through a port.
- *
- * Shapes are what goes over the wire as JSON: no bigint (positions are decimal strings), no Uint8Array but in the
- * parameters and results named so, times in milliseconds since 1970.
- * Errors: a command that is refused rejects with `AdminRefusal`; a process that cannot be reached rejects with
- * `AdminRefusal('unavailable')`. Anything else is a bug and answered as such.
- * `Actor` goes into the events of a command: who, why, and the request's id, so that the same request records once.
+ * Results go over the wire as JSON: no bigint (positions are decimal strings), Uint8Array only where a parameter or result is
+ * declared so, and times in milliseconds since 1970.
+ * A rejected command throws `AdminRefusal`, and an unreachable process `AdminRefusal('unavailable')`. Any other error is a bug.
+ * `Actor` is recorded in a command's events: who, why, and the request ID that makes a repeated request record only once.
  */
 
 export interface Actor {

@@ -1,5 +1,5 @@
 /**
- * The other gateways of the cluster, as the management asks them through `peer`. Without a cluster there are none.
+ * The other gateways of the cluster, as the admin server asks them through `peer`. Without a cluster there are none.
  *
  * Who has not answered in its time is silent. A gateway that the majority knows to be gone is not asked.
  */

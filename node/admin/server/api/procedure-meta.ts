@@ -80,7 +80,7 @@ interface Declaration {
 export interface ReadDeclaration extends Declaration {
   /**
    * What a request for a past moment gets. True: the response as of that moment, so the handler may use only the event log and the
-   * port's clock. False: an error. `ignored`: the usual response, which is about the caller or takes its moments as input.
+   * service's clock. False: an error. `ignored`: the usual response, which is about the caller or takes its moments as input.
    */
   readonly past: boolean | 'ignored';
   /** Other areas whose pages need it: their permissions include it. */

@@ -1,6 +1,4 @@
-/**
- * What every port of the management is made of: read models, the ledger to change them, the processes to ask.
- */
+/** What every service depends on (read models, the ledger, other processes), and how it executes commands. */
 
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -28,7 +26,7 @@ export function metaOf(by: Actor): CommandMeta {
   return { requestId: by.requestId, actor: by.actor, reason: by.reason, atMs: by.atMs };
 }
 
-/** The words of deciders → the words of the management, with a text for the operator. */
+/** The words of deciders → the words of the admin server, with a text for the operator. */
 const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
   'already-exists': ['already-known', 'This entry already exists.'],
   'already-known': ['already-known', 'This entry is already known.'],
@@ -161,7 +159,7 @@ export async function awaitReadModels(deps: Pick<ServiceDeps, 'ledger' | 'feed'>
   await deps.feed.reached(position);
 }
 
-/** Errors of the ledger and the keys process in the management's words; a bug stays what it is. */
+/** Errors of the ledger and the keys process in the admin server's words; a bug stays what it is. */
 export function toRefusal(error: Error & { code?: string }): Error {
   if (error instanceof AdminRefusal) return error;
   switch (error.code) {

@@ -173,7 +173,7 @@ export const read = (declaration: ReadDeclaration) => checked.meta({ ...declarat
 export const change = (declaration: ChangeDeclaration) =>
   logged.meta({ ...declaration, changes: true, past: false });
 
-/** A handler that calls a port's method with the input, minus its `reason`, and with the actor for the resulting events. */
+/** A handler that calls a service's method with the input, minus its `reason`, and with the actor for the resulting events. */
 export function forwardTo<Request, Result>(
   method: (services: AdminServices) => (request: Request, by: Actor) => Result,
 ) {

@@ -29,8 +29,8 @@ export interface Credentials {
   readonly password?: string | undefined;
   /** Of the app, or a recovery code. */
   readonly code?: string | undefined;
-  /** `told`: what the browser gives, as `node/platform/auth/passkey.ts` reads it. */
-  readonly passkey?: { readonly challenge: string; readonly told: string } | undefined;
+  /** The browser's response, as `node/platform/auth/passkey.ts` reads it. */
+  readonly passkey?: { readonly challenge: string; readonly told: string } | undefined; // legacy name
 }
 
 export interface Authenticated {
@@ -57,7 +57,7 @@ export class Authenticator {
   readonly #passwords = createLockout();
   /** Of its own: who knows the password must not be able to clear it. */
   readonly #codes = createLockout();
-  /** For the time in which the log cannot be told. */
+  /** Used while the event log is not writable. */
   #used: readonly string[] = [];
 
   constructor(deps: SignInDeps, operators: OperatorsService) {
@@ -159,7 +159,7 @@ export class Authenticator {
     address: string,
   ): Promise<Authenticated | AuthenticationFailure> {
     const { signIn } = this.#deps.models;
-    const claim = passkey && claimOfPasskey(passkey.told);
+    const claim = passkey && claimOfPasskey(passkey.told); // legacy name
     const id = claim?.isVerified ? signIn.whoHas((has) => has.passkeys.some((p) => p.id === claim.id)) : null;
     const account = id !== null && (name ?? id) === id ? await this.#operators.credential(id) : null;
     if (!passkey || !account?.enabled || !(await this.#hasSigned(account.id, passkey))) {
@@ -185,7 +185,7 @@ export class Authenticator {
   /** Works without the log, too: what was signed is seen by nobody but browser and gateway, unlike a code on a screen. */
   async #hasSigned(
     operator: string,
-    { challenge, told: response }: NonNullable<Credentials['passkey']>,
+    { challenge, told: response }: NonNullable<Credentials['passkey']>, // legacy name
   ): Promise<boolean> {
     const deps = this.#deps;
     const has = deps.models.signIn.credentialsOf(operator);
@@ -212,7 +212,7 @@ export class Authenticator {
     return { kind: 'wait', waitMs };
   }
 
-  /** Without a right password the name is not told: people type their password there. */
+  /** The name is logged only with a correct password, because people mistype their password into that field. */
   #wrong(kind: 'wrong' | 'wrong-second-step', address: string, operator?: string): AuthenticationFailure {
     this.counts.wrong += 1;
     this.#deps.log.warn({ address, operator }, 'sign-in failed');

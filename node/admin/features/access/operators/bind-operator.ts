@@ -15,7 +15,7 @@ const NAME_CHARS_MAX = 200;
 
 export type Found =
   | { readonly kind: 'found'; readonly account: Account }
-  /** The subject is told, so that they can ask an administrator for it. */
+  /** The subject is included so that they can ask an administrator for it. */
   | { readonly kind: 'not-bound'; readonly subject: string }
   | { readonly kind: 'no-role' };
 

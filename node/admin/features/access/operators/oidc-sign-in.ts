@@ -16,7 +16,7 @@ import type { SignInDeps } from './sign-in-deps.ts';
 const DISCOVERY_KEPT_MS = 5 * 60_000;
 const FAILURE_KEPT_MS = 5_000;
 
-/** Strangers are told no more; the reason is in the log messages of `web`. */
+/** Unauthenticated callers get no details; `web` logs the reason. */
 const FAILED = { kind: 'failed' } as const;
 
 type Begun =

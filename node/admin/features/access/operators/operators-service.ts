@@ -1,4 +1,4 @@
-/** Operators of the management; the password hash leaves here only for the sign-in. */
+/** Operators of the admin server; the password hash leaves here only for the sign-in. */
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';

@@ -19,7 +19,7 @@ import { record } from './sign-in-deps.ts';
 import { factorsOf } from './sign-in-service.ts';
 
 const ticket = z.string().max(1_000);
-export const passkeyResponse = z.strictObject({ challenge: ticket, told: z.string().max(12_000) });
+export const passkeyResponse = z.strictObject({ challenge: ticket, told: z.string().max(12_000) }); // legacy name
 /** `app`, `all`, or the id of a passkey. */
 export const factorName = z.string().min(1).max(4_000);
 export const pageOrigin = z
@@ -103,7 +103,8 @@ export const twoFactorProcedures = {
     discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
   })
     .input(passkeyResponse.extend({ name: line(60).min(1), page: pageOrigin }))
-    .mutation(async ({ ctx, input: { challenge, told: response, name, page } }) => {
+    .mutation(async ({ ctx, input }) => {
+      const { challenge, told: response, name, page } = input; // legacy name
       const { parts: deps, keeps, at, withCodes } = changing(ctx);
       if ((await openTicket(deps, 'challenge', challenge)) === null) throw tooLate();
       const made = newPasskey(response, challenge, relyingPartyOf(page), at);

@@ -1,4 +1,4 @@
-/** Organisations of the management, from the read models; changes by their deciders. */
+/** Organisations of the admin server, from the read models; changes by their deciders. */
 
 import { copyRecipients } from '#domain/policy/copy-recipients.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
@@ -44,7 +44,7 @@ export function organisationsService(deps: ServiceDeps) {
   /** Those of a new gateway. */
   async function publishFirstRules(name: string, by: Actor): Promise<void> {
     const stream = ruleSetStream(name);
-    // The log takes what has the same id for the same wish, given twice.
+    // The event log treats the same ID as a repeat of the same request.
     const as = (step: string): Actor => ({ ...by, requestId: `${by.requestId} ${step}` });
     const save = { type: 'SaveRuleBookDraft' as const, book: DEFAULT_RULE_SET, at: by.atMs };
     await perform(deps, ruleSetDecider, stream, save, as('draft'));

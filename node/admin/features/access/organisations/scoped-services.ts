@@ -1,5 +1,5 @@
 /**
- * What operators of one organisation reach: ports that show and change nothing of another. A topic that is not named here is not
+ * What operators of one organisation reach: services that show and change nothing of another. A topic that is not named here is not
  * there for them; they may call only procedures declared with `scope: 'organisation'`.
  */
 import type { StoredEvent } from '#consensus/event-log.ts';

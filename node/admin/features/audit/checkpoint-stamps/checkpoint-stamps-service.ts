@@ -1,4 +1,4 @@
-/** Time stamps of the log for the management: the choice, the last stamp, and the alarm when they fail. */
+/** Time stamps of the log for the admin server: the choice, the last stamp, and the alarm when they fail. */
 
 import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';

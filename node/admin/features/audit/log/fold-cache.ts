@@ -49,7 +49,7 @@ export class FoldCache<T> {
     return this.#holding(key, fold, async ({ ready }) => use((await ready).value));
   }
 
-  /** What has been folded, or after `patienceMs` how far it is. The fold goes on while somebody asks again. */
+  /** Returns the result, or the progress after `timeoutMs`. The fold continues as long as someone polls. */
   peek(key: string, fold: Folding<T>, timeoutMs: number): Promise<{ value: T } | { progress: Progress }> {
     return this.#holding(key, fold, async (entry) => {
       const folded = await Promise.race([entry.ready, wait(timeoutMs, null, { ref: false })]);
@@ -96,7 +96,7 @@ export class FoldCache<T> {
     });
     const entry: Entry<T> = { ready, folded: null, progress: { done: 0, total: 0 }, users: 0, usedAt: 0 };
     this.#entries.set(key, entry);
-    this.#turn = ready.catch(() => this.#entries.delete(key)); // Whoever waits for it is told why.
+    this.#turn = ready.catch(() => this.#entries.delete(key)); // Waiting callers get the error.
     return entry;
   }
 

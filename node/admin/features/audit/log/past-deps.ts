@@ -1,6 +1,6 @@
 /**
- * What the ports of a past moment are made of: its read models, its clock, and the log up to it. Everything else that the ports of
- * the present have is closed, so a read of the past cannot write, fetch, or ask another process, whatever its adapter tries.
+ * What the services of a past moment are made of: its read models, its clock, and the log up to it. Everything else that the services of
+ * the present have is closed, so a read of the past cannot write, fetch, or ask another process, whatever its service tries.
  */
 import { join } from 'node:path';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -10,7 +10,7 @@ import { layoutOf } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** Never made: adapters that look at files or sockets of today find none. */
+/** Never made: services that look at files or sockets of today find none. */
 const NO_FOLDER = 'past';
 
 export function pastDeps<Sources extends ServiceDeps>(

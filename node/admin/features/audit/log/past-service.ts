@@ -1,4 +1,4 @@
-/** Time travel: the ports of the management, built a second time over the log as it was (docs/development/adr/0017-time-travel.md). */
+/** Time travel: the services of the admin server, built a second time over the log as it was (docs/development/adr/0017-time-travel.md). */
 
 import { stringify } from 'yaml';
 import { LogFold } from '#node/admin/audit/log-fold.ts';

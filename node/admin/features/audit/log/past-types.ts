@@ -40,6 +40,6 @@ export interface PastService {
   /** While it is reading, ask again with `until` for `to`: `now` would be another moment each time. */
   difference(from: string, to: string): Promise<Pending<Difference> & { readonly until: string }>;
   moment(at: string): Promise<Pending<PastMoment>>;
-  /** Runs `use` with the ports of that moment, as an operator of `organisation` reaches them; null: all of them. */
+  /** Runs `use` with the services of that moment, as an operator of `organisation` reaches them; null: all of them. */
   visit<T>(at: string, organisation: string | null, use: (reach: PastView) => Promise<T>): Promise<T>;
 }

@@ -1,4 +1,4 @@
-/** Mail servers in clouds for the management: from the read model; changes by their decider, secrets by way of `keys`. */
+/** Mail servers in clouds for the admin server: from the read model; changes by their decider, secrets by way of `keys`. */
 import { createHash, createPrivateKey, randomInt, X509Certificate } from 'node:crypto';
 import {
   type CloudServerCommand,

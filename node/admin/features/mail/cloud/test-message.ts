@@ -1,5 +1,5 @@
 /**
- * What became of a mail that somebody sent to try the way between a cloud and the gateway, told from the trace. Pure.
+ * Derives from its trace the outcome of a test message between a cloud service and the gateway. Pure.
  */
 import { hintOf, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';

@@ -1,4 +1,4 @@
-/** The door for the management: rules and limits from the read models, changes by their decider, the past from the journal. */
+/** Connection rules and receive limits, and the recent rejections from the journal. */
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
@@ -61,7 +61,7 @@ export interface MissedMails {
   readonly peer: string;
   readonly listener: string;
   readonly rule: string;
-  /** What the client would have been told. */
+  /** The reply that the client would have received. */
   readonly refusal: string;
   readonly mails: number;
   readonly lastAtMs: number;

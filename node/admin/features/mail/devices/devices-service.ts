@@ -1,4 +1,4 @@
-/** Devices and relays of the management: from the read model, changed by their decider. */
+/** Devices and relays of the admin server: from the read model, changed by their decider. */
 
 import { X509Certificate } from 'node:crypto';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -35,7 +35,7 @@ export interface DevicesState {
   /** On this gateway, the newest first. */
   readonly refused: DeviceActivity['refused'];
   /** Where devices sign in; null: nowhere, `receive.submission` is not set. */
-  readonly door: {
+  readonly door /* legacy name */: {
     readonly host: string;
     readonly port: number | null;
     readonly tlsPort: number | null;
@@ -77,7 +77,7 @@ export function devicesService(deps: ServiceDeps) {
           last: marks?.devices[device.name] ?? null,
         })),
         refused: marks?.refused.toReversed() ?? [],
-        door: submission
+        door: submission // legacy name
           ? { host: settings.hostname, port: portOf(submission.port), tlsPort: portOf(submission.tlsPort) }
           : null,
       };

@@ -1,4 +1,4 @@
-/** DKIM keys for the management: made in `keys`, recorded by their decider, looked for in DNS through `fetch`. */
+/** DKIM keys for the admin server: made in `keys`, recorded by their decider, looked for in DNS through `fetch`. */
 
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';

@@ -9,7 +9,7 @@ const STEPS_MAX = 31;
 export const FLOW_RANGES = ['24h', '7d', '30d'] as const;
 export type FlowRange = (typeof FLOW_RANGES)[number];
 
-/** As many columns as can be told apart on a phone. */
+/** As many columns as are distinguishable on a phone. */
 const STEPS: Readonly<Record<FlowRange, { readonly stepHours: number; readonly steps: number }>> = {
   '24h': { stepHours: 1, steps: 24 },
   '7d': { stepHours: 6, steps: 28 },
@@ -35,7 +35,7 @@ export interface FlowRow {
   /** Mails that were accepted, by the side that they came from. */
   readonly fromInside: number;
   readonly fromOutside: number;
-  /** Connections, commands and mails that were refused at the door. */
+  /** Connections, commands and messages rejected during the SMTP session. */
   readonly refused: number;
   /** Attempts to hand a mail to the next server. */
   readonly delivered: number;

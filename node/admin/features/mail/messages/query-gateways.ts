@@ -1,4 +1,4 @@
-/** Asks the management of every gateway of the cluster about traces: its own here, the others through `peer`. */
+/** Asks the admin server of every gateway of the cluster about traces: its own here, the others through `peer`. */
 
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';

@@ -41,7 +41,7 @@ export interface HeldAct {
   readonly reason: string;
 }
 
-/** What became of the mail in the recipient's mailbox in webmail; `announced`: the recipient was told of it by mail. */
+/** What became of the mail in the recipient's mailbox in webmail; `announced`: the recipient was notified by email. */
 export interface MailboxMark {
   readonly atMs: number;
   readonly act: 'announced' | MailboxRecord['act'];

@@ -1,5 +1,5 @@
 /**
- * Held mails as the management sees them: the list, and what of it fits a question.
+ * Held mails as the admin server sees them: the list, and what of it fits a question.
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';

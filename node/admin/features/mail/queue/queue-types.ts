@@ -1,4 +1,4 @@
-/** What waits to leave, and what is held, for the management. */
+/** What waits to leave, and what is held, for the admin server. */
 import type { DigestSettings } from '#domain/mail/held-digest.ts';
 import type { HeldKind } from '#domain/mail/held-kind.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
@@ -129,7 +129,7 @@ export interface HeldEverywhere extends HeldList<HeldRow & { readonly gateway: s
 
 /**
  * `release`: decided anew. `pastRule`: without the rule that held it. `sendBack`: its sender gets a report. `drop`: for good,
- * nobody is told.
+ * nobody is notified.
  */
 export const HELD_ACTIONS = ['release', 'pastRule', 'sendBack', 'drop'] as const;
 export type HeldAct = (typeof HELD_ACTIONS)[number];

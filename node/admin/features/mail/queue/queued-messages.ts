@@ -1,4 +1,4 @@
-/** Mails in the outgoing queue as the management sees them: rows, what of them fits a question, and counts by domain. */
+/** Mails in the outgoing queue as the admin server sees them: rows, what of them fits a question, and counts by domain. */
 
 import { matches } from '#node/admin/server/api/service-deps.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -156,7 +156,7 @@ const PDF_WAITS: Readonly<Record<PdfWait['why'], (what: string) => string>> = {
 const waitText = ({ why, isMailbox }: PdfWait): string =>
   PDF_WAITS[why](isMailbox ? 'a mailbox in webmail' : 'a PDF');
 
-/** Held mails that wait for the gateway, not for a person, are told beside those in the line. */
+/** Quarantined messages that wait for the gateway rather than an operator are reported with those in the pipeline. */
 function withPdfWaits(line: PipelineState, held: ReturnType<typeof heldMails>): PipelineState {
   const reasons = held.flatMap(({ held: mail }) => (mail?.pdfWait ? [waitText(mail.pdfWait)] : []));
   const counts = Object.entries(Object.groupBy(reasons, (reason) => reason));
@@ -174,7 +174,7 @@ function spoolIsBroken(layout: Layout): boolean {
     };
     return reported.state === 'broken';
   } catch {
-    return false; // Not told yet.
+    return false; // Not reported yet.
   }
 }
 

@@ -1,4 +1,4 @@
-/** What the management asks about the gateway itself and its processes. */
+/** What the admin server asks about the gateway itself and its processes. */
 
 import type { Seats } from '#domain/users/seats.ts';
 import type { LimitRow } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';

@@ -1,4 +1,4 @@
-/** PDF mail of the management: from the read models; changes by their deciders; a password only by way of `keys`. */
+/** PDF mail of the admin server: from the read models; changes by their deciders; a password only by way of `keys`. */
 
 import { addressKey, canonicalDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';

@@ -1,4 +1,4 @@
-/** Webmail for the management: from the read model; changes by the deciders. */
+/** Webmail for the admin server: from the read model; changes by the deciders. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -57,7 +57,7 @@ export interface WebmailServerRow {
 
 export interface WebmailStatistics extends MessageStatistics {
   readonly byState: Readonly<Record<WebmailAccountState, number>>;
-  /** What lies in the mailboxes; null: no server has told yet. */
+  /** What lies in the mailboxes; null: no server has reported yet. */
   readonly items: number | null;
   readonly itemsBytes: number | null;
   /** What partners have written, and could not be taken into the mail line. */
@@ -181,7 +181,7 @@ export function webmailService(deps: WebmailDeps) {
         refusedPosts,
       };
     },
-    /** Of an unread letter; its sender is told what became of it when the servers have answered. */
+    /** Recalls an unread message. Its sender is notified of the result once the servers have responded. */
     async recall({ spoolId, recipient }: { spoolId: string; recipient: string }, by: Actor) {
       const wanted = addressKey(addressOf(recipient));
       const { mail } = await traces.get(spoolId);

@@ -1,4 +1,4 @@
-/** Profiles and mass re-issue for the management. */
+/** Profiles and mass re-issue for the admin server. */
 
 import { foldStream } from '#domain/kernel/decider.ts';
 import {
@@ -37,7 +37,7 @@ export interface ReissueProgress {
   /** Paused after the first stage, to look at the result. */
   readonly afterFirst: boolean;
   readonly cancelled: boolean;
-  /** Told at the end. */
+  /** Reported at the end. */
   readonly failed: readonly { readonly address: string; readonly why: string }[];
 }
 

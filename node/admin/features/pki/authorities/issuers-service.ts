@@ -1,4 +1,4 @@
-/** Authorities of others that issue, for the management: from the read models; changes by their decider, passwords by way of `keys`. */
+/** Authorities of others that issue, for the admin server: from the read models; changes by their decider, passwords by way of `keys`. */
 
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';

@@ -1,4 +1,4 @@
-/** How certificates and OpenPGP keys of the read models look in the management. */
+/** How certificates and OpenPGP keys of the read models look in the admin server. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';

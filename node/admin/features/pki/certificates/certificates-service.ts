@@ -1,4 +1,4 @@
-/** Keys and certificates of the management: find, import, export, decide about trust, revoke, make. */
+/** Keys and certificates of the admin server: find, import, export, decide about trust, revoke, make. */
 
 import { foldStream } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -54,7 +54,7 @@ import { recoverableKeys } from './recoverable-keys.ts';
 import { exportRevocation, revokeOpenPgp } from './revoke-openpgp.ts';
 import { trustCertificate, trustPartnerKey } from './trust-certificate.ts';
 
-const LIST_TIMEOUT_MS = 400; // Somebody types: what takes longer is told by the next look.
+const LIST_TIMEOUT_MS = 400; // The operator is typing: slower results arrive with the next request.
 
 export interface CertificatesDeps extends ServiceDeps {
   readonly judge: CertificateValidator;
@@ -125,7 +125,7 @@ export function certificatesService(deps: CertificatesDeps) {
       );
       return paginate(rows, request);
     },
-    /** Whether owners are told by mail what ends and cannot be renewed here. */
+    /** Whether owners are notified by email of expiring keys that the gateway cannot renew. */
     async ownerNotices(): Promise<{ readonly wanted: boolean }> {
       const { wanted } = foldStream(ownerNoticeDecider, await deps.ledger.readStream(OWNER_NOTICE_STREAM));
       return { wanted };

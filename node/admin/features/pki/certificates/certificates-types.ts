@@ -1,4 +1,4 @@
-/** Certificates and keys for the management: lists, import, export, trust, revocation. */
+/** Certificates and keys for the admin server: lists, import, export, trust, revocation. */
 
 import type { TagMark } from '#domain/pki/partners/key-assignments.ts';
 import type { MailForm, ProfileName } from '#domain/pki/partners/partner.ts';

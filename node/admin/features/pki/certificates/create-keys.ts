@@ -36,9 +36,9 @@ export async function createKeys(
   let ids: string[];
   try {
     if (request.technology === 'openpgp') {
-      const { provisionOpenPgpKey: equipOpenPgp } = await openPgpProvisioning();
+      const { provisionOpenPgpKey } = await openPgpProvisioning();
       const { language } = domain.settings;
-      const done = await equipOpenPgp(deps, { address, name, language }, meta);
+      const done = await provisionOpenPgpKey(deps, { address, name, language }, meta);
       if (done.kind === 'refused') throw refusal(done.refusal);
       ids = [`openpgp/${done.fingerprint}`];
     } else {

@@ -1,4 +1,4 @@
-/** Certificates and keys for addresses that they do not name, for the management. */
+/** Certificates and keys for addresses that they do not name, for the admin server. */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { reachDecider, reachStream, type TagMark } from '#domain/pki/partners/key-assignments.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';

@@ -1,5 +1,5 @@
 /**
- * Certificates as the management shows them: those of the log's certificate streams, and those of our own authorities,
+ * Certificates as the admin server shows them: those of the log's certificate streams, and those of our own authorities,
  * which stand in the authorities' streams.
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';

@@ -1,4 +1,4 @@
-/** What partners' mail programs read, for the management: as announced, or the profile an operator chose. */
+/** What partners' mail programs read, for the admin server: as announced, or the profile an operator chose. */
 
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {

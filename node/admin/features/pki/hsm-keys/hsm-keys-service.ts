@@ -1,4 +1,4 @@
-/** Private keys in hardware security modules, for the management: by the read models and the choice in the log. */
+/** Private keys in hardware security modules, for the admin server: by the read models and the choice in the log. */
 import { existsSync } from 'node:fs';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
 import {

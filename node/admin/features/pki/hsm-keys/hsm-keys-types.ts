@@ -1,4 +1,4 @@
-/** What the management may do about private keys in hardware security modules (HSM); shapes and errors as in `admin-request.ts`. */
+/** What the admin server may do about private keys in hardware security modules (HSM); shapes and errors as in `admin-request.ts`. */
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
 import type { KeyResidence } from '#domain/pki/keys/key-storage-policy.ts';
 import type { ResidentUse } from '#node/pki/keys/port.ts';

@@ -1,4 +1,4 @@
-/** The search for partners' keys in the management: its settings from the read models, and questions to the same servers. */
+/** The search for partners' keys in the admin server: its settings from the read models, and questions to the same servers. */
 
 import {
   KEY_SEARCH_STREAM,

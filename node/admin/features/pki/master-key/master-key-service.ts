@@ -1,4 +1,4 @@
-/** KeyHomePort over the log: `keys` tells the tokens there, and carries out the move that is recorded here. */
+/** Where the master key is stored. `keys` reports each gateway's token and carries out the move that is recorded here. */
 
 import {
   type GatewayToken,
@@ -33,7 +33,7 @@ export interface MasterKeyStatus {
   readonly gateways: readonly {
     readonly node: string;
     readonly name: string;
-    /** `pkcs11:` URI; null: it has told none. */
+    /** `pkcs11:` URI; null: none reported. */
     readonly token: string | null;
     /** Of the token's wrapping key, as `sealgate hsm key` shows it. */
     readonly sha256: string | null;

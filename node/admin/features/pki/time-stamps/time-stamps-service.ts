@@ -1,4 +1,4 @@
-/** The servers of time stamps for the management: from the read models; changes by their decider, passwords by way of `keys`. */
+/** The servers of time stamps for the admin server: from the read models; changes by their decider, passwords by way of `keys`. */
 
 import { randomBytes } from 'node:crypto';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';

@@ -1,4 +1,4 @@
-/** Texts of notices for the management: from the read models; changes by their decider. */
+/** Texts of notices for the admin server: from the read models; changes by their decider. */
 
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';

@@ -1,4 +1,4 @@
-/** Records of decisions for the management: each question in a thread of its own, so that the page is answered meanwhile. */
+/** Records of decisions for the admin server: each question in a thread of its own, so that the page is answered meanwhile. */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';

@@ -1,4 +1,4 @@
-/** Dry runs, each in a thread of its own that ends with it: whatever a mail does to its parser, the management goes on. */
+/** Dry runs, each in a thread of its own that ends with it: whatever a mail does to its parser, the admin server goes on. */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { PoolOptions } from '#node/mail/protect/workers/worker-pool.ts';

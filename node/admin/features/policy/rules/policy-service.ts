@@ -1,4 +1,4 @@
-/** The rule book of the management: state, draft, publication, dry run */
+/** The rule book of the admin server: state, draft, publication, dry run */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { directionOf } from '#domain/policy/facts.ts';
@@ -109,7 +109,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
   };
 }
 
-/** What the second person is told. Null: nothing comes into force by it, or it will be refused anyway. */
+/** What the approver is shown. Null if the command publishes nothing or will be rejected anyway. */
 function consentAbout(
   command: RuleSetCommand,
   { draft, before, version }: SavedRuleBook,

@@ -1,4 +1,4 @@
-/** The rule book for the management: draft, publication, dry run. */
+/** The rule book for the admin server: draft, publication, dry run. */
 
 import type { EvaluatedCondition } from '#domain/policy/explain.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';

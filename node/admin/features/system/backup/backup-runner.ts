@@ -55,7 +55,7 @@ class Runner {
     this.#running = started
       .then(
         ({ finish }) => finish(),
-        () => {}, // Told to the caller.
+        () => {}, // The caller gets the error.
       )
       .catch((error: Error) =>
         this.#deps.log.warn({ problem: error.message }, 'cannot record the end of a backup'),

@@ -1,4 +1,4 @@
-/** Backups for the management: the plan and the last ones from the read models, new ones by the runner. */
+/** Backups for the admin server: the plan and the last ones from the read models, new ones by the runner. */
 import { existsSync, realpathSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import {

@@ -1,4 +1,4 @@
-/** What the management may do about backups; shapes and errors as in `admin-request.ts`. */
+/** What the admin server may do about backups; shapes and errors as in `admin-request.ts`. */
 import type { NamedRun } from '#projections/backups.ts';
 
 interface FolderTarget {

@@ -34,7 +34,7 @@ export interface ConditionFacts {
   readonly members: readonly {
     readonly node: string;
     readonly role: GatewayRole;
-    /** null: nobody has told, as of a witness on a gateway that does not vote. */
+    /** null: not reported, as for a witness on a gateway that does not vote. */
     readonly alive: boolean | null;
   }[];
   /** null: nothing stands in the way of changes. */

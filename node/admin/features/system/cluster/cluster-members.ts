@@ -1,4 +1,4 @@
-/** The members of the cluster as the management shows them, out of the ledger's view, the log and the engine. Pure. */
+/** The members of the cluster as the admin server shows them, out of the ledger's view, the log and the engine. Pure. */
 
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';

@@ -1,4 +1,4 @@
-/** The cluster of the management: the ledger's view of it, and the steps that the ledger does. */
+/** The cluster of the admin server: the ledger's view of it, and the steps that the ledger does. */
 
 import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
@@ -26,7 +26,7 @@ import { leftBehindText, queuedBeforeInit, uncopiedMessages, uncopiedText } from
 const TOKEN_TIMEOUT_MS = 15_000;
 const PASSING: ReadonlySet<unknown> = new Set(['no-quorum', 'unavailable', 'disconnected']);
 
-/** Words of ClusterError → words of the management. */
+/** Words of ClusterError → words of the admin server. */
 const CODES: Readonly<Record<string, RefusalCode>> = {
   'already-member': 'already-known',
   'not-member': 'not-allowed',

@@ -1,4 +1,4 @@
-/** The cluster for the management: members, condition, and the changes of membership. */
+/** The cluster for the admin server: members, condition, and the changes of membership. */
 import type { DepartureAim } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { EtcdStorage } from '#node/cluster/administration/port.ts';
@@ -23,7 +23,7 @@ export interface MemberGlance {
   readonly isSelf: boolean;
   /** null: not known here, as of a witness on a gateway that does not vote, and of the others without a quorum. */
   readonly alive: boolean | null;
-  /** Events that it had not told to be on its disk when it was last heard of; null: nothing told, or a witness. */
+  /** Events that it had not confirmed as stored at its last report; null without a report, or for a witness. */
   readonly behind: number | null;
   /** Two machines that say to be this member; empty: there is one. */
   readonly twinHosts: readonly string[];
@@ -34,7 +34,7 @@ export interface ClusterMemberRow extends MemberGlance {
   readonly site: string;
   readonly peerAddress: string;
   readonly version: string;
-  /** Decimal position that it has on disk by its own word; null when it has told none. */
+  /** The decimal position that it reports as stored; null without a report. */
   readonly position: string | null;
   /** Grows each time its spool is taken over or taken back. */
   readonly spoolEpoch: number;
@@ -55,7 +55,7 @@ export interface PlannedReplacement extends ReplacementPlan {
   readonly name: string;
 }
 
-/** A gateway that was told to give away its mails. */
+/** A gateway that is being drained. */
 export interface DepartureRow {
   readonly node: string;
   readonly name: string;
@@ -107,7 +107,7 @@ export interface ClusterStatus {
     readonly events: number;
     readonly atMs: number;
   }[];
-  /** null: nobody was told to leave. */
+  /** null: no gateway is leaving. */
   readonly departure: DepartureRow | null;
   /** null: nobody is being replaced. */
   readonly replacement: ReplacementRow | null;

@@ -1,5 +1,5 @@
 /**
- * Gateways that give away their mails, for the management: that one shall is recorded in the log, where the gateway sees
+ * Gateways that give away their mails, for the admin server: that one shall is recorded in the log, where the gateway sees
  * it and the cluster goes on by itself (node/cluster/membership/member/own-departure.ts); here it is asked for, followed and called off.
  */
 import { setTimeout as wait } from 'node:timers/promises';
@@ -31,7 +31,7 @@ export function departures(
     if (done.kind === 'refused') throw refusedBecause(done.refusal);
   }
 
-  /** Or it would be told to leave again. */
+  /** Otherwise the replacement would drain it again. */
   async function endReplacement(node: string, by: Actor): Promise<void> {
     const command = { type: 'EndReplacement', node, at: by.atMs } as const;
     const own = metaOf({ ...by, requestId: `${by.requestId}/end` });
@@ -69,7 +69,7 @@ export function departures(
     draining: async ({ member }: { member: string }) => stateOf(await memberOf(member)),
     /**
      * `on`: the gateway accepts no mail any more, gives away what it has, and stays so; false: it goes on as before, also when
-     * it was to leave. Recorded. Rejects `unavailable` when it does not answer; one that is told to stay hears it later.
+     * it was to leave. Recorded. Rejects `unavailable` when it does not answer; a cancellation reaches it later.
      */
     async drain({ member: request, on }: { member: string; on: boolean }, by: Actor): Promise<DrainState> {
       const member = await memberOf(request);

@@ -1,4 +1,4 @@
-/** Replacements of members for the management: what one would do, that one is wanted (recorded), and how far it is. */
+/** Replacements of members for the admin server: what one would do, that one is wanted (recorded), and how far it is. */
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
@@ -29,7 +29,7 @@ export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>)
     await perform(deps, replacementDecider, REPLACEMENT_STREAM, command, by);
   }
 
-  /** It stays, or is told anew to leave when its replacement goes on. Nothing when it was not to leave. */
+  /** Cancels its departure, if any. A replacement that continues starts the departure again. */
   async function stopDeparture(node: string, by: Actor): Promise<void> {
     const command = { type: 'CallOffDeparture', node, at: by.atMs } as const;
     const own = { ...by, requestId: `${by.requestId}/stay` };
@@ -41,7 +41,7 @@ export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>)
     /** Called off; what has been done stays. One that is complete ends by itself. */
     async endReplacement(by: Actor) {
       const started = foldStream(replacementDecider, await deps.ledger.readStream(REPLACEMENT_STREAM));
-      await end(by); // First: or it would be told to leave again.
+      await end(by); // First, or the replacement would drain it again.
       if (started) await stopDeparture(started.node, by);
     },
     /** What a replacement of `member` (node id or name) would do. Rejects when it cannot be replaced now, and from here. */

@@ -1,4 +1,4 @@
-/** What the management asks of the machines: how each one is, its run level, its processes, its log level. */
+/** What the admin server asks of the machines: how each one is, its run level, its processes, its log level. */
 import { z } from 'zod';
 import { RUN_LEVELS } from '#domain/admin/system/machine-events.ts';
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';

@@ -39,7 +39,7 @@ const hasOwnFolder = (server: ServerName): server is keyof typeof OWN_FOLDERS =>
 const namesOf = ({ subjectAltName = '' }: X509Certificate): string[] =>
   [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([^,"]+)/g)].map(([, name = '']) => name);
 
-/** What cannot be read here, its server has told already. */
+/** If the file cannot be read, its server has already reported that. */
 function orNull<T>(read: () => T): T | null {
   try {
     return read();

@@ -1,4 +1,4 @@
-/** What the management asks about the certificates that this machine's own TLS servers show. */
+/** What the admin server asks about the certificates that this machine's own TLS servers show. */
 
 /** By their sections in `sealgate.yaml`. */
 export const SERVERS = ['web', 'portal', 'webmail', 'publish', 'receive'] as const;

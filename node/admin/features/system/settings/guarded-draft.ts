@@ -12,7 +12,7 @@ import { pathsIn } from '#node/platform/config/settings-files.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { withoutPasswords } from './settings-entries.ts';
 
-/** Wrong settings in the words of the management. */
+/** Wrong settings in the words of the admin server. */
 export function refusing<T>(work: () => T): T {
   try {
     return work();
@@ -39,7 +39,7 @@ const filesIn = (settings: Settings) =>
     path,
   }));
 
-/** Whom a password is told, and how well it is protected on its way. */
+/** Where a password is sent, and how it is protected in transit. */
 const passwordWays = ({ send }: Settings): unknown[] =>
   send.routes
     .filter(({ passwordFile }) => passwordFile !== undefined)

@@ -1,4 +1,4 @@
-/** `sealgate.yaml` for the management. */
+/** `sealgate.yaml` for the admin server. */
 import { isDeepStrictEqual } from 'node:util';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import { foldStream } from '#domain/kernel/decider.ts';

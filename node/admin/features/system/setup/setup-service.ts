@@ -1,4 +1,4 @@
-/** The first run for the management. Domains and rules are changed through their own ports, so that their checks hold. */
+/** The first run for the admin server. Domains and rules are changed through their own services, so that their checks hold. */
 
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';

@@ -1,7 +1,7 @@
 /**
  * The drain of a gateway for its upgrade, by what operators use, too: a departure, or the run level `draining`.
  *
- * It is told from an operator's by its actor, which is the gateway itself. An operator's is never ended here.
+ * It differs from an operator's by its actor, which is the gateway itself. An operator's is never ended here.
  */
 import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';

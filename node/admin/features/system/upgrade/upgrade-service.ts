@@ -1,4 +1,4 @@
-/** Upgrades for the management, and the part that this gateway has in them (node/host/upgrade/upgrade-job.ts). */
+/** Upgrades for the admin server, and the part that this gateway has in them (node/host/upgrade/upgrade-job.ts). */
 
 import { z } from 'zod';
 import { votes } from '#domain/cluster/gateway-role.ts';
@@ -65,7 +65,7 @@ export interface UpgradeRow {
 }
 
 export interface UpgradeStatus {
-  /** The version of each gateway, as it has told it last. */
+  /** The version of each gateway, as last reported. */
   readonly gateways: readonly { readonly name: string; readonly version: string }[];
   readonly witnesses: readonly string[];
   /** The last one; null: there was none yet. */

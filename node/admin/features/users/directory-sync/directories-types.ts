@@ -1,4 +1,4 @@
-/** Directories that the gateway reads by itself, for the management: set, tried, looked at, and read now. */
+/** Directories that the gateway reads by itself, for the admin server: set, tried, looked at, and read now. */
 import type { DirectoryCondition, DirectorySettings, HaltReason } from '#domain/users/directories.ts';
 import type {
   CertificatesPreview,
@@ -13,7 +13,7 @@ export interface DirectoryRow {
   readonly isStarted: boolean;
   /** `well`, `silent` since when and why, or `halted` until an operator has looked at it. */
   readonly condition: DirectoryCondition;
-  /** Silent for longer than operators have patience. */
+  /** Unreachable for longer than the configured limit. */
   readonly isStale: boolean;
   /** People with a seat that the directory answers for. */
   readonly seats: number;

@@ -19,7 +19,7 @@ export interface DirectoryConcern {
 
 /** Nothing is taken away then: people go on as they were known last. */
 export const isStale = ({ condition, settings }: Directory, nowMs: number): boolean =>
-  condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS;
+  condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS; // legacy name
 
 export function directoryProblems(directories: readonly Directory[], nowMs: number): DirectoryConcern[] {
   return directories.flatMap((directory): DirectoryConcern[] => {

@@ -49,7 +49,7 @@ export function directoryService(
       return { lists, circles: directory.circles() };
     },
     names: async (): Promise<DirectoryNames> => directory.names(),
-    /** As the rules are told it. */
+    /** As the rules see it. */
     about: async ({ address }: { address: string }): Promise<PersonFacts> => query.about(addressOf(address)),
     /** The same, with where it is from. Directories that are asked when a mail needs them are asked now. */
     async person({ address: written }: { address: string }): Promise<PersonView> {

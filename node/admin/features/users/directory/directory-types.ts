@@ -1,4 +1,4 @@
-/** The directory of people for the management: lists that are imported, what they say of somebody, and seats. */
+/** The directory of people for the admin server: lists that are imported, what they say of somebody, and seats. */
 
 import type { ListKind } from '#domain/users/people-list.ts';
 import type { LineProblem } from './parse-table.ts';

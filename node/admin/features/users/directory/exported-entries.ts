@@ -156,7 +156,7 @@ const MEMBERS = ['member', 'uniquemember'];
 
 /**
  * Accounts of programs and people without a mail address are members, too: no rule can ask about them. Somebody of another forest may
- * be one whom rules ask about, so an unknown one stays, and is told; so does one of whom it is not sure who is meant.
+ * be one whom rules ask about, so an unknown one stays, and is reported; so does one of whom it is not sure who is meant.
  */
 function withKnownMembers(entries: readonly DirectoryEntry[], known: KnownNames): DirectoryEntry[] {
   const own: OwnGroups = {

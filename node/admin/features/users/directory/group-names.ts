@@ -26,7 +26,7 @@ export function groupNames(): GroupNames {
             line,
             message: `several groups are named ${name}; they are treated as one`,
           });
-          wholeNames.set(key, ''); // Told once.
+          wholeNames.set(key, ''); // Reported once.
         }
         return name;
       });

@@ -27,7 +27,7 @@ export interface PersonView extends PersonFacts {
   readonly rules: readonly UserCondition[];
 }
 
-/** `addresses`: all that lead to the person. `facts`: as rules are told them. */
+/** `addresses`: all that lead to the person. `facts`: as the rules see them. */
 export function userView(
   { directory, policy }: Pick<ReadModels, 'directory' | 'policy'>,
   addresses: readonly string[],

@@ -1,4 +1,4 @@
-/** Erasure for the management: what has to be true before it begins, its proof, and the end of one that broke off. */
+/** Erasure for the admin server: what has to be true before it begins, its proof, and the end of one that broke off. */
 
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';

@@ -1,4 +1,4 @@
-/** People and mail domains of the management, from the read models; changes by their deciders. */
+/** People and mail domains of the admin server, from the read models; changes by their deciders. */
 
 import { mailDomainDecider, mailDomainStream, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
