@@ -45,8 +45,6 @@ export interface SignInState {
   readonly accounts: readonly (Factors & { id: string; enabled: boolean; subject: string | null })[];
 }
 
-export type SignInService = ReturnType<typeof signInService>;
-
 export function signInService(deps: SessionDeps, operators: OperatorsService) {
   const { signIn } = deps.models;
   const perform = async (command: SignInCommand, by: Actor): Promise<void> =>

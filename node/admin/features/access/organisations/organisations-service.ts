@@ -22,8 +22,6 @@ export interface OrganisationRow {
   readonly operators: readonly string[];
 }
 
-export type OrganisationsService = ReturnType<typeof organisationsService>;
-
 export function organisationsService(deps: ServiceDeps) {
   const { organisations, people, policy, operators } = deps.models;
   const isOfAnother = (address: string, name: string): boolean =>

@@ -10,8 +10,6 @@ export interface OwnRoleRow {
   readonly operators: readonly string[];
 }
 
-export type RolesService = ReturnType<typeof rolesService>;
-
 export function rolesService(deps: ServiceDeps) {
   const { operators, ownRoles } = deps.models;
   const holders = (name: string): string[] =>

@@ -17,8 +17,6 @@ export interface CheckpointStampsState {
   readonly hasUnstamped: boolean;
 }
 
-export type CheckpointStampsService = ReturnType<typeof checkpointStampsService>;
-
 export function checkpointStampsService(deps: ServiceDeps) {
   const { checkpointStamps, timeStamps } = deps.models;
   return {

@@ -60,8 +60,6 @@ function eventIdsOf(search: string): Set<string> {
   return new Set(Array.from({ length }, (_, index) => eventId(search, index)));
 }
 
-export type AuditService = ReturnType<typeof auditService>;
-
 export function auditService(
   ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
   models: ReadModels,

@@ -58,8 +58,6 @@ export function missingCapability(
 
 const NO_HSM = 'This gateway has no HSM. Configure `hsm` in sealgate.yaml first; see docs/guides/hsm.md.';
 
-export type HsmKeysService = ReturnType<typeof hsmKeysService>;
-
 export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> }) {
   const { models, keys, settings, layout } = deps;
   const hasHsm = settings.hsm !== undefined;

@@ -54,8 +54,6 @@ export interface MasterKeyStatus {
 
 const sha256Of = ({ wrappingKey }: GatewayToken): string => keyFingerprint(fromBase64Url(wrappingKey));
 
-export type MasterKeyService = ReturnType<typeof masterKeyService>;
-
 export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> }) {
   const { ledger, keys, past } = deps;
 

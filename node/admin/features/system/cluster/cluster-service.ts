@@ -40,8 +40,6 @@ const CODES: Readonly<Record<string, RefusalCode>> = {
   removed: 'not-allowed',
 };
 
-export type ClusterService = ReturnType<typeof clusterService>;
-
 export function clusterService(
   deps: ServiceDeps & {
     readonly cluster: ClusterClient;

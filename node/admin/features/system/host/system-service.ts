@@ -32,8 +32,6 @@ interface SystemDeps extends RecordDeps {
   readonly others: Pick<OthersClient, 'waiting'>;
 }
 
-export type SystemService = ReturnType<typeof systemService>;
-
 export function systemService(deps: SystemDeps, status: StatusService) {
   const { settings, layout, cluster, others } = deps;
 

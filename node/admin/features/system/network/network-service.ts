@@ -59,8 +59,6 @@ function refuseLostListener(
   }
 }
 
-export type NetworkService = ReturnType<typeof networkService>;
-
 export function networkService(deps: RecordDeps, keeper: NetworkDaemon | null) {
   async function ask<T>(query: (of: NetworkDaemon) => Promise<T>): Promise<T> {
     if (!keeper)

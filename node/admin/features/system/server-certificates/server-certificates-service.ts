@@ -134,8 +134,6 @@ async function orderOf(
   };
 }
 
-export type ServerCertificatesService = ReturnType<typeof serverCertificatesService>;
-
 export function serverCertificatesService(deps: ServerDeps) {
   const { settings, layout, nowMs } = deps;
   function refuseAbsent(server: ServerName): void {

@@ -44,8 +44,6 @@ function inFile(running: Settings): Pick<SettingsState, 'entries' | 'pending' | 
   }
 }
 
-export type SettingsService = ReturnType<typeof settingsService>;
-
 export function settingsService({ settings, ledger }: ServiceDeps, applier: SettingsApplier) {
   return {
     async state(): Promise<SettingsState> {

@@ -78,8 +78,6 @@ async function changeLog(deps: SetupDeps, { plan, draft, book }: Planned, by: Ac
   for (const domain of plan.removedDomains) await deps.people.removeDomain({ domain }, again(by));
 }
 
-export type SetupService = ReturnType<typeof setupService>;
-
 export function setupService(deps: SetupDeps) {
   const { settings, ledger } = deps;
   const stream = firstRunStream(settings.node);

@@ -109,7 +109,7 @@ describe('a list of people', () => {
       /-join/,
     );
     assert.throws(() => read('a,b\n1,2\n'), /header/);
-    assert.throws(() => read('Mail\n\n'), /Nobody/);
+    assert.throws(() => read('Mail\n\n'), /no entries/);
     assert.throws(() => read('Mail,Name\njo@example.org,"Jo\n'), /cannot be read/);
     const joined = Buffer.concat([
       Buffer.from('Mail,Ort\na@example.org,Köln\n'),
