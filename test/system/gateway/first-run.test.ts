@@ -231,7 +231,7 @@ describe('changing the settings of a running gateway', () => {
       inside(other.port, { address: '0.0.0.0' }),
       /would be lost/,
     );
-    await refused('Network', 'send.mtaSts', false, /meanwhile/, { version: '0' });
+    await refused('Network', 'send.mtaSts', false, /in the meantime/, { version: '0' });
 
     const before = readFileSync(file, 'utf8');
     writeFileSync(
