@@ -71,14 +71,32 @@ function valueSchema(walk: Walk, type: ts.Type, place: string, asNull = Is.Null 
 
 /** Generated clients use component names, so a renamed type keeps the name under which it was published. */
 const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
+  Alert: 'ToldAlarm',
+  Area: 'AreaName',
+  AttributeOperand: 'AskedAttribute',
+  AuthResult: 'ResultWord',
   ConnectionRuleProblem: 'DoorProblem',
   ConnectionRulesChangeResult: 'DoorChanged',
   ConnectionRulesState: 'DoorState',
   ConnectionVerdict: 'DoorAnswer',
-
   DecisionSummary: 'Told',
+  DrainMode: 'DrainWay',
+  EtcdStorage: 'EngineRoom',
+  EvaluatedCondition: 'AskedCondition',
+  EvaluatedRule: 'AskedRule',
+  GroupOperand: 'AskedGroup',
   KeyStoreKind: 'KeyHome',
   MasterKeyStatus: 'KeyHomeRow',
+  OptionalFeature: 'Dispensable',
+  PartialMatch: 'Answer',
+  PipelineState: 'LineState',
+  RejectionReason: 'WhyRefused',
+  ReplyHint: 'AnswerHint',
+  RouteExplanation: 'RouteExplained',
+  RuleSet: 'RuleBook',
+  RuleSetProblem: 'RuleBookProblem',
+  RuleSetTemplate: 'ReadyBook',
+  UserCondition: 'PersonAsked',
 };
 
 function namedSchema(walk: Walk, type: ts.Type, place: string): Schema {
