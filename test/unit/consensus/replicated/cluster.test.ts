@@ -149,7 +149,7 @@ describe('gateways over one quorum', () => {
       assert.match(log.status().reason, reason);
       await assert.rejects(log.append([draft('a')], { expect: 'any' }), { code });
     };
-    await refused(cluster.quorum, 'fenced', /of generation 1, this gateway has seen 2/, 2);
+    await refused(cluster.quorum, 'fenced', /at generation 1, this gateway has seen 2/, 2);
     const other = new FakeQuorum();
     await refused(other, 'no-quorum', /holds no log/);
     const head = { position: 0n, hash: new Uint8Array(32), generation: 1 };
@@ -183,7 +183,7 @@ describe('gateways over one quorum', () => {
     assert.deepEqual([event!.position, event!.generation, next.status().generation], [3n, 2, 2]);
     // The old members still run: a gateway that has seen the new generation has no part in theirs.
     await cluster.reopen(two, IMPATIENT);
-    assert.match(two.log.status().reason, /of generation 1, this gateway has seen 2/);
+    assert.match(two.log.status().reason, /at generation 1, this gateway has seen 2/);
   });
 
   it('say so when the quorum is behind their own logs, or has another history', async () => {
