@@ -122,16 +122,9 @@ export const connectionRulesSection: Section = {
     const lines = diff(rules, read.rules);
     if (lines.length === 0) return [];
     rejectLostEntries(context, path, rules, read.rules);
+    const setRules = api.door.setRules; // legacy name
     const set = async (reason: string, dryRun: boolean): Promise<string[]> =>
-      listObjections(
-        await api.door.setRules.mutate({
-          // legacy name
-          source: JSON.stringify(input),
-          version,
-          dryRun,
-          reason,
-        }),
-      );
+      listObjections(await setRules.mutate({ source: JSON.stringify(input), version, dryRun, reason }));
     for (const objection of await set('dry run', true)) context.problem(path, objection);
     const run = async (reason: string): Promise<void> => {
       const [objection] = await set(reason, false);

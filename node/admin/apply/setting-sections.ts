@@ -128,10 +128,8 @@ const mailChecks = setting({
   current: async (api) => (await api.dkim.state.query()).checks,
   async check({ listeners, sealer }, context, path) {
     if (sealer !== null) ownDomain(context, sealer, [...path, 'sealer']);
-    const known = (await context.api.door.state.query()).listeners.map(
-      // legacy name
-      ({ name }) => name,
-    );
+    const state = await context.api.door.state.query(); // legacy name
+    const known = state.listeners.map(({ name }) => name);
     for (const name of listeners === 'all' ? [] : listeners)
       if (!known.includes(name))
         context.problem([...path, 'listeners'], `'${name}' is not one of ${known.join(', ')}`);

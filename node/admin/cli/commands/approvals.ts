@@ -1,17 +1,16 @@
 /** `sealgate approvals`: requests that need a second operator. */
 import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import type { Input } from '#node/admin/client/api.ts';
-import { arg, type Commands, command, reason } from '../core/command.ts';
+import { arg, type Commands, command, GLOBAL_OPTIONS, reason } from '../core/command.ts';
 import { formatTime, table } from '../core/output.ts';
 
 const SHORT_ID_LENGTH = 8;
 
-const decisionCommand = (decision: 'approve' | 'decline', summary: string, details?: string) =>
+const decisionCommand = (decision: 'approve' | 'decline', summary: string, options = {}) =>
   command({
     summary,
-    details,
     args: { id: arg('ID') },
-    options: { reason },
+    options: { reason, ...options },
     async run({ api, print }, { id, reason }) {
       await api.approvals.decide.mutate({ id, decision, reason });
       print({ id, decision }, 'done');
@@ -41,11 +40,10 @@ export const commands: Commands = {
     },
   }),
 
-  'approvals approve': decisionCommand(
-    'approve',
-    'Allow the requester to perform the action once',
-    'Sign in as another operator, with --operator and --operator-password-file.',
-  ),
+  'approvals approve': decisionCommand('approve', "Approve another operator's request, for a single use", {
+    operator: GLOBAL_OPTIONS.operator,
+    operatorPasswordFile: GLOBAL_OPTIONS.operatorPasswordFile,
+  }),
   'approvals reject': decisionCommand('decline', 'Reject a request, even if it is already approved'),
 
   'approvals require': command({

@@ -84,8 +84,8 @@ export const commands: Commands = {
     args: { file: arg('FILE') },
     options: { force: flag('Save the rules even if they would have rejected recent mail'), ...dryRunOptions },
     async run({ api, print }, { file, force, dryRun, reason }) {
-      const result = await api.door.setRules.mutate({
-        // legacy name
+      const setRules = api.door.setRules; // legacy name
+      const result = await setRules.mutate({
         source: readWrittenText(file).text,
         dryRun,
         anyway: force,
@@ -125,8 +125,8 @@ export const commands: Commands = {
       file: option('FILE', 'Use the rules in this file instead of the saved ones'),
     },
     async run({ api, print }, { peer, listener, from, to, port, local, tls, file }) {
-      const results = await api.door.explain.mutate({
-        // legacy name
+      const explain = api.door.explain; // legacy name
+      const results = await explain.mutate({
         peer,
         listener,
         localAddress: local,

@@ -25,7 +25,7 @@ describe('released commands', () => {
     .map((row) => row.split('\t'));
 
   it('still parse, with all their flags', async () => {
-    assert.ok(rows.length > 200);
+    assert.ok(rows.length > 300);
     for (const [released = '', flags = ''] of rows) {
       const { commands, name, argv } = await resolveCommand(
         released === '*' ? ['status'] : released.split(' '),
