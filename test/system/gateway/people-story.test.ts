@@ -97,7 +97,7 @@ after(async () => {
 describe('rules about people', () => {
   it('warn of groups that nobody is in, until a list is imported', async () => {
     const rules = file('rules.yaml', RULES);
-    assert.match((await sealgate('policy', 'draft', rules, '--dry-run')).out, /group 'Board'/);
+    assert.match((await sealgate('policy', 'draft', rules, '--dry-run')).out, /group that matches 'Board'/);
     const list = file(
       'staff.csv',
       staff(
@@ -135,7 +135,7 @@ describe('rules about people', () => {
     );
     const preview = await done('people', 'import', list);
     assert.match(preview, /eva@example\.org {2}department: Personal → Vertrieb; \+ Sales; − HR/);
-    assert.match(preview, /Board and HR always encrypt: nobody .* 'HR'/);
+    assert.match(preview, /Board and HR always encrypt: no user .* 'HR'/);
     const refused = await sealgate('people', 'import', list, '--yes', '--reason', 'Eva moves');
     assert.match(refused.err, /These rules would no longer match/);
     await done('people', 'import', list, '--yes', '--take-away', '--reason', 'Eva moves');

@@ -42,10 +42,10 @@ function describeLocation({ home, move }: MasterKey): Lines {
   ];
 }
 
-export const masterKeyStatus = (key: MasterKey): Lines => [
-  describeLocation(key),
-  (key.home === 'token' || key.move?.to === 'token') && missingSteps(key),
-  key.surplus.map(
+export const masterKeyStatus = (status: MasterKey): Lines => [
+  describeLocation(status),
+  (status.home === 'token' || status.move?.to === 'token') && missingSteps(status),
+  status.surplus.map(
     ({ gateway, sha256 }) =>
       `on ${gateway}, whose token still trusts that of a removed gateway: sealgate hsm distrust ${sha256}`,
   ),
