@@ -10,14 +10,14 @@ export type ActiveAuthority = Extract<Authority, { status: 'active' }>;
 export type KnownAnchor = Exclude<TrustAnchor, { status: 'absent' }>;
 
 type RevokedList = ActiveAuthority['revoked'];
-type RevokedLine = NonNullable<RevokedList>['line'];
+type RevokedEntry = NonNullable<RevokedList>['line'];
 
 /** Revocations are saved as an array, because a linked list of thousands is too deep to serialise. */
 interface SavedAuthorities {
   readonly authorities: readonly {
     readonly id: string;
     readonly state: Authority;
-    readonly revoked: readonly RevokedLine[];
+    readonly revoked: readonly RevokedEntry[];
   }[];
   readonly anchors: ReadonlyMap<string, TrustAnchor>;
   readonly revision: number;
@@ -36,7 +36,7 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
   save(): SavedAuthorities {
     const authorities = [...this.#authorities.byId].map(([id, state]) => {
       if (state.status === 'absent') return { id, state, revoked: [] };
-      return { id, state: { ...state, revoked: null }, revoked: linesOf(state.revoked) };
+      return { id, state: { ...state, revoked: null }, revoked: toArray(state.revoked) };
     });
     return { authorities, anchors: this.#anchors.byId, revision: this.revision };
   }
@@ -44,7 +44,7 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
   restore(saved: SavedAuthorities): void {
     const authorities = saved.authorities.map(({ id, state, revoked }): [string, Authority] => [
       id,
-      state.status === 'absent' ? state : { ...state, revoked: listOf(revoked) },
+      state.status === 'absent' ? state : { ...state, revoked: toLinkedList(revoked) },
     ]);
     this.#authorities.restore(new Map(authorities));
     this.#anchors.restore(saved.anchors);
@@ -67,22 +67,22 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
 }
 
 /** Newest first, like the linked list. */
-function linesOf(list: RevokedList): RevokedLine[] {
-  const lines: RevokedLine[] = [];
+function toArray(list: RevokedList): RevokedEntry[] {
+  const lines: RevokedEntry[] = [];
   for (let rest = list; rest; rest = rest.before) lines.push(rest.line);
   return lines;
 }
 
-function listOf(lines: readonly RevokedLine[]): RevokedList {
+function toLinkedList(lines: readonly RevokedEntry[]): RevokedList {
   return lines.reduceRight<RevokedList>((before, line) => ({ line, before }), null);
 }
 
 // Warnings about our own CAs: a CRL that expires soon, a CRL that lacks revocations because the key is offline, and a
 // CA that expires soon.
 
-const SAFE_NOTICE_MS = 30 * DAY_MS; // Time to fetch the offline key.
-const LIST_NOTICE_MS = 2 * DAY_MS; // CRLs are renewed four days before expiry, so something is wrong.
-const AUTHORITY_NOTICE_MS = 365 * DAY_MS; // By then, the certificates that it issues have been cut short for a year.
+const OFFLINE_CRL_WARNING_MS = 30 * DAY_MS; // Time to fetch the offline key.
+const CRL_WARNING_MS = 2 * DAY_MS; // CRLs are renewed four days before expiry, so something is wrong.
+const CA_WARNING_MS = 365 * DAY_MS; // By then, the certificates that it issues have been cut short for a year.
 
 export interface AuthorityConcern {
   readonly code: 'authority-list-ending' | 'authority-list-incomplete' | 'authority-ending';
@@ -97,23 +97,23 @@ export function authorityConcerns(
   const all = [...authorities.authorities()].filter(({ facts }) => facts.notAfter > nowMs);
   const newest = new Set(new Map(all.map((item) => [item.facts.purpose, item])).values());
   return all.flatMap((item) => [
-    ...listConcerns(item, nowMs),
-    ...(newest.has(item) ? endConcerns(item, nowMs) : []),
+    ...crlConcerns(item, nowMs),
+    ...(newest.has(item) ? expiryConcerns(item, nowMs) : []),
   ]);
 }
 
-function listConcerns(
+function crlConcerns(
   { facts, crl, crlIsDue, keyIsAway }: ActiveAuthority,
   nowMs: number,
 ): AuthorityConcern[] {
   if (!crl) return [];
   const about = { name: facts.subject, untilMs: crl.nextUpdate };
   if (keyIsAway && crlIsDue) return [{ code: 'authority-list-incomplete', ...about }];
-  const notice = keyIsAway ? SAFE_NOTICE_MS : LIST_NOTICE_MS;
-  return crl.nextUpdate < nowMs + notice ? [{ code: 'authority-list-ending', ...about }] : [];
+  const warningMs = keyIsAway ? OFFLINE_CRL_WARNING_MS : CRL_WARNING_MS;
+  return crl.nextUpdate < nowMs + warningMs ? [{ code: 'authority-list-ending', ...about }] : [];
 }
 
-function endConcerns({ facts }: ActiveAuthority, nowMs: number): AuthorityConcern[] {
-  if (facts.notAfter >= nowMs + AUTHORITY_NOTICE_MS) return [];
+function expiryConcerns({ facts }: ActiveAuthority, nowMs: number): AuthorityConcern[] {
+  if (facts.notAfter >= nowMs + CA_WARNING_MS) return [];
   return [{ code: 'authority-ending', name: facts.subject, untilMs: facts.notAfter }];
 }

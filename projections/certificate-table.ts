@@ -34,9 +34,9 @@ class PackedTexts {
     const place = this.#used;
     this.#used += numbers.length * NUMBER_BYTES + firstBytes + secondBytes;
     if (this.#used > this.#bytes.length) {
-      const more = Buffer.alloc(Math.max(this.#bytes.length * 2, this.#used));
-      more.set(this.#bytes);
-      this.#bytes = more;
+      const grown = Buffer.alloc(Math.max(this.#bytes.length * 2, this.#used));
+      grown.set(this.#bytes);
+      this.#bytes = grown;
     }
     let at = place;
     for (const number of numbers) at = this.#bytes.writeUIntLE(number, at, NUMBER_BYTES);
@@ -139,9 +139,9 @@ export class CertificateTable {
     const { sha256, publicKeySha256, serial, subject, addresses, usages, keyId, der } = known.facts;
     const row = this.#size++;
     if (this.#numbers.length < this.#size * NUMBERS) {
-      const more = new Float64Array(this.#numbers.length * 2);
-      more.set(this.#numbers);
-      this.#numbers = more;
+      const grown = new Float64Array(this.#numbers.length * 2);
+      grown.set(this.#numbers);
+      this.#numbers = grown;
     }
     const isAuthority = usages.includes('ca');
     this.#set(row, 'notBefore', known.facts.notBefore);
@@ -207,12 +207,12 @@ export class CertificateTable {
     this.#rare = new Map(rare);
   }
 
-  #get(row: number, what: keyof typeof AT): number {
-    return this.#numbers[row * NUMBERS + AT[what]]!;
+  #get(row: number, field: keyof typeof AT): number {
+    return this.#numbers[row * NUMBERS + AT[field]]!;
   }
 
-  #set(row: number, what: keyof typeof AT, value: number): void {
-    this.#numbers[row * NUMBERS + AT[what]] = value;
+  #set(row: number, field: keyof typeof AT, value: number): void {
+    this.#numbers[row * NUMBERS + AT[field]] = value;
   }
 
   #kindOf({ status, origin, authorityId, trust, importedBy, facts }: CertificateRow): number {

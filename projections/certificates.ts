@@ -24,7 +24,7 @@ interface SavedCertificates {
 }
 
 /** `address` must be in lower case. */
-const names = ({ facts }: KnownCertificate, address: string): boolean =>
+const hasAddress = ({ facts }: KnownCertificate, address: string): boolean =>
   facts.addresses.some((item) => item.toLowerCase() === address);
 
 export class CertificatesProjection implements Projection<SavedCertificates> {
@@ -41,7 +41,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   /** Increases with every event about a CA certificate, to invalidate data derived from paths. */
   authoritiesRevision = 0;
   /** Cached until a change, because every message reads all CAs. */
-  #madeAuthorities: readonly KnownCertificate[] | null = null;
+  #authorityCache: readonly KnownCertificate[] | null = null;
 
   constructor(texts: TextStore) {
     this.#all = new CertificateTable(texts);
@@ -61,18 +61,18 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     if (after.status === 'absent') return;
     if (after.facts.usages.includes('ca')) {
       this.authoritiesRevision += 1;
-      this.#madeAuthorities = null;
+      this.#authorityCache = null;
     }
-    const came = { firstPosition: event.position, importedBy: event.actor };
+    const arrival = { firstPosition: event.position, importedBy: event.actor };
     if (row !== null && before) {
       // A certificate's contents never change. One previously known only from a directory ranks after those already
       // received.
-      const isAgain = change.type === 'CertificateImported' && isOnlyInDirectory(before);
-      const { firstPosition, importedBy } = isAgain ? came : before;
+      const isReimport = change.type === 'CertificateImported' && isOnlyInDirectory(before);
+      const { firstPosition, importedBy } = isReimport ? arrival : before;
       this.#all.change(row, { ...after, facts: before.facts, firstPosition, importedBy });
     } else {
-      const known = { ...after, ...came };
-      this.#find(this.#all.add(known), known);
+      const known = { ...after, ...arrival };
+      this.#addToIndexes(this.#all.add(known), known);
     }
   }
 
@@ -85,14 +85,14 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   /** Adds a row to the indexes. */
-  #find(row: number, { facts }: KnownCertificate): void {
+  #addToIndexes(row: number, { facts }: KnownCertificate): void {
     const { sha256, publicKeySha256, usages, addresses } = facts;
     this.#byFingerprint.add(sha256, row);
     this.#byKey.add(publicKeySha256, row);
     if (usages.includes('ca')) this.#authorities.add(row);
     for (const address of new Set(addresses.map((item) => item.toLowerCase()))) {
       const matches = (other: number): boolean =>
-        !this.#erased.has(other) && names(this.#all.at(other), address);
+        !this.#erased.has(other) && hasAddress(this.#all.at(other), address);
       const last = this.#byAddress.findLast(address, matches);
       if (last === null) this.#contested.delete(address);
       else if (this.#all.at(last).facts.publicKeySha256 !== publicKeySha256) this.#contested.add(address);
@@ -114,7 +114,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     this.#all.restore(all);
     for (const [at, index] of this.#indexes.entries()) index.restore(indexes[at]!);
     this.#authorities = new Set(authorities);
-    this.#madeAuthorities = null;
+    this.#authorityCache = null;
     this.#contested = new Set(contested);
     this.#erased = new Set(erased);
   }
@@ -132,7 +132,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   /** Like `ofAddress`, but including those that are only in a directory. */
   naming(address: string): KnownCertificate[] {
     const lower = address.toLowerCase();
-    return this.#known(this.#byAddress.of(lower)).filter((known) => names(known, lower));
+    return this.#known(this.#byAddress.of(lower)).filter((known) => hasAddress(known, lower));
   }
 
   /** The certificates for a public key (hex SHA-256 of its SubjectPublicKeyInfo), excluding those that are `isOnlyInDirectory`. */
@@ -143,8 +143,8 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
 
   /** CA certificates, candidates for path building. */
   authorities(): readonly KnownCertificate[] {
-    this.#madeAuthorities ??= this.#known([...this.#authorities]);
-    return this.#madeAuthorities;
+    this.#authorityCache ??= this.#known([...this.#authorities]);
+    return this.#authorityCache;
   }
 
   /** The lower-case addresses for which several public keys are known. */
@@ -166,10 +166,10 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   #known(rows: readonly number[]): KnownCertificate[] {
-    return this.#shown(rows).map((row) => this.#all.at(row));
+    return this.#visible(rows).map((row) => this.#all.at(row));
   }
 
-  #shown(rows: readonly number[]): readonly number[] {
+  #visible(rows: readonly number[]): readonly number[] {
     return this.#erased.size === 0 ? rows : rows.filter((row) => !this.#erased.has(row));
   }
 }

@@ -51,7 +51,7 @@ export class ClientCertificatesProjection extends TableProjection<Holders> {
   /** The certificates of the user whom `lists` identify by this address. An address shared by several users has none. */
   of(address: string, lists: Pick<DirectoryProjection, 'personOf'>): string[] {
     if (this.rows.size === 0) return [];
-    const main = lists.personOf(address) ?? entryKey(address);
-    return [...this.rows.values()].flatMap((holders) => holders.get(main) ?? []);
+    const primary = lists.personOf(address) ?? entryKey(address);
+    return [...this.rows.values()].flatMap((holders) => holders.get(primary) ?? []);
   }
 }

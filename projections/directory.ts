@@ -4,7 +4,7 @@ import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';
-import { type GroupWay, groupCycles, groupPaths, withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { type GroupPath, groupCycles, groupPaths, withGroupsAbove } from '#domain/users/nested-groups.ts';
 import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
@@ -29,12 +29,12 @@ function noteHolder(
   const ids = idsOf(entry);
   if (ids.length === 0) return;
   const isSame = (others: readonly string[]): boolean => others.some((id) => ids.includes(id));
-  const kept = before && isSame(idsOf(before)) ? addressesIn(before) : [];
+  const previousAddresses = before && isSame(idsOf(before)) ? addressesIn(before) : [];
   for (const address of addressesIn(entry)) {
     const known = holders.get(address);
     if (!known || isSame(known.ids)) holders.set(address, { ids, takenAtMs: known?.takenAtMs ?? 0 });
     // An address shared by several users does not change hands whenever one of them is updated.
-    else if (!kept.includes(address)) holders.set(address, { ids, takenAtMs: atMs });
+    else if (!previousAddresses.includes(address)) holders.set(address, { ids, takenAtMs: atMs });
   }
 }
 
@@ -102,7 +102,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     }
     const directory = change.type === 'PeopleListImported' ? (change.directory ?? null) : null;
     this.#lists.set(id, { name, state, entries, holders, atMs: event.atMs, by: event.actor, directory });
-    this.#forget();
+    this.#invalidate();
   }
 
   save(): ReadonlyMap<string, ImportedList> {
@@ -111,10 +111,10 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
 
   restore(saved: ReadonlyMap<string, ImportedList>): void {
     refill(this.#lists, saved);
-    this.#forget();
+    this.#invalidate();
   }
 
-  #forget(): void {
+  #invalidate(): void {
     this.#index = null;
     this.#names = null;
   }
@@ -131,28 +131,28 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   /** `addresses` are all the addresses of one user. */
   about(addresses: readonly string[]): PersonFacts {
     if (this.#lists.size === 0) return UNLISTED;
-    const { entries, groups } = this.#found(addresses);
+    const { entries, groups } = this.#lookUp(addresses);
     if (entries.length === 0 && groups.length === 0) return UNLISTED;
-    return { attributes: gathered(entries), groups: withGroupsAbove(groups, this.#groupsOf) };
+    return { attributes: mergeAttributes(entries), groups: withGroupsAbove(groups, this.#groupsOf) };
   }
 
   /** The groups of `about`, each with its membership path. */
-  groupPaths(addresses: readonly string[]): GroupWay[] {
-    return groupPaths(this.#found(addresses).groups, this.#groupsOf);
+  groupPaths(addresses: readonly string[]): GroupPath[] {
+    return groupPaths(this.#lookUp(addresses).groups, this.#groupsOf);
   }
 
   /** The lists that have data about this user, each with that data. */
   listsWith(addresses: readonly string[]): { readonly list: ImportedList; readonly person: PersonFacts }[] {
-    const { keys } = this.#found(addresses);
+    const { keys } = this.#lookUp(addresses);
     return this.lists().flatMap((list) => {
       const entries = keys.flatMap((key) => list.entries.get(key) ?? []);
       if (entries.length === 0) return [];
       const groups = [...new Set(entries.flatMap((entry) => entry.groups))].sort();
-      return [{ list, person: { attributes: gathered(entries), groups } }];
+      return [{ list, person: { attributes: mergeAttributes(entries), groups } }];
     });
   }
 
-  #found(addresses: readonly string[]): {
+  #lookUp(addresses: readonly string[]): {
     readonly keys: readonly string[];
     readonly entries: readonly ListEntry[];
     readonly groups: readonly string[];
@@ -174,7 +174,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
    */
   #renamedFrom(address: string): readonly string[] {
     const ids = this.#holdersOf(address).flatMap((holder) => holder.ids);
-    if (ids.length === 0 || this.#isGiven(address, ({ directory }) => directory !== null)) return [];
+    if (ids.length === 0 || this.#isAssigned(address, ({ directory }) => directory !== null)) return [];
     return ids.flatMap((id) => this.peopleNamed(id));
   }
 
@@ -183,7 +183,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   }
 
   /** Whether a user or group has the address in any list that `counts`. */
-  #isGiven(address: string, counts: (list: ImportedList) => boolean): boolean {
+  #isAssigned(address: string, counts: (list: ImportedList) => boolean): boolean {
     const keys = [address, ...this.peopleNamed(address)];
     return this.lists()
       .filter(counts)
@@ -208,8 +208,8 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   }
 
   /** The name of the entry for an address, or null if there is none or several. */
-  nameOf(written: string): string | null {
-    const key = entryKey(written);
+  nameOf(address: string): string | null {
+    const key = entryKey(address);
     const direct = this.#entriesOf(key).find((entry) => !isGroupAddress(entry))?.name;
     const [only, another] = this.#indexed().also.get(key) ?? [];
     return (
@@ -246,7 +246,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   addressesOfAccount(address: string): { readonly present: string[]; readonly former: string[] } {
     const key = entryKey(address);
     const isFormer = (item: string): boolean =>
-      this.#holdersOf(item).length === 1 && !this.#isGiven(item, () => true);
+      this.#holdersOf(item).length === 1 && !this.#isAssigned(item, () => true);
     const [id, another] = this.#holdersOf(key).flatMap(({ ids }) => ids);
     if (id === undefined || another !== undefined) return { present: [], former: [] };
     const [name] = this.peopleNamed(id);
@@ -277,12 +277,12 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
         .map(([, entry]) => entry),
     );
     const direct = new Set(people.flatMap((entry) => entry.groups));
-    this.#names = { groups: withGroupsAbove(direct, this.#groupsOf), attributes: gathered(people) };
+    this.#names = { groups: withGroupsAbove(direct, this.#groupsOf), attributes: mergeAttributes(people) };
     return this.#names;
   }
 
   /** The membership cycles among groups. */
-  circles(): string[][] {
+  cycles(): string[][] {
     return groupCycles(this.#indexed().groups.values(), this.#groupsOf);
   }
 
@@ -313,7 +313,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   }
 }
 
-function gathered(entries: readonly ListEntry[]): Record<string, string[]> {
+function mergeAttributes(entries: readonly ListEntry[]): Record<string, string[]> {
   const found = new Map<string, Set<string>>();
   for (const { attributes } of entries) {
     for (const [name, values] of Object.entries(attributes)) {

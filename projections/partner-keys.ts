@@ -13,16 +13,16 @@ export type KnownPartnerKey = Exclude<PartnerKey, { status: 'absent' }> & {
   readonly importedAtMs: number;
 };
 
-type KeptPartnerKey = KnownPartnerKey & { readonly facts: StoredPartnerKey };
+type PartnerKeyRow = KnownPartnerKey & { readonly facts: StoredPartnerKey };
 
 interface SavedPartnerKeys {
   /** Excludes the key material, which is in the text store. */
-  readonly all: ReadonlyMap<string, KeptPartnerKey>;
+  readonly all: ReadonlyMap<string, PartnerKeyRow>;
 }
 
 export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
   readonly #texts: TextStore;
-  readonly #all = new Map<string, KeptPartnerKey>();
+  readonly #all = new Map<string, PartnerKeyRow>();
   readonly #byAddress = new IdIndex();
   readonly #untrusted = new Set<string>();
 
@@ -55,17 +55,17 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
     });
   }
 
-  #put(known: KeptPartnerKey): void {
+  #put(known: PartnerKeyRow): void {
     const { fingerprint, status, facts } = known;
     const before = this.#all.get(fingerprint);
     this.#all.set(fingerprint, known);
     if (status === 'untrusted') this.#untrusted.add(fingerprint);
     else this.#untrusted.delete(fingerprint);
     if (before?.facts === facts) return;
-    const kept = new Set(facts.addresses.map((address) => address.toLowerCase()));
-    const had = new Set(before?.facts.addresses.map((address) => address.toLowerCase()));
-    for (const address of had) if (!kept.has(address)) this.#byAddress.remove(address, fingerprint);
-    for (const address of kept) if (!had.has(address)) this.#byAddress.add(address, fingerprint);
+    const current = new Set(facts.addresses.map((address) => address.toLowerCase()));
+    const previous = new Set(before?.facts.addresses.map((address) => address.toLowerCase()));
+    for (const address of previous) if (!current.has(address)) this.#byAddress.remove(address, fingerprint);
+    for (const address of current) if (!previous.has(address)) this.#byAddress.add(address, fingerprint);
   }
 
   save(): SavedPartnerKeys {

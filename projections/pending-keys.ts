@@ -28,14 +28,14 @@ export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: n
   const usableOf = perAddress((address) =>
     certificates.ofAddress(address).filter((item) => item.trust !== 'distrusted' && encryptsNow(item, atMs)),
   );
-  const foremostOf = perAddress((address) => foremost(usableOf(address)));
-  const rivals = [...certificates.contestedAddresses()]
+  const candidatesOf = perAddress((address) => earliestCandidates(usableOf(address)));
+  const conflicting = [...certificates.contestedAddresses()]
     .flatMap(usableOf)
     .filter(({ trust }) => trust === 'by-path');
-  const each = [...new Map(rivals.map((item) => [item.facts.sha256, item])).values()];
-  for (const item of each.sort((a, b) => Number(a.firstPosition - b.firstPosition))) {
+  const unique = [...new Map(conflicting.map((item) => [item.facts.sha256, item])).values()];
+  for (const item of unique.sort((a, b) => Number(a.firstPosition - b.firstPosition))) {
     for (const address of item.facts.addresses) {
-      const used = foremostOf(address).find((other) => standsBefore(other, item));
+      const used = candidatesOf(address).find((other) => precedes(other, item));
       if (!used) continue;
       found.push({ id: `smime/${item.facts.sha256}`, address, inUse: `smime/${used.facts.sha256}` });
       break;
@@ -45,7 +45,7 @@ export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: n
 }
 
 /** Whether `other` is a different key that was in use before `item` arrived. An operator's later decision settles both. */
-const standsBefore = (other: KnownCertificate, item: KnownCertificate): boolean =>
+const precedes = (other: KnownCertificate, item: KnownCertificate): boolean =>
   !isSameKey(other, item) && other.trustSince < item.trustSince;
 
 const isSameKey = (a: KnownCertificate, b: KnownCertificate): boolean =>
@@ -55,7 +55,7 @@ const isSameKey = (a: KnownCertificate, b: KnownCertificate): boolean =>
  * The certificates that could be the first to precede any other: not those after an older one with the same key, or
  * after older ones with two different keys.
  */
-function foremost(all: readonly KnownCertificate[]): KnownCertificate[] {
+function earliestCandidates(all: readonly KnownCertificate[]): KnownCertificate[] {
   const kept: KnownCertificate[] = [];
   for (const item of all) {
     const older = kept.filter(({ trustSince }) => trustSince <= item.trustSince);

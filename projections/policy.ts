@@ -7,7 +7,7 @@ import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_STREAM, type RuleSetEvent, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
-export interface PublishedRuleBook {
+export interface PublishedRuleSet {
   readonly book: RuleSet;
   /** The log position of its publication, which identifies the policy behind a decision. */
   readonly position: bigint;
@@ -16,7 +16,7 @@ export interface PublishedRuleBook {
   readonly reason: string;
 }
 
-interface RuleBookDraft {
+interface RuleSetDraft {
   readonly book: RuleSet;
   readonly savedAtMs: number;
   readonly by: string;
@@ -30,46 +30,46 @@ interface Schedule {
   readonly reason: string;
 }
 
-export interface SavedRuleBook {
+export interface SavedRuleSet {
   /** The log position of the previously published rule set, or null. */
   readonly before: bigint | null;
-  readonly published: PublishedRuleBook | null;
-  readonly draft: RuleBookDraft | null;
+  readonly published: PublishedRuleSet | null;
+  readonly draft: RuleSetDraft | null;
   /** Version of the stream, for expected-version checks. */
   readonly version: number;
 }
 
 /** The key of the common rule set. No organisation has this name. */
 const COMMON = '';
-const NONE: SavedRuleBook = { before: null, published: null, draft: null, version: 0 };
+const NONE: SavedRuleSet = { before: null, published: null, draft: null, version: 0 };
 
-export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRuleBook>> {
-  readonly #books = new Map<string, SavedRuleBook>();
+export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRuleSet>> {
+  readonly #ruleSets = new Map<string, SavedRuleSet>();
 
   apply(event: RecordedEvent): void {
     const owner = event.stream === RULE_SET_STREAM ? COMMON : streamId(event, RULE_SET_STREAM);
     if (owner === null) return;
-    const { before, published, draft } = this.#books.get(owner) ?? NONE;
+    const { before, published, draft } = this.#ruleSets.get(owner) ?? NONE;
     const { version } = event;
     const change = decodeEvent<RuleSetEvent>(ruleSetDecider, event);
     switch (change.type) {
       case 'RuleBookDraftSaved': {
         const saved = { book: change.book, savedAtMs: event.atMs, by: event.actor };
-        this.#books.set(owner, { before, published, draft: saved, version });
+        this.#ruleSets.set(owner, { before, published, draft: saved, version });
         break;
       }
       case 'RuleBookDraftDiscarded':
-        this.#books.set(owner, { before, published, draft: null, version });
+        this.#ruleSets.set(owner, { before, published, draft: null, version });
         break;
       case 'RuleBookDraftScheduled': {
         const schedule =
           change.from === null ? null : { fromMs: change.from, by: event.actor, reason: event.reason };
-        this.#books.set(owner, { before, published, draft: draft && { ...draft, schedule }, version });
+        this.#ruleSets.set(owner, { before, published, draft: draft && { ...draft, schedule }, version });
         break;
       }
       case 'RuleBookPublished': {
         const { position, atMs, actor: by, reason } = event;
-        this.#books.set(owner, {
+        this.#ruleSets.set(owner, {
           before: published?.position ?? null,
           published: { book: change.book, position, atMs, by, reason },
           draft: null,
@@ -80,20 +80,20 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
     }
   }
 
-  save(): ReadonlyMap<string, SavedRuleBook> {
-    return this.#books;
+  save(): ReadonlyMap<string, SavedRuleSet> {
+    return this.#ruleSets;
   }
 
-  restore(saved: ReadonlyMap<string, SavedRuleBook>): void {
-    refill(this.#books, saved);
+  restore(saved: ReadonlyMap<string, SavedRuleSet>): void {
+    refill(this.#ruleSets, saved);
   }
 
   /** The common rule set. */
-  get published(): PublishedRuleBook | null {
+  get published(): PublishedRuleSet | null {
     return this.of(null).published;
   }
 
-  get draft(): RuleBookDraft | null {
+  get draft(): RuleSetDraft | null {
     return this.of(null).draft;
   }
 
@@ -102,30 +102,30 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
   }
 
   /** An organisation's own rule set, which may be empty. Null selects the common one. */
-  of(organisation: string | null): SavedRuleBook {
-    return this.#books.get(organisation ?? COMMON) ?? NONE;
+  of(organisation: string | null): SavedRuleSet {
+    return this.#ruleSets.get(organisation ?? COMMON) ?? NONE;
   }
 
   /** The rule set that applies to an organisation: its own, else the common one, for which `owner` is null. */
-  inForce(organisation: string): (PublishedRuleBook & { readonly owner: string | null }) | null {
+  inForce(organisation: string): (PublishedRuleSet & { readonly owner: string | null }) | null {
     const own = this.of(organisation).published;
     const published = own ?? this.published;
     return published && { ...published, owner: own ? organisation : null };
   }
 
   *drafts(): Iterable<RuleSet> {
-    for (const { draft } of this.#books.values()) if (draft) yield draft.book;
+    for (const { draft } of this.#ruleSets.values()) if (draft) yield draft.book;
   }
 
   /** Drafts scheduled for publication. `owner` is null for the common rule set. */
   *scheduled(): Iterable<{ owner: string | null; schedule: Schedule; version: number }> {
-    for (const [owner, { draft, version }] of this.#books)
+    for (const [owner, { draft, version }] of this.#ruleSets)
       if (draft?.schedule)
         yield { owner: owner === COMMON ? null : owner, schedule: draft.schedule, version };
   }
 
   /** Every published rule set. */
-  *allInForce(): Iterable<PublishedRuleBook> {
-    for (const { published } of this.#books.values()) if (published) yield published;
+  *allInForce(): Iterable<PublishedRuleSet> {
+    for (const { published } of this.#ruleSets.values()) if (published) yield published;
   }
 }

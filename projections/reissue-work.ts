@@ -18,13 +18,13 @@ export function* peopleToReissue(
   issuedAt: IssuedAt,
 ): Generator<EnrolledPerson> {
   for (const person of people.people()) {
-    if (scope.kind === 'domain' && !isOf(scope.domain, person.address)) continue;
-    const present = [person.smime?.signature, person.smime?.encryption].flatMap((item) =>
+    if (scope.kind === 'domain' && !isInDomain(scope.domain, person.address)) continue;
+    const current = [person.smime?.signature, person.smime?.encryption].flatMap((item) =>
       item ? (certificates.get(item.certificate) ?? []) : [],
     );
-    if (scope.kind === 'authority' && !present.some((item) => item.authorityId === scope.authorityId))
+    if (scope.kind === 'authority' && !current.some((item) => item.authorityId === scope.authorityId))
       continue;
-    if (present.some(({ facts }) => issuedAt(facts) < before)) yield person;
+    if (current.some(({ facts }) => issuedAt(facts) < before)) yield person;
   }
 }
 
@@ -41,9 +41,10 @@ export function* certificatesToRevoke(
     if (authorityId === null || status !== 'known' || facts.notAfter < at) continue;
     if (facts.addresses.length === 0 || issuedAt(facts) >= before) continue;
     if (scope.kind === 'authority' && authorityId !== scope.authorityId) continue;
-    if (scope.kind === 'domain' && !facts.addresses.some((address) => isOf(scope.domain, address))) continue;
+    if (scope.kind === 'domain' && !facts.addresses.some((address) => isInDomain(scope.domain, address)))
+      continue;
     yield item;
   }
 }
 
-const isOf = (domain: string, address: string): boolean => address.toLowerCase().endsWith(`@${domain}`);
+const isInDomain = (domain: string, address: string): boolean => address.toLowerCase().endsWith(`@${domain}`);

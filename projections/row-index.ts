@@ -67,9 +67,9 @@ export class RowIndex {
   }
 
   #grow(): void {
-    const more = new Int32Array(this.#entries.length * 2);
-    more.set(this.#entries);
-    this.#entries = more;
+    const grown = new Int32Array(this.#entries.length * 2);
+    grown.set(this.#entries);
+    this.#entries = grown;
     this.#newest = new Int32Array(this.#newest.length * 2).fill(NONE);
     for (let number = 0; number < this.#size; number++) this.#link(number * NUMBERS);
   }

@@ -7,9 +7,9 @@ import type { SettingStreams } from './setting-streams.ts';
 import { markOf, type StateRow } from './state-row.ts';
 
 /** Cached, because rows are requested after every event and a rule set may have thousands of rules. */
-const KNOWN = new WeakMap<RuleSet, readonly StateRow[]>();
+const RULE_ROWS_CACHE = new WeakMap<RuleSet, readonly StateRow[]>();
 
-const booksOf = (models: ReadModels) =>
+const ruleSetsOf = (models: ReadModels) =>
   [null, ...models.organisations.names()].map((owner) => ({ owner, ...models.policy.of(owner) }));
 
 /**
@@ -17,24 +17,24 @@ const booksOf = (models: ReadModels) =>
  * moved rule.
  */
 function ruleRows(models: ReadModels): StateRow[] {
-  return booksOf(models).flatMap(({ owner, published }) => {
+  return ruleSetsOf(models).flatMap(({ owner, published }) => {
     if (!published) return [];
     const { rules } = published.book;
     const rows =
-      KNOWN.get(published.book) ??
+      RULE_ROWS_CACHE.get(published.book) ??
       rules.map(({ name, ...rule }, place) => ({
         ...rule,
         id: owner === null ? name : `${owner}: ${name}`,
         follows: rules[place - 1]?.name ?? null,
       }));
-    KNOWN.set(published.book, rows);
+    RULE_ROWS_CACHE.set(published.book, rows);
     return rows;
   });
 }
 
 /** Everything in a rule set except its rules: lists, commands, switches, and any pending draft. The common one is `*`. */
-function bookRows(models: ReadModels): StateRow[] {
-  return booksOf(models).flatMap(({ owner, published, draft }) => {
+function ruleSetRows(models: ReadModels): StateRow[] {
+  return ruleSetsOf(models).flatMap(({ owner, published, draft }) => {
     if (!published && !draft) return [];
     const { rules: _, version: __, ...rest } = published?.book ?? {};
     return [
@@ -254,7 +254,7 @@ export const SECTION_ROWS = {
       : []),
   ],
   rules: ruleRows,
-  ruleBooks: bookRows,
+  ruleBooks: ruleSetRows,
   approvals: (models) =>
     [...models.approvals.all()].map(({ status, facts: { approvalId, act, about, by } }) => ({
       id: approvalId,

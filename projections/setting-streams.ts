@@ -103,11 +103,11 @@ const SETTINGS: readonly Setting[] = [
   setting(SEATS_STREAM, seatsDecider, (limit) => ({ limit })),
 ];
 
-const isFamily = ({ stream }: Setting): boolean => stream.endsWith('/');
+const isPrefix = ({ stream }: Setting): boolean => stream.endsWith('/');
 
 export class SettingStreams {
   readonly #all = new Map(
-    SETTINGS.filter((item) => !isFamily(item)).map((item) => [
+    SETTINGS.filter((item) => !isPrefix(item)).map((item) => [
       item.stream,
       { setting: item, state: item.decider.zero },
     ]),
@@ -115,7 +115,7 @@ export class SettingStreams {
 
   apply(event: RecordedEvent): void {
     const found = SETTINGS.find((item) =>
-      isFamily(item) ? event.stream.startsWith(item.stream) : event.stream === item.stream,
+      isPrefix(item) ? event.stream.startsWith(item.stream) : event.stream === item.stream,
     );
     if (!found) return;
     const { state } = this.#all.get(event.stream) ?? { state: found.decider.zero };
@@ -124,8 +124,8 @@ export class SettingStreams {
 
   /** Each row's id is its stream name. */
   rows(): StateRow[] {
-    return [...this.#all].flatMap(([id, { setting: of, state }]) => {
-      const fields = of.fieldsOf(state);
+    return [...this.#all].flatMap(([id, { setting: definition, state }]) => {
+      const fields = definition.fieldsOf(state);
       return fields ? [{ ...fields, id }] : [];
     });
   }

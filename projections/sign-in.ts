@@ -66,8 +66,8 @@ export class SignInProjection implements Projection<Rows> {
     if (session !== null) sessions.set(id, session);
     if (event.type !== 'OperatorSignedIn') return;
     for (const [old, { openedAt, method }] of sessions) {
-      const alarms = method === 'break-glass' && !settings.acknowledged.includes(old);
-      if (event.at - openedAt > SESSION_ABSOLUTE_MS && !alarms) sessions.delete(old);
+      const isUnacknowledged = method === 'break-glass' && !settings.acknowledged.includes(old);
+      if (event.at - openedAt > SESSION_ABSOLUTE_MS && !isUnacknowledged) sessions.delete(old);
     }
   }
 
@@ -101,8 +101,8 @@ export class SignInProjection implements Projection<Rows> {
   }
 
   /** The operator whose credentials match, or null. */
-  whoHas(fits: (credentials: Credentials) => boolean): string | null {
-    return [...this.#rows.credentials].find(([, credentials]) => fits(credentials))?.[0] ?? null;
+  findOperator(matches: (credentials: Credentials) => boolean): string | null {
+    return [...this.#rows.credentials].find(([, credentials]) => matches(credentials))?.[0] ?? null;
   }
 
   /** The operator's subject at the current identity provider, or null if they sign in locally. */

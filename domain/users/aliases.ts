@@ -7,11 +7,11 @@
 import { normaliseDn } from './cell-values.ts';
 import { entryKey, type ListEntry } from './list-entry.ts';
 
-const SHOWN = 'name:';
-const OF_GROUP = 'group:';
-const ID = 'id:';
+const DISPLAY_NAME_PREFIX = 'name:';
+const GROUP_PREFIX = 'group:';
+const ID_PREFIX = 'id:';
 
-const escaped = (sign: string): string => `\\${sign.charCodeAt(0).toString(16)}`; // RFC 4514 §2.4
+const escaped = (character: string): string => `\\${character.charCodeAt(0).toString(16)}`; // RFC 4514 §2.4
 
 /** A distinguished name can also contain an @: `mail=jo@example.org,ou=People,o=Example`. */
 export const isAddress = (name: string): boolean => /@[^,]*$/.test(name);
@@ -24,19 +24,19 @@ export const distinguishedKey = (name: string): string =>
 export const accountKey = (uid: string): string => `uid=${entryKey(uid).replace(/[,;|=@]/g, escaped)}`;
 
 /** The key for a display name or common name. */
-export const shownKey = (name: string): string => `${SHOWN}${entryKey(name)}`;
+export const displayNameKey = (name: string): string => `${DISPLAY_NAME_PREFIX}${entryKey(name)}`;
 
 export const withoutKind = (name: string): string =>
-  name.startsWith(SHOWN) ? name.slice(SHOWN.length) : name;
+  name.startsWith(DISPLAY_NAME_PREFIX) ? name.slice(DISPLAY_NAME_PREFIX.length) : name;
 
 /** Marks a group's email address, which counts as a member of the group but is not a user. */
 export const groupAddressKey = (group: string): string =>
-  `${OF_GROUP}${entryKey(group).replace(/@/g, escaped)}`;
+  `${GROUP_PREFIX}${entryKey(group).replace(/@/g, escaped)}`;
 
 export const isGroupAddress = ({ also }: ListEntry): boolean =>
-  also.some((item) => item.startsWith(OF_GROUP));
+  also.some((item) => item.startsWith(GROUP_PREFIX));
 
 /** The key for an `objectGUID` or `entryUUID`, which survives any renaming. */
-export const idKey = (id: string): string => `${ID}${entryKey(id).replace(/@/g, escaped)}`;
+export const idKey = (id: string): string => `${ID_PREFIX}${entryKey(id).replace(/@/g, escaped)}`;
 
-export const idsOf = ({ also }: ListEntry): string[] => also.filter((item) => item.startsWith(ID));
+export const idsOf = ({ also }: ListEntry): string[] => also.filter((item) => item.startsWith(ID_PREFIX));

@@ -41,8 +41,8 @@ const BY_TITLE = new Map(
 export function standardAttribute(written: string): string | null {
   const plain = written.toLowerCase().replace(/[\s._-]+/g, '');
   // The custom attributes of Active Directory and Exchange.
-  const own = /^(?:extension|custom)attribute(\d{1,2})$/.exec(plain);
-  return own ? `extensionAttribute${own[1]}` : (BY_TITLE.get(plain) ?? null);
+  const custom = /^(?:extension|custom)attribute(\d{1,2})$/.exec(plain);
+  return custom ? `extensionAttribute${custom[1]}` : (BY_TITLE.get(plain) ?? null);
 }
 
 export const attributeName = (written: string): string => standardAttribute(written) ?? written.trim();

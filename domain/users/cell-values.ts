@@ -9,7 +9,7 @@ export const isTypeName = (cell: string): boolean =>
   /^(?:System\.[\w.]+(?:\[\]|`1\[.*\])|Microsoft\.[\w.]+Collection)$/.test(cell.trim());
 
 /** csvde writes non-ASCII text as hex: `X'4dc3bc'`. */
-function readable(cell: string): string {
+function decodeHexCell(cell: string): string {
   const octets = /^X'((?:[0-9a-f]{2})+)'$/i.exec(cell.trim())?.[1];
   return octets === undefined ? cell : Buffer.from(octets, 'hex').toString('utf8');
 }
@@ -21,12 +21,12 @@ export const oneLine = (text: string): string =>
     .trim();
 
 /** Values are separated by semicolons, vertical bars or line breaks, but not commas. */
-export const valuesIn = (cell: string): string[] => short(cell.split(/[;|\n]/));
+export const valuesIn = (cell: string): string[] => cleanValues(cell.split(/[;|\n]/));
 
-const short = (values: readonly string[]): string[] => [
+const cleanValues = (values: readonly string[]): string[] => [
   ...new Set(
     values
-      .map((value) => oneLine(readable(value)))
+      .map((value) => oneLine(decodeHexCell(value)))
       .filter((value) => value !== '' && [...value].length <= VALUE_CHARS_MAX),
   ),
 ];
@@ -44,11 +44,12 @@ export function normaliseDn(name: string): string {
   return name
     .replace(/#'[01]*'B$/, '')
     .replace(/((?:\\[0-9a-f]{2})+)|\\.|\s*([,=])\s*/gis, (all, run?: string, sign?: string) =>
-      run === undefined ? (sign ?? all) : textOfOctets(run).replace(/[,+"\\<>;=#]/g, '\\$&'),
+      run === undefined ? (sign ?? all) : decodeHexEscapes(run).replace(/[,+"\\<>;=#]/g, '\\$&'),
     );
 }
 
-const textOfOctets = (run: string): string => Buffer.from(run.replaceAll('\\', ''), 'hex').toString('utf8');
+const decodeHexEscapes = (run: string): string =>
+  Buffer.from(run.replaceAll('\\', ''), 'hex').toString('utf8');
 
 /**
  * A semicolon or bar can be part of a name (`CN=R&D | Berlin\\; Bonn,OU=…`), so it separates only after a name's last
@@ -59,23 +60,23 @@ const BETWEEN_NAMES =
   /\n|(?<!\\)[;|]\s*(?=[a-z][\w-]*=)|(?<=(?:^|[,;|\n]\s*)(?:DC|O|C)=[^,;|\n]*)[;|]|(?<=DC=[^,;|\n]*),\s*(?!(?:DC|O|C|L|ST)=)(?=[a-z][\w-]*=)/i;
 
 /** Also accepts a name with a single component. */
-export const isOfDirectory = (name: string): boolean =>
+export const isDirectoryName = (name: string): boolean =>
   /^(?:CN|OU|uid)=/i.test(name) || isDistinguishedName(name);
 
 /** Splits distinguished names, plain names or a mix. A list of only plain names may also be comma-separated. */
 export function namesIn(cell: string): string[] {
-  const text = readable(cell);
+  const text = decodeHexCell(cell);
   const names = text.includes('=') ? text.split(BETWEEN_NAMES).map(oneLine) : [];
-  if (names.some(isOfDirectory))
-    return names.flatMap((name) => (isOfDirectory(name) ? name : valuesIn(name)));
-  return short(/[;|\n]/.test(text) ? text.split(/[;|\n]/) : text.split(','));
+  if (names.some(isDirectoryName))
+    return names.flatMap((name) => (isDirectoryName(name) ? name : valuesIn(name)));
+  return cleanValues(/[;|\n]/.test(text) ? text.split(/[;|\n]/) : text.split(','));
 }
 
 /** `CN=Board\, EMEA,OU=Groups,DC=example,DC=org` → `Board, EMEA` (RFC 4514 §2.4). Other text is returned unchanged. */
 export function commonName(name: string): string {
   if (!isDistinguishedName(name)) return name;
   const first = /^[\w-]+=((?:\\.|[^,\\])*)/s.exec(name)?.[1] ?? name;
-  const octets = first.replace(/(?:\\[0-9a-f]{2})+/gi, textOfOctets);
+  const octets = first.replace(/(?:\\[0-9a-f]{2})+/gi, decodeHexEscapes);
   return oneLine(octets.replace(/\\(.)/gs, '$1'));
 }
 
@@ -91,12 +92,14 @@ const X400 = /(?<![^\s;|])X400:(?:\s*[\w.:]+=[^;|\n]*;?)*/gi;
 
 /** Exchange's primary address (`SMTP:jo@example.org`) comes first. X400 and other address types are ignored. */
 export function addressesIn(cell: string): FoundAddresses {
-  const written = readable(cell)
+  const items = decodeHexCell(cell)
     .replace(X400, '')
     .split(/[;|\n]/);
-  const ofExchange = written.filter((item) => /^\s*\w+:/.test(item) && !/^\s*mailto:/i.test(item));
-  const plain = written.filter((item) => !ofExchange.includes(item)).join(';');
-  const smtp = ofExchange.map((item) => /^\s*(smtp|SMTP):(.*)$/i.exec(item)).filter((item) => item !== null);
+  const proxyAddresses = items.filter((item) => /^\s*\w+:/.test(item) && !/^\s*mailto:/i.test(item));
+  const plain = items.filter((item) => !proxyAddresses.includes(item)).join(';');
+  const smtp = proxyAddresses
+    .map((item) => /^\s*(smtp|SMTP):(.*)$/i.exec(item))
+    .filter((item) => item !== null);
   const all = [
     ...smtp.filter(([, kind]) => kind === 'SMTP').map(([, , address = '']) => address.trim()),
     ...writtenAddresses(plain),

@@ -13,7 +13,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 export const deputyStream = (address: string): string => `deputy/${addressKey(address)}`;
 
 /** Longer than any temporary leave. Permanent forwarding belongs on the mail server. */
-const LASTS_MS_MAX = 400 * DAY_MS;
+const DURATION_MS_MAX = 400 * DAY_MS;
 
 export interface Delegation {
   /** The absent user. */
@@ -54,12 +54,12 @@ function decide(command: DeputyCommand, state: DeputyState): Decision<DeputyEven
     return state === null || state.until <= at
       ? refuse('no-deputy')
       : accept({ type: 'DeputyDismissed', at });
-  const wanted = delegationOf(command);
-  const { address, deputy, from, until } = wanted;
+  const delegation = delegationOf(command);
+  const { address, deputy, from, until } = delegation;
   if (addressKey(address) === addressKey(deputy)) return refuse('own-deputy');
-  if (until <= from || until <= at || until - from > LASTS_MS_MAX) return refuse('no-such-time');
-  const isSame = state !== null && JSON.stringify(state) === JSON.stringify(wanted);
-  return isSame ? accept() : accept({ type: 'DeputyAppointed', ...wanted, at });
+  if (until <= from || until <= at || until - from > DURATION_MS_MAX) return refuse('no-such-time');
+  const isSame = state !== null && JSON.stringify(state) === JSON.stringify(delegation);
+  return isSame ? accept() : accept({ type: 'DeputyAppointed', ...delegation, at });
 }
 
 function delegationOf(source: Delegation): Delegation {
@@ -82,16 +82,16 @@ export function readersFor(
   deputyOf: (address: string) => DeputyState,
 ): { readonly readers: readonly Reader[]; readonly alone: boolean } {
   const readers: Reader[] = [];
-  const passed = new Set([addressKey(address)]);
+  const visited = new Set([addressKey(address)]);
   let withPrivate = true;
   let alone = false;
   for (let absent = address; ; ) {
     const found = deputyOf(absent);
     if (found === null || atMs < found.from || atMs >= found.until) break;
-    if (passed.has(addressKey(found.deputy))) break;
+    if (visited.has(addressKey(found.deputy))) break;
     if (absent === address) alone = !found.keepsMail;
     withPrivate &&= found.withPrivate;
-    passed.add(addressKey(found.deputy));
+    visited.add(addressKey(found.deputy));
     readers.push({ address: found.deputy, withPrivate });
     absent = found.deputy;
   }
@@ -99,12 +99,12 @@ export function readersFor(
 }
 
 /** Whether this delegation would route the mail of `address` back to it while everyone in the chain is away. */
-export function formsCycle(wanted: Delegation, deputyOf: (address: string) => DeputyState): boolean {
-  const passed = new Set<string>();
-  let { from, until } = wanted;
-  for (let absent = wanted.deputy; !passed.has(addressKey(absent)); ) {
-    if (addressKey(absent) === addressKey(wanted.address)) return true;
-    passed.add(addressKey(absent));
+export function formsCycle(delegation: Delegation, deputyOf: (address: string) => DeputyState): boolean {
+  const visited = new Set<string>();
+  let { from, until } = delegation;
+  for (let absent = delegation.deputy; !visited.has(addressKey(absent)); ) {
+    if (addressKey(absent) === addressKey(delegation.address)) return true;
+    visited.add(addressKey(absent));
     const next = deputyOf(absent);
     if (next === null) return false;
     from = Math.max(from, next.from);

@@ -64,11 +64,11 @@ const text = (charactersMax: number) =>
     .trim()
     .max(charactersMax)
     .regex(/^[^\p{Cc}\u2028\u2029]*$/u, 'one line');
-const listName = (usual: string) =>
+const listName = (defaultName: string) =>
   text(60)
     .min(1)
     .regex(/^[^/]*$/, 'a name without a slash')
-    .default(usual);
+    .default(defaultName);
 
 /** The servers (`host` or `host:port`) to which referrals are followed, with the same credentials. */
 export const followedServersSchema = z
@@ -229,19 +229,19 @@ function decide(
   if (known === null) return refuse('no-such-directory');
   if (command.type === 'StartDirectory')
     return known.isStarted ? accept() : accept({ type: 'DirectoryStarted', name, at });
-  const condition = shortened(command.condition);
+  const condition = truncateReasons(command.condition);
   if (isSameCondition(known.condition, condition)) return accept();
   return accept({ type: 'DirectoryConditionTold', name, condition, at });
 }
 
 function decideSettings(
-  given: DirectorySettings,
+  input: DirectorySettings,
   directories: Directories,
   at: Instant,
 ): Decision<DirectoriesEvent, DirectoriesRefusal> {
-  const read = directorySchema.safeParse(given);
-  if (!read.success) return refuse('malformed');
-  const settings = read.data;
+  const parsed = directorySchema.safeParse(input);
+  if (!parsed.success) return refuse('malformed');
+  const settings = parsed.data;
   const others = [...directories]
     .filter(([key]) => key !== directoryKey(settings.name))
     .map(([, item]) => item.settings);
@@ -289,16 +289,16 @@ function evolve(before: Directories, event: DirectoriesEvent): Directories {
 
 /** A change to what is read, or to who gets a seat, must be previewed again before it takes effect. */
 function hasSameScope(before: DirectorySettings, after: DirectorySettings): boolean {
-  const taken = (item: DirectorySettings): string => {
+  const scopeKey = (item: DirectorySettings): string => {
     const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats } = item;
     const more = [seats, item.readsCertificates, item.publishes];
     return JSON.stringify([base, follow, peopleFilter, groupsFilter, peopleList, groupsList, ...more]);
   };
-  return taken(before) === taken(after);
+  return scopeKey(before) === scopeKey(after);
 }
 
 /** Truncates the reasons, keeping those about rules first because the advice depends on them. */
-function shortened(condition: DirectoryCondition): DirectoryCondition {
+function truncateReasons(condition: DirectoryCondition): DirectoryCondition {
   if (condition.kind !== 'halted' || condition.reasons.length <= REASONS_MAX) return condition;
   const reasons = condition.reasons.toSorted((a, b) => Number(b.what === 'rule') - Number(a.what === 'rule'));
   return { kind: 'halted', reasons: reasons.slice(0, REASONS_MAX) };

@@ -41,14 +41,14 @@ export const directoryCertificatesDecider: Decider<
 > = {
   zero: null,
   decide({ server, entries, at }) {
-    const parts = Array.from({ length: Math.ceil(entries.length / ENTRIES_MAX) }, (_, n) =>
+    const batches = Array.from({ length: Math.ceil(entries.length / ENTRIES_MAX) }, (_, n) =>
       entries.slice(n * ENTRIES_MAX, (n + 1) * ENTRIES_MAX),
     );
     return accept(
-      ...parts.map((some) => ({
+      ...batches.map((batch) => ({
         type: 'DirectoryCertificatesWritten' as const,
         server,
-        entries: some,
+        entries: batch,
         at,
       })),
     );

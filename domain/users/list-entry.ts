@@ -29,10 +29,10 @@ export function listChange(
   const added: ListEntry[] = [];
   const changed: ListEntry[] = [];
   const losing: string[] = [];
-  const kept = new Set<string>();
+  const seen = new Set<string>();
   for (const entry of after) {
     const key = entryKey(entry.name);
-    kept.add(key);
+    seen.add(key);
     const known = before.get(key);
     if (!known) added.push(entry);
     else if (!isSame(known, entry)) {
@@ -40,24 +40,24 @@ export function listChange(
       if (losesSomething(known, entry)) losing.push(entry.name);
     }
   }
-  const gone = isPartial ? [] : [...before].filter(([key]) => !kept.has(key)).map(([, { name }]) => name);
+  const gone = isPartial ? [] : [...before].filter(([key]) => !seen.has(key)).map(([, { name }]) => name);
   return { added, changed, gone, losing: [...gone, ...losing] };
 }
 
 /** `HR` replacing `Sales` is a move, not a loss. A missing column or a truncated file only removes data. */
 const losesSomething = (before: ListEntry, after: ListEntry): boolean =>
-  onlyLess(before.groups, after.groups) ||
+  isProperSubset(before.groups, after.groups) ||
   Object.keys(before.attributes).some((name) => !Object.hasOwn(after.attributes, name));
 
-function onlyLess(before: readonly string[], after: readonly string[]): boolean {
+function isProperSubset(before: readonly string[], after: readonly string[]): boolean {
   const [had, has] = [new Set(before.map(entryKey)), new Set(after.map(entryKey))];
   return had.size > has.size && [...has].every((group) => had.has(group));
 }
 
 /** Ignores order. */
-const isSame = (a: ListEntry, b: ListEntry): boolean => plain(a) === plain(b);
+const isSame = (a: ListEntry, b: ListEntry): boolean => canonicalForm(a) === canonicalForm(b);
 
-const plain = ({ name, also, attributes, groups }: ListEntry): string =>
+const canonicalForm = ({ name, also, attributes, groups }: ListEntry): string =>
   JSON.stringify([
     name,
     also.toSorted(),
@@ -87,42 +87,42 @@ const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(valu
 
 /** Packs the entries into chunks of at most `bytesMax` bytes of JSON, give or take one entry. */
 export function packed(entries: readonly ListEntry[], bytesMax: number): PackedEntries[] {
-  const parts: PackedEntries[] = [];
-  let places = new Map<string, number>();
+  const chunks: PackedEntries[] = [];
+  let indexes = new Map<string, number>();
   let rows: PackedEntry[] = [];
   let bytes = 0;
-  const end = (): void => {
-    if (rows.length > 0) parts.push({ texts: [...places.keys()], entries: rows });
-    [places, rows, bytes] = [new Map(), [], 0];
+  const flush = (): void => {
+    if (rows.length > 0) chunks.push({ texts: [...indexes.keys()], entries: rows });
+    [indexes, rows, bytes] = [new Map(), [], 0];
   };
-  const placeOf = (text: string): number => {
-    const known = places.get(text);
+  const intern = (text: string): number => {
+    const known = indexes.get(text);
     if (known !== undefined) return known;
     bytes += sizeOf(text);
-    places.set(text, places.size);
-    return places.size - 1;
+    indexes.set(text, indexes.size);
+    return indexes.size - 1;
   };
   for (const { name, also, attributes, groups } of entries) {
     const pairs = Object.entries(attributes).flatMap(([attribute, values]) =>
-      values.flatMap((value) => [placeOf(attribute), placeOf(value)]),
+      values.flatMap((value) => [intern(attribute), intern(value)]),
     );
     const row: PackedEntry = {
       name,
       ...(also.length > 0 && { also }),
       ...(pairs.length > 0 && { attributes: pairs }),
-      ...(groups.length > 0 && { groups: groups.map(placeOf) }),
+      ...(groups.length > 0 && { groups: groups.map(intern) }),
     };
     rows.push(row);
     bytes += sizeOf(row);
-    if (bytes >= bytesMax) end();
+    if (bytes >= bytesMax) flush();
   }
-  end();
-  return parts;
+  flush();
+  return chunks;
 }
 
 export function unpacked({ texts, entries }: PackedEntries): ListEntry[] {
-  const textAt = (place: number): string => {
-    const found = texts[place];
+  const textAt = (index: number): string => {
+    const found = texts[index];
     if (found === undefined) throw new Error('an entry refers to a missing string');
     return found;
   };

@@ -7,26 +7,26 @@ export type GroupsOf = (key: string) => readonly string[];
 /** These groups and all their ancestors, each once. Cycles are tolerated. */
 export function withGroupsAbove(groups: Iterable<string>, groupsOf: GroupsOf): string[] {
   const found = new Map<string, string>();
-  const waiting = [...groups];
-  for (let group = waiting.pop(); group !== undefined; group = waiting.pop()) {
+  const pending = [...groups];
+  for (let group = pending.pop(); group !== undefined; group = pending.pop()) {
     const key = entryKey(group);
     if (found.has(key)) continue;
     found.set(key, group);
-    waiting.push(...groupsOf(key));
+    pending.push(...groupsOf(key));
   }
   return [...found.values()].sort();
 }
 
-export interface GroupWay {
+export interface GroupPath {
   readonly name: string;
   /** The subgroup through which the membership is inherited, or null for a direct membership. */
   readonly through: string | null;
 }
 
 /** Like `withGroupsAbove`, with the shortest path to each group. */
-export function groupPaths(groups: Iterable<string>, groupsOf: GroupsOf): GroupWay[] {
-  const found = new Map<string, GroupWay>();
-  let level: GroupWay[] = [...groups].map((name) => ({ name, through: null }));
+export function groupPaths(groups: Iterable<string>, groupsOf: GroupsOf): GroupPath[] {
+  const found = new Map<string, GroupPath>();
+  let level: GroupPath[] = [...groups].map((name) => ({ name, through: null }));
   while (level.length > 0) {
     const fresh = level.filter(({ name }) => !found.has(entryKey(name)));
     for (const step of fresh) found.set(entryKey(step.name), step);
@@ -39,7 +39,7 @@ export function groupPaths(groups: Iterable<string>, groupsOf: GroupsOf): GroupW
 
 /** The membership cycles, each once. `['A', 'B']` means that A is in B and B is in A. */
 export function groupCycles(groups: Iterable<string>, groupsOf: GroupsOf): string[][] {
-  const circles: string[][] = [];
+  const cycles: string[][] = [];
   const done = new Set<string>();
   for (const start of groups) {
     // An explicit stack instead of recursion, because a file can nest groups to any depth.
@@ -47,7 +47,7 @@ export function groupCycles(groups: Iterable<string>, groupsOf: GroupsOf): strin
     const enter = (name: string): void => {
       const key = entryKey(name);
       const at = path.findIndex((step) => step.key === key);
-      if (at >= 0) circles.push(path.slice(at).map((step) => step.name));
+      if (at >= 0) cycles.push(path.slice(at).map((step) => step.name));
       else if (!done.has(key)) path.push({ name, key, above: [...groupsOf(key)] });
     };
     enter(start);
@@ -57,5 +57,5 @@ export function groupCycles(groups: Iterable<string>, groupsOf: GroupsOf): strin
       else done.add(path.pop()!.key);
     }
   }
-  return circles;
+  return cycles;
 }

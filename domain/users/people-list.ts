@@ -15,7 +15,7 @@ export const LIST_KINDS = ['people', 'groups'] as const;
 export type ListKind = (typeof LIST_KINDS)[number];
 
 /** An import that removes data from more than this share of the entries must be confirmed. */
-const TAKES_SHARE_MAX = 0.1;
+const LOSS_SHARE_MAX = 0.1;
 
 /** For all events of an import, which are appended atomically (BATCH_BYTES_MAX in consensus/event-log.ts). */
 const IMPORT_BYTES_MAX = 7.5 * 1024 * 1024;
@@ -76,7 +76,7 @@ export const peopleListDecider: Decider<PeopleListCommand, PeopleListEvent, Peop
   schemas: { PeopleListImported: 1, PeopleListRemoved: 1 },
 };
 
-export const removesTooMany = (losing: number, size: number): boolean => losing > size * TAKES_SHARE_MAX;
+export const removesTooMany = (losing: number, size: number): boolean => losing > size * LOSS_SHARE_MAX;
 
 function decide(
   command: PeopleListCommand,

@@ -109,12 +109,12 @@ export type PersonRefusal =
   | 'malformed-address'
   | 'malformed-name';
 
-interface Equipment {
+interface ProvisionedKeys {
   readonly smime: SmimeKeys | null;
   readonly openPgp: OpenPgpKeyRef | null;
 }
 
-interface RetiredPerson extends Equipment {
+interface RetiredPerson extends ProvisionedKeys {
   readonly address: string;
   readonly link: DirectoryLink;
   /** The user's new address, or null if they have left. */
@@ -132,7 +132,7 @@ export type Person =
       readonly language: Language;
       /** Null if an operator has taken over the seat; absent if undecided. */
       readonly link?: DirectoryLink | null;
-    } & Equipment);
+    } & ProvisionedKeys);
 
 export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRefusal> = {
   zero: { status: 'absent' },
@@ -168,11 +168,12 @@ function decide(command: PersonCommand, person: Person): Decision<PersonEvent, P
   }
   if (person.status !== 'enrolled') {
     const { type } = command;
-    const isOver = person.status === 'removed' && (type === 'RetirePerson' || type === 'RemovePerson');
+    const isAlreadyRemoved =
+      person.status === 'removed' && (type === 'RetirePerson' || type === 'RemovePerson');
     // Removal by an operator overrides retirement, so the directory can no longer restore the user.
-    if (type === 'RemovePerson' && isOver && person.retired)
+    if (type === 'RemovePerson' && isAlreadyRemoved && person.retired)
       return accept({ type: 'PersonRemoved', at: command.at });
-    return isOver ? accept() : refuse('not-enrolled');
+    return isAlreadyRemoved ? accept() : refuse('not-enrolled');
   }
   switch (command.type) {
     case 'ChangePerson': {
@@ -203,7 +204,7 @@ function isDisplayName(name: string): boolean {
   return !/[\x00-\x1f\x7f-\x9f\u2028\u2029]/.test(name) && [...name].length <= NAME_CHARACTERS_MAX;
 }
 
-const NOTHING: Equipment = { smime: null, openPgp: null };
+const NO_KEYS: ProvisionedKeys = { smime: null, openPgp: null };
 
 function evolve(person: Person, event: PersonEvent): Person {
   if (event.type === 'PersonEnrolled') {
@@ -211,7 +212,7 @@ function evolve(person: Person, event: PersonEvent): Person {
     const retired = person.status === 'removed' ? person.retired : undefined;
     // The address may since have been assigned to someone else.
     const isSame = link !== undefined && retired?.link.id === link.id;
-    const { smime, openPgp } = isSame ? retired : NOTHING;
+    const { smime, openPgp } = isSame ? retired : NO_KEYS;
     return { status: 'enrolled', address, name, language, smime, openPgp, ...(link && { link }) };
   }
   if (event.type === 'PersonRemoved') return { status: 'removed' };

@@ -9,7 +9,7 @@ import { accept, type Decider, type Instant, refuse } from '#domain/kernel/decid
 export const SEATS_STREAM = 'seats';
 
 const LIMIT_MAX = 10_000_000;
-const NEARLY = 0.9;
+const WARNING_SHARE = 0.9;
 
 export interface ChooseSeatLimit {
   readonly type: 'ChooseSeatLimit';
@@ -45,5 +45,5 @@ export interface Seats {
 export function seatsConcern({ taken, limit }: Seats): 'nearly' | 'exceeded' | null {
   if (limit === null) return null;
   if (taken > limit) return 'exceeded';
-  return taken >= limit * NEARLY ? 'nearly' : null;
+  return taken >= limit * WARNING_SHARE ? 'nearly' : null;
 }

@@ -57,18 +57,18 @@ export interface PlannedBackups {
 }
 
 const fieldsOf = (value: object): string => JSON.stringify(Object.entries(value).sort());
-const whereOf = ({ keys, target }: BackupPlan): string => `${keys.join()} ${fieldsOf(target)}`;
-const allOf = (plan: BackupPlan): string =>
-  [whereOf(plan), plan.everyHours, plan.atHourUtc, plan.keepDays].join();
+const destinationKey = ({ keys, target }: BackupPlan): string => `${keys.join()} ${fieldsOf(target)}`;
+const planKey = (plan: BackupPlan): string =>
+  [destinationKey(plan), plan.everyHours, plan.atHourUtc, plan.keepDays].join();
 
 export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, PlannedBackups | null, never> = {
   zero: null,
   decide: ({ plan, at }, before) =>
-    before && allOf(before.plan) === allOf(plan) ? accept() : accept({ type: 'BackupPlanSet', plan, at }),
+    before && planKey(before.plan) === planKey(plan) ? accept() : accept({ type: 'BackupPlanSet', plan, at }),
   evolve: (before, { plan, at }) => ({
     plan,
     scheduledAt: before && before.plan.everyHours > 0 ? before.scheduledAt : at,
-    redirectedAt: before && whereOf(before.plan) === whereOf(plan) ? before.redirectedAt : at,
+    redirectedAt: before && destinationKey(before.plan) === destinationKey(plan) ? before.redirectedAt : at,
   }),
   schemas: { BackupPlanSet: 1 },
 };
@@ -108,8 +108,8 @@ export function nextBackupAt(
   if (triedAt === null || triedAt < redirectedAt) return redirectedAt;
   const everyMs = plan.everyHours * HOUR_MS;
   // Back off: nothing is pruned until a test passes, so a full backup every hour would fill the target.
-  const againMs = Math.min(everyMs, RETRY_MS * 2 ** Math.max(0, untested - 1));
-  if (testedAt === null || testedAt < triedAt) return triedAt + againMs;
+  const retryMs = Math.min(everyMs, RETRY_MS * 2 ** Math.max(0, untested - 1));
+  if (testedAt === null || testedAt < triedAt) return triedAt + retryMs;
   const firstMs = SUNDAY_MS + plan.atHourUtc * HOUR_MS;
   const regular = firstMs + (Math.floor((testedAt - firstMs) / everyMs) + 1) * everyMs;
   return erasedAt >= testedAt ? Math.min(regular, erasedAt + AFTER_ERASURE_MS) : regular;

@@ -27,16 +27,16 @@ export interface Identity {
 }
 
 /** The session that made the change. It stays valid; all the operator's other sessions end. */
-interface Keeps {
+interface KeptSession {
   readonly keeps: string | null;
 }
 
 export type CredentialsCommand = { readonly at: Instant } & (
-  | ({ readonly type: 'AddApp'; readonly secret: string; readonly step: number } & First)
-  | ({ readonly type: 'AddPasskey'; readonly passkey: OperatorPasskey } & First)
+  | ({ readonly type: 'AddApp'; readonly secret: string; readonly step: number } & FirstFactor)
+  | ({ readonly type: 'AddPasskey'; readonly passkey: OperatorPasskey } & FirstFactor)
   | { readonly type: 'MakeRecoveryCodes'; readonly digests: readonly string[] }
   /** `factor`: `app`, `all`, or the id of a passkey. */
-  | ({ readonly type: 'RemoveFactor'; readonly factor: string } & Keeps)
+  | ({ readonly type: 'RemoveFactor'; readonly factor: string } & KeptSession)
   | { readonly type: 'UseAppCode'; readonly secret: string; readonly step: number }
   | { readonly type: 'UseRecoveryCode'; readonly digest: string }
   | { readonly type: 'UsePasskey'; readonly id: string; readonly challenge: string }
@@ -44,20 +44,20 @@ export type CredentialsCommand = { readonly at: Instant } & (
 );
 
 /** `digests` are recovery code digests, stored only when the first factor is added. */
-type First = Keeps & { readonly digests: readonly string[] };
+type FirstFactor = KeptSession & { readonly digests: readonly string[] };
 
 export type CredentialsEvent = { readonly at: Instant } & (
-  | ({ readonly type: 'OperatorAppAdded'; readonly secret: string; readonly step: number } & Keeps)
-  | ({ readonly type: 'OperatorPasskeyAdded'; readonly passkey: OperatorPasskey } & Keeps)
+  | ({ readonly type: 'OperatorAppAdded'; readonly secret: string; readonly step: number } & KeptSession)
+  | ({ readonly type: 'OperatorPasskeyAdded'; readonly passkey: OperatorPasskey } & KeptSession)
   | { readonly type: 'OperatorRecoveryCodesMade'; readonly digests: readonly string[] }
-  | ({ readonly type: 'OperatorFactorRemoved'; readonly factor: string } & Keeps)
+  | ({ readonly type: 'OperatorFactorRemoved'; readonly factor: string } & KeptSession)
   | { readonly type: 'OperatorAppCodeUsed'; readonly step: number }
   | { readonly type: 'OperatorRecoveryCodeUsed'; readonly digest: string }
   | { readonly type: 'OperatorPasskeyUsed'; readonly id: string; readonly challenge: string }
   | { readonly type: 'OperatorBound'; readonly identity: Identity | null }
 );
 
-export interface Credentials extends Keeps {
+export interface Credentials extends KeptSession {
   /** `secret` is sealed. */
   readonly app: { readonly secret: string; readonly usedStep: number; readonly at: Instant } | null;
   readonly passkeys: readonly (OperatorPasskey & { readonly at: Instant })[];
@@ -94,7 +94,7 @@ export const hasFactor = ({ app, passkeys }: Pick<Credentials, 'app' | 'passkeys
 function decide(command: CredentialsCommand, credentials: Credentials): Decision<CredentialsEvent, Refusal> {
   const { at } = command;
   const hasPasskey = (id: string): boolean => credentials.passkeys.some((item) => item.id === id);
-  const firstCodes = ({ digests }: First): CredentialsEvent[] =>
+  const firstCodes = ({ digests }: FirstFactor): CredentialsEvent[] =>
     hasFactor(credentials) ? [] : [{ type: 'OperatorRecoveryCodesMade', digests, at }];
   switch (command.type) {
     case 'AddApp': {
@@ -142,7 +142,7 @@ function decide(command: CredentialsCommand, credentials: Credentials): Decision
 
 function evolve(credentials: Credentials, event: CredentialsEvent): Credentials {
   const { at } = event;
-  const next = ({ keeps }: Keeps): Credentials => ({
+  const next = ({ keeps }: KeptSession): Credentials => ({
     ...credentials,
     generation: credentials.generation + 1,
     keeps,
@@ -156,11 +156,11 @@ function evolve(credentials: Credentials, event: CredentialsEvent): Credentials 
       return { ...credentials, recovery: event.digests };
     case 'OperatorFactorRemoved': {
       const stays = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
-      const left = {
+      const remaining = {
         app: stays('app') ? credentials.app : null,
         passkeys: credentials.passkeys.filter(({ id }) => stays(id)),
       };
-      return { ...next(event), ...left, recovery: hasFactor(left) ? credentials.recovery : [] };
+      return { ...next(event), ...remaining, recovery: hasFactor(remaining) ? credentials.recovery : [] };
     }
     case 'OperatorAppCodeUsed':
       return { ...credentials, app: credentials.app && { ...credentials.app, usedStep: event.step } };

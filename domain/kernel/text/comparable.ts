@@ -5,13 +5,13 @@
  * spaces and soft hyphens. Old mail servers add spaces when they fold a long header field.
  */
 
-const ODD = /[^\x20-\x7e]| {2}/;
+const NEEDS_NORMALISING = /[^\x20-\x7e]| {2}/;
 /** Soft hyphens, and zero-width spaces and joiners. */
 const INVISIBLE = /[\u00ad\u200b-\u200d\u2060\ufeff]+/g;
 
 export function comparable(text: string): string {
-  if (!ODD.test(text)) return text.toLowerCase();
-  const seen = text.normalize('NFC').replace(INVISIBLE, '').replace(/\s+/g, ' ');
+  if (!NEEDS_NORMALISING.test(text)) return text.toLowerCase();
+  const visible = text.normalize('NFC').replace(INVISIBLE, '').replace(/\s+/g, ' ');
   // A search for only an invisible character must not match every text.
-  return (seen === '' ? text : seen).toLowerCase();
+  return (visible === '' ? text : visible).toLowerCase();
 }

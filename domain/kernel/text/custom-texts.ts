@@ -12,8 +12,8 @@ export const prose = z
 
 /** Placeholders that are missing from `values` are left unchanged. */
 export const fillPlaceholders = (text: string, values: Readonly<Record<string, string>>): string =>
-  text.replace(/\{([a-z]+)\}/g, (written, word: string) =>
-    Object.hasOwn(values, word) ? (values[word] as string) : written,
+  text.replace(/\{([a-z]+)\}/g, (placeholder, word: string) =>
+    Object.hasOwn(values, word) ? (values[word] as string) : placeholder,
   );
 
 /** The distinct placeholder names in the text. */

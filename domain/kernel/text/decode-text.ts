@@ -17,7 +17,7 @@ const OFFICE_FILE =
   'this is a ZIP archive or an office document, not text: save it as UTF-8 text, or a spreadsheet as "CSV UTF-8"';
 
 /** The signatures of ZIP (including .xlsx, .ods and .docx) and of OLE files (.xls and password-protected .xlsx). */
-const OFFICE_MARKS: readonly (readonly number[])[] = [
+const OFFICE_SIGNATURES: readonly (readonly number[])[] = [
   [0x50, 0x4b, 0x03, 0x04],
   [0xd0, 0xcf, 0x11, 0xe0],
 ];
@@ -31,12 +31,12 @@ const LINE_END = /\r\n?|\n/g;
 const NO_UTF16 = /[\0\u0a0d]/;
 
 export function decodeText(bytes: Uint8Array): DecodedText {
-  if (OFFICE_MARKS.some((mark) => mark.every((octet, at) => bytes[at] === octet)))
+  if (OFFICE_SIGNATURES.some((mark) => mark.every((octet, at) => bytes[at] === octet)))
     return { kind: 'refused', line: 1, reason: OFFICE_FILE };
   const encoding = encodingOf(bytes);
   const text = new TextDecoder(encoding).decode(bytes).replace(/^\ufeff+/, '');
-  const wrong = text.search(encoding === 'utf-8' ? /\0/ : NO_UTF16);
-  if (wrong >= 0) return { kind: 'refused', line: lineAt(text, wrong), reason: DAMAGED };
+  const invalidAt = text.search(encoding === 'utf-8' ? /\0/ : NO_UTF16);
+  if (invalidAt >= 0) return { kind: 'refused', line: lineAt(text, invalidAt), reason: DAMAGED };
   try {
     new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {

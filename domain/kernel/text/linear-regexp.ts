@@ -23,9 +23,9 @@ const sideOf = (character: string): Side => (WORD.test(character) ? 'word' : 'ot
 
 /** Returns null if the expression is too large. It must be valid in JavaScript with the flags `iu`. */
 export function linearRegExp(source: string): ((text: string) => boolean) | null {
-  const program = programOf(source);
+  const program = compileProgram(source);
   if (program === null) return null;
-  if (!isFlexible(source)) {
+  if (!canBacktrack(source)) {
     const regexp = new RegExp(source, 'iu');
     return (text) => regexp.test(text);
   }
@@ -35,9 +35,9 @@ export function linearRegExp(source: string): ((text: string) => boolean) | null
     const found = known.get(key);
     if (found) return found;
     if (known.size >= SETS_MAX) known.clear();
-    const made: StateSet = { states, before, after: new Map() };
-    known.set(key, made);
-    return made;
+    const created: StateSet = { states, before, after: new Map() };
+    known.set(key, created);
+    return created;
   };
   const step = ({ states, before }: StateSet, character: string): StateSet | 'found' => {
     const side = sideOf(character);
@@ -67,7 +67,7 @@ export function linearRegExp(source: string): ((text: string) => boolean) | null
 }
 
 /** Without quantifiers or alternation the native matcher cannot backtrack, and is faster. */
-const isFlexible = (source: string): boolean => /[*+?{|]/.test(source);
+const canBacktrack = (source: string): boolean => /[*+?{|]/.test(source);
 
 type CharacterState = Extract<Program['states'][number], { kind: 'character' }>;
 
@@ -88,12 +88,12 @@ function reachable(
     if (state.kind === 'found') return 'found';
     if (state.kind === 'character') characters.push(state);
     else if (state.kind === 'both') open.push(state.first, state.second);
-    else if (isHere(state.place, before, after)) open.push(state.next);
+    else if (assertionHolds(state.place, before, after)) open.push(state.next);
   }
   return characters;
 }
 
-function isHere(place: '^' | '$' | '\\b' | '\\B', before: Side, after: Side): boolean {
+function assertionHolds(place: '^' | '$' | '\\b' | '\\B', before: Side, after: Side): boolean {
   if (place === '^') return before === 'end';
   if (place === '$') return after === 'end';
   return ((before === 'word') !== (after === 'word')) === (place === '\\b');
@@ -125,10 +125,10 @@ const ATOM =
 const PLACES: ReadonlySet<string> = new Set(['^', '$', '\\b', '\\B']);
 
 /** Builds a fragment that leads to the state `next`, and returns its first state. */
-type Part = (next: number) => number;
+type Fragment = (next: number) => number;
 
 /** Returns null if the expression needs too many states or uses unsupported syntax. */
-function programOf(source: string): Program | null {
+function compileProgram(source: string): Program | null {
   const states: State[] = [];
   let at = 0;
 
@@ -143,7 +143,7 @@ function programOf(source: string): Program | null {
     return match;
   };
 
-  function alternatives(): Part {
+  function alternatives(): Fragment {
     const parts = [sequence()];
     while (source[at] === '|') {
       at += 1;
@@ -153,13 +153,13 @@ function programOf(source: string): Program | null {
       parts.map((part) => part(next)).reduceRight((second, first) => add({ kind: 'both', first, second }));
   }
 
-  function sequence(): Part {
-    const parts: Part[] = [];
+  function sequence(): Fragment {
+    const parts: Fragment[] = [];
     while (at < source.length && source[at] !== '|' && source[at] !== ')') parts.push(repeated(one()));
-    return (next) => parts.reduceRight((behind, part) => part(behind), next);
+    return (next) => parts.reduceRight((following, part) => part(following), next);
   }
 
-  function one(): Part {
+  function one(): Fragment {
     if (source[at] === '(') {
       if (source.startsWith('(?', at) && !/^\(\?[:<]/.test(source.slice(at, at + 3))) throw new TooLarge();
       take(GROUP);
@@ -170,35 +170,31 @@ function programOf(source: string): Program | null {
     const [atom] = take(ATOM) ?? [];
     if (atom === undefined) throw new TooLarge();
     if (PLACES.has(atom)) return (next) => add({ kind: 'here', place: atom as '^', next });
-    const fits = fitting(atom);
+    const fits = characterMatcher(atom);
     return (next) => add({ kind: 'character', fits, next });
   }
 
-  function repeated(part: Part): Part {
+  function repeated(part: Fragment): Fragment {
     const match = take(QUANTIFIER);
     if (!match) return part;
-    const [, sign, least = '0', comma, most = ''] = match;
+    const [, sign, min = '0', comma, max = ''] = match;
     if (sign !== undefined) return times(part, sign === '+' ? 1 : 0, sign === '?' ? 1 : null);
-    return times(
-      part,
-      Number(least),
-      comma === undefined ? Number(least) : most === '' ? null : Number(most),
-    );
+    return times(part, Number(min), comma === undefined ? Number(min) : max === '' ? null : Number(max));
   }
 
   /** A null `max` means unbounded. */
-  function times(part: Part, least: number, most: number | null): Part {
-    if (Math.max(least, most ?? 0) > STATES_MAX) throw new TooLarge();
+  function times(part: Fragment, min: number, max: number | null): Fragment {
+    if (Math.max(min, max ?? 0) > STATES_MAX) throw new TooLarge();
     return (next) => {
       let begin = next;
-      if (most === null) {
-        const again = { kind: 'both' as const, first: next, second: next };
-        begin = add(again);
-        again.first = part(begin);
+      if (max === null) {
+        const loop = { kind: 'both' as const, first: next, second: next };
+        begin = add(loop);
+        loop.first = part(begin);
       }
-      for (let n = least; n < (most ?? 0); n += 1)
+      for (let n = min; n < (max ?? 0); n += 1)
         begin = add({ kind: 'both', first: part(begin), second: next });
-      for (let n = 0; n < least; n += 1) begin = part(begin);
+      for (let n = 0; n < min; n += 1) begin = part(begin);
       return begin;
     };
   }
@@ -217,7 +213,7 @@ function programOf(source: string): Program | null {
 class TooLarge extends Error {}
 
 /** Matching a single character takes constant time for any class. */
-function fitting(atom: string): (character: string) => boolean {
+function characterMatcher(atom: string): (character: string) => boolean {
   const regexp = new RegExp(`^${atom}$`, 'iu');
   return (character) => regexp.test(character);
 }

@@ -24,7 +24,7 @@ export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string 
   )
     return `write ${value} without quotes`;
   if (issue.code === 'invalid_value')
-    return `${shown(value)} is not one of ${issue.values.map((allowed) => String(allowed)).join(', ')}`;
+    return `${formatValue(value)} is not one of ${issue.values.map((allowed) => String(allowed)).join(', ')}`;
   if (issue.code === 'too_small' && issue.minimum === 1 && issue.origin !== 'number') return 'is empty';
   const setting = issue.path.findLast((step) => typeof step === 'string') ?? '';
   if (issue.code === 'too_big' && issue.origin === 'number' && issue.inclusive)
@@ -42,11 +42,11 @@ export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string 
     return `${expected}, but YAML reads this as another type: put it in quotes`;
   const colon = /^([\w.]+)[: ](?!\/\/)\s*(\S.*)$/.exec(typeof value === 'string' ? value : '');
   if (colon && issue.expected === 'object')
-    return `${expected}, not ${shown(value)}: a colon and a space are missing (\`${colon[1]}: ${colon[2]}\`)`;
-  return `${expected}, not ${shown(value)}`;
+    return `${expected}, not ${formatValue(value)}: a colon and a space are missing (\`${colon[1]}: ${colon[2]}\`)`;
+  return `${expected}, not ${formatValue(value)}`;
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   if (Array.isArray(value)) return 'a list';
   return typeof value === 'object' && value !== null ? 'a mapping' : `'${String(value)}'`;
 }

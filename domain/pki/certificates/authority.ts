@@ -142,7 +142,7 @@ function decide(command: AuthorityCommand, authority: Authority): Decision<Autho
   switch (command.type) {
     case 'RevokeSerial': {
       const { serial, reason, notAfter, at } = command;
-      if (revokedLines(authority.revoked).some((line) => line.serial === serial)) return accept();
+      if (revokedEntries(authority.revoked).some((line) => line.serial === serial)) return accept();
       return accept({ type: 'SerialRevoked', serial, reason, notAfter, at });
     }
     case 'RecordCrl': {
@@ -152,7 +152,7 @@ function decide(command: AuthorityCommand, authority: Authority): Decision<Autho
     }
     case 'RevokeSerials': {
       const { reason, at } = command;
-      const known = new Set(revokedLines(authority.revoked).map(({ serial }) => serial));
+      const known = new Set(revokedEntries(authority.revoked).map(({ serial }) => serial));
       const serials = command.serials.filter(({ serial }) => !known.has(serial));
       return serials.length === 0 ? accept() : accept({ type: 'SerialsRevoked', serials, reason, at });
     }
@@ -171,28 +171,28 @@ export function nextCrlNumber(authority: Authority): number {
 /** The entries for a CRL issued at `thisUpdate`. An entry remains until its certificate expires. */
 export function crlEntries(authority: Authority, thisUpdate: Instant): readonly RevokedSerial[] {
   if (authority.status === 'absent') return [];
-  return revokedLines(authority.revoked).filter((line) => line.notAfter >= thisUpdate);
+  return revokedEntries(authority.revoked).filter((line) => line.notAfter >= thisUpdate);
 }
 
 /** The entries of the most recently issued CRL, which excludes later revocations. */
 export function issuedCrlEntries(authority: Authority): readonly RevokedSerial[] {
   if (authority.status === 'absent' || !authority.crl) return [];
   const { crl } = authority;
-  const lines = revokedLines(authority.revoked).slice(
+  const entries = revokedEntries(authority.revoked).slice(
     0,
     crl.der === undefined ? crl.revokedCount : undefined,
   );
-  return lines.filter((line) => line.notAfter >= crl.thisUpdate);
+  return entries.filter((line) => line.notAfter >= crl.thisUpdate);
 }
 
 export const countRevoked = (authority: Authority): number =>
-  authority.status === 'absent' ? 0 : revokedLines(authority.revoked).length;
+  authority.status === 'absent' ? 0 : revokedEntries(authority.revoked).length;
 
 /** In the order of revocation. */
-function revokedLines(list: RevokedList): RevokedSerial[] {
-  const lines: RevokedSerial[] = [];
-  for (let rest = list; rest; rest = rest.before) lines.push(rest.line);
-  return lines.reverse();
+function revokedEntries(list: RevokedList): RevokedSerial[] {
+  const entries: RevokedSerial[] = [];
+  for (let rest = list; rest; rest = rest.before) entries.push(rest.line);
+  return entries.reverse();
 }
 
 function evolve(authority: Authority, event: AuthorityEvent): Authority {

@@ -92,9 +92,9 @@ function decide(
   if (!(validityDays >= VALIDITY_DAYS_MIN && validityDays <= VALIDITY_DAYS_MAX)) {
     return refuse('validity-out-of-range');
   }
-  const written = profileOf(profile);
-  if (before && JSON.stringify(profileOf(before)) === JSON.stringify(written)) return accept();
-  return accept({ type: 'CertificateProfileSet', domain, profile: written, at });
+  const normalised = profileOf(profile);
+  if (before && JSON.stringify(profileOf(before)) === JSON.stringify(normalised)) return accept();
+  return accept({ type: 'CertificateProfileSet', domain, profile: normalised, at });
 }
 
 function profileOf({

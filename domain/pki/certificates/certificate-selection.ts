@@ -41,19 +41,19 @@ export function chooseCandidate<C extends Candidate>(
   at: Instant,
   pathIsGood: (candidate: C) => boolean,
 ): Choice<C> {
-  const fit: C[] = [];
+  const usable: C[] = [];
   const unfit: { candidate: C; why: UnusableReason }[] = [];
   for (const candidate of candidates) {
     const why = unusableReason(candidate, usage, at, pathIsGood);
-    if (why === null) fit.push(candidate);
+    if (why === null) usable.push(candidate);
     else unfit.push({ candidate, why });
   }
-  const keySeen = firstSeenByKey(fit);
-  const inUse = fit.reduce<C | null>(
+  const keySeen = firstSeenByKey(usable);
+  const inUse = usable.reduce<C | null>(
     (best, next) => (best && !precedes(next, best, keySeen) ? best : next),
     null,
   );
-  const conflicts = fit.filter(
+  const conflicts = usable.filter(
     (candidate) =>
       inUse !== null && candidate.publicKeyId !== inUse.publicKeyId && candidate.trust !== 'trusted',
   );
@@ -79,10 +79,10 @@ function unusableReason<C extends Candidate>(
 /** A total order. Explicit trust comes before a valid path, most recently trusted first. Among paths, the key seen first wins. */
 function precedes(a: Candidate, b: Candidate, keySeen: ReadonlyMap<string, number>): boolean {
   if (a.trust !== b.trust) return a.trust === 'trusted';
-  const word = a.trust === 'trusted' ? b.trustSince - a.trustSince : 0;
+  const trustRecency = a.trust === 'trusted' ? b.trustSince - a.trustSince : 0;
   const key = keySeen.get(a.publicKeyId)! - keySeen.get(b.publicKeyId)!;
   const lifetime = (a.notAfter ?? Number.MAX_VALUE) - (b.notAfter ?? Number.MAX_VALUE); // A renewal lasts longer.
-  const order = a.trust === 'trusted' ? [word, -lifetime] : [key, -lifetime];
+  const order = a.trust === 'trusted' ? [trustRecency, -lifetime] : [key, -lifetime];
   const first = [...order, b.firstSeen - a.firstSeen].find((difference) => difference !== 0);
   return (first ?? 0) < 0;
 }

@@ -81,8 +81,8 @@ function decide(
   }
   const { url, trust, protocol, account } = command;
   // Requests carry the password and the user's name, so HTTPS is required.
-  const isAddress = url.length <= URL_CHARACTERS_MAX && /^https:\/\/[^\s/?#@]+\/[^\s?#]*$/.test(url);
-  if (!isAddress || (trust?.length ?? 0) > TRUST_CHARACTERS_MAX) return refuse('malformed');
+  const isValidUrl = url.length <= URL_CHARACTERS_MAX && /^https:\/\/[^\s/?#@]+\/[^\s?#]*$/.test(url);
+  if (!isValidUrl || (trust?.length ?? 0) > TRUST_CHARACTERS_MAX) return refuse('malformed');
   if ((protocol === 'acme') !== (account !== undefined)) return refuse('malformed');
   const issuer = issuerOf(command);
   if (known && JSON.stringify(issuerOf(known)) === JSON.stringify(issuer)) return accept();
@@ -109,6 +109,6 @@ function issuerOf({ domain, protocol, url, user, trust, account, identity }: Ext
 /** The external issuer for this address, or null for our own CA. */
 export function issuerOfAddress(issuers: ExternalIssuers, address: string): ExternalIssuer | null {
   const domain = address.slice(address.lastIndexOf('@') + 1).toLowerCase();
-  const of = (name: string) => issuers.find((item) => item.domain === name);
-  return of(domain) ?? of(ALL_DOMAINS) ?? null;
+  const issuerFor = (name: string) => issuers.find((item) => item.domain === name);
+  return issuerFor(domain) ?? issuerFor(ALL_DOMAINS) ?? null;
 }

@@ -25,8 +25,8 @@ type CompanyKey = string | null;
 
 export const companyKeyDecider: Decider<ChooseCompanyKey, CompanyKeyChosen, CompanyKey, never> = {
   zero: null,
-  decide: ({ keyId, at }, present) =>
-    keyId === present ? accept() : accept({ type: 'CompanyKeyChosen', keyId, at }),
+  decide: ({ keyId, at }, current) =>
+    keyId === current ? accept() : accept({ type: 'CompanyKeyChosen', keyId, at }),
   evolve: (_, { keyId }) => keyId,
   schemas: { CompanyKeyChosen: 1 },
 };

@@ -17,7 +17,7 @@ const PATTERNS_MAX = 200;
 const patterns = z
   .array(z.string().max(320))
   .max(PATTERNS_MAX)
-  .refine((written) => written.length === 0 || addressPatternProblems(written).length === 0, {
+  .refine((values) => values.length === 0 || addressPatternProblems(values).length === 0, {
     error: 'addresses or domains: jo@example.org, example.org, .example.org for its subdomains',
   });
 
@@ -108,9 +108,9 @@ export const keySearchDecider: Decider<SetKeySearch, KeySearchSet, KeySearch, Ke
 };
 
 function decide(command: SetKeySearch, before: KeySearch): Decision<KeySearchSet, KeySearchRefusal> {
-  const read = keySearchSchema.safeParse(command.search);
-  if (!read.success) return refuse('malformed');
-  const search = read.data;
+  const parsed = keySearchSchema.safeParse(command.search);
+  if (!parsed.success) return refuse('malformed');
+  const search = parsed.data;
   const names = search.sources.map(({ name }) => name.toLowerCase());
   if (new Set(names).size < names.length) return refuse('two-of-one-name');
   if (JSON.stringify(search) === JSON.stringify(before)) return accept();
@@ -140,5 +140,5 @@ export function sourcesFor(
   );
 }
 
-const matchesAny = (patternsOf: readonly string[], address: string): boolean =>
-  patternsOf.length > 0 && compilePatterns(patternsOf, 'address')(address);
+const matchesAny = (list: readonly string[], address: string): boolean =>
+  list.length > 0 && compilePatterns(list, 'address')(address);

@@ -99,10 +99,10 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
   decide,
   evolve,
   schemas: { PartnerCapabilitiesLearnt: 1, PartnerProfileChosen: 2, PartnerErased: 1 },
-  schemaOf: (event) => (event.type === 'PartnerProfileChosen' && isNew(event) ? 2 : 1),
+  schemaOf: (event) => (event.type === 'PartnerProfileChosen' && needsSchema2(event) ? 2 : 1),
 };
 
-const isNew = ({
+const needsSchema2 = ({
   form,
   profile,
   address,
@@ -153,9 +153,9 @@ function decide(command: PartnerCommand, partner: Partner): Decision<PartnerEven
         if (sameList(partner.profile?.capabilities ?? [], capabilities)) return accept();
       }
       const form = { ...(signForm && { signForm }), ...(headers && { headers }) };
-      const isFree = !signForm && !headers;
+      const isUnset = !signForm && !headers;
       const chosen = { type: 'PartnerProfileChosen', address, profile, capabilities, at } as const;
-      return accept(isFree ? chosen : { ...chosen, form });
+      return accept(isUnset ? chosen : { ...chosen, form });
     }
   }
 }
@@ -169,7 +169,9 @@ function learn(
   // A replayed old message must not restore outdated capabilities.
   if (announced && signedAt < announced.signedAt) return accept();
   const settled = !announced || at - announced.learntAt >= SETTLED_AFTER_MS;
-  const capabilities = settled ? command.capabilities : common(announced.capabilities, command.capabilities);
+  const capabilities = settled
+    ? command.capabilities
+    : intersection(announced.capabilities, command.capabilities);
   if (announced && sameList(announced.capabilities, capabilities)) return accept();
   return accept({ type: 'PartnerCapabilitiesLearnt', address, capabilities, certificate, signedAt, at });
 }
@@ -181,7 +183,7 @@ function sameList(a: readonly Capability[], b: readonly Capability[]): boolean {
   return a.length === b.length && a.every((item, at) => sameCapability(item, b[at] as Capability));
 }
 
-function common(before: readonly Capability[], now: readonly Capability[]): readonly Capability[] {
+function intersection(before: readonly Capability[], now: readonly Capability[]): readonly Capability[] {
   return before.filter((item) => now.some((other) => sameCapability(item, other)));
 }
 

@@ -99,7 +99,7 @@ export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProg
     // Keep the earliest findings, which are the most complete: an erased key is no longer detected as shared.
     const later = event.remains.filter(({ kind }) => !before?.remains.some((item) => item.kind === kind));
     const remains = [...(before?.remains ?? []), ...later];
-    return { address, at, remains, goes: together(before?.goes ?? {}, event.goes) };
+    return { address, at, remains, goes: mergeErasable(before?.goes ?? {}, event.goes) };
   },
   schemas: { ErasureBegun: 1, AddressErased: 1 },
 };
@@ -120,7 +120,7 @@ function decide(command: ErasureCommand, state: ErasureInProgress | null): Decis
 export const hasErasableData = ({ goes, remains }: Omit<Findings, 'address'>): boolean =>
   countsOf(goes).length > 0 || remains.some(({ kind }) => kind === 'shared-key');
 
-function together(item: Erasable, other: Erasable): Erasable {
+function mergeErasable(item: Erasable, other: Erasable): Erasable {
   const all = ERASED_KINDS.map(
     (kind) => [kind, [...new Set([...(item[kind] ?? []), ...(other[kind] ?? [])])]] as const,
   );

@@ -98,7 +98,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   await serveAdminUi(page, deps.pageRoot ?? PAGE_ROOT, https !== null);
 
   const connections = new OpenConnections({ most: Infinity, perNetwork: Infinity });
-  connections.admitThoseOf(page.server);
+  connections.attachTo(page.server);
   page.addHook('preClose', async () => connections.end());
 
   const local = newApp(null, []);

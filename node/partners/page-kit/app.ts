@@ -40,7 +40,7 @@ export function createPublicApp({
   const app = (https ? fastify({ ...options, https }) : fastify(options)) as unknown as FastifyInstance;
   const perNetwork = proxy.behindTls || hasProxies ? Infinity : connections.perNetwork;
   const open = new OpenConnections({ ...connections, perNetwork });
-  open.admitThoseOf(app.server);
+  open.attachTo(app.server);
   app.addHook('preClose', async () => open.end());
   const headers = { ...securityHeaders(isTls, null), 'cache-control': 'no-store' };
   app.addHook('onRequest', async (_request, reply) => {

@@ -65,10 +65,10 @@ export async function ensureAuthority(
   if (found) return found;
   const root = await makeRoot(ports, settings, meta);
   const { state } = await readIssuing(ports);
-  const below = readsFormat() < HIERARCHY_FORMAT ? [] : (['people', 'servers'] as const);
+  const purposes = readsFormat() < HIERARCHY_FORMAT ? [] : (['people', 'servers'] as const);
   const all = [
     root,
-    ...(await Promise.all(below.map((p) => subordinate(ports, settings, root, p, state, meta)))),
+    ...(await Promise.all(purposes.map((p) => subordinate(ports, settings, root, p, state, meta)))),
   ];
   try {
     await record(ports, all, { stream: authorityStream(ROOT_AUTHORITY_ID), version: 0 });
@@ -104,7 +104,7 @@ export async function createIssuing(
 
 async function record(
   ports: CaPorts,
-  created: readonly MadeAuthority[],
+  created: readonly NewAuthority[],
   expect: { stream: string; version: number },
 ): Promise<void> {
   const drafts: Draft[] = [];
@@ -119,7 +119,7 @@ export function subordinate(
   purpose: AuthorityPurpose,
   issuing: IssuingAuthorities,
   meta: CommandMeta,
-): Promise<MadeAuthority> {
+): Promise<NewAuthority> {
   const number = nextAuthorityNumber(issuing, purpose);
   const order = {
     authorityId: `${purpose}-${number}`,
@@ -133,9 +133,9 @@ export function subordinate(
 /** The root's name plus a suffix, since CA names must be unique (S/MIME BR §7.1.4.3.1 a). */
 export function nameBelow({ subject }: X509Certificate, suffix: string): AuthorityName {
   const value = (type: string): string => attributeValues(subject, type)[0] ?? '';
-  const room = COMMON_NAME_CHARACTERS_MAX - suffix.length - 1;
+  const maxLength = COMMON_NAME_CHARACTERS_MAX - suffix.length - 1;
   return {
-    commonName: `${[...value(OID.commonName)].slice(0, room).join('').trim()} ${suffix}`,
+    commonName: `${[...value(OID.commonName)].slice(0, maxLength).join('').trim()} ${suffix}`,
     organization: value(OID.organizationName),
     country: value(OID.countryName),
   };
@@ -146,7 +146,7 @@ export function nameBelow({ subject }: X509Certificate, suffix: string): Authori
 const ROOT_VALIDITY_DAYS = 7305; // Twenty years, because partners install it by hand.
 const SUBORDINATE_VALIDITY_DAYS = 3652; // Ten years: five generations of user certificates.
 
-export interface MadeAuthority {
+export interface NewAuthority {
   readonly facts: AuthorityFacts;
   readonly certificate: X509Certificate;
   readonly sign: Signer;
@@ -158,7 +158,7 @@ export async function makeRoot(
   ports: CaPorts,
   settings: CaSettings,
   meta: CommandMeta,
-): Promise<MadeAuthority> {
+): Promise<NewAuthority> {
   const authorityId = ROOT_AUTHORITY_ID;
   const key = await makeKey(ports, authorityId, settings.rootKey, meta);
   const { publicKey, sign } = key;
@@ -179,7 +179,7 @@ export async function makeRoot(
   };
 }
 
-export interface Parent extends Pick<MadeAuthority, 'facts' | 'certificate' | 'sign'> {}
+export interface Parent extends Pick<NewAuthority, 'facts' | 'certificate' | 'sign'> {}
 
 /** The new CA starts issuing as soon as its events are recorded. */
 async function makeSubordinate(
@@ -187,7 +187,7 @@ async function makeSubordinate(
   parent: Parent,
   { authorityId, purpose, algorithm, name }: SubordinateOrder,
   meta: CommandMeta,
-): Promise<MadeAuthority> {
+): Promise<NewAuthority> {
   const { keyId, publicKey, sign, draft } = await makeKey(ports, authorityId, algorithm, meta);
   const { crlUrl } = parent.facts;
   const certificate = await issueSubordinate(

@@ -68,8 +68,8 @@ export function certificateAuthority(ports: CaPorts, settings: CaSettings): Cert
     ensure,
     enrol(request, meta) {
       const key = addressKey(request.address);
-      const same = inFlight.get(key);
-      if (same) return same;
+      const pending = inFlight.get(key);
+      if (pending) return pending;
       const running = ensureAuthority(ports, settings, stepOf(meta, 'authority'))
         .then(async (root) => (await issuerFor(ports, 'people')) ?? root)
         .then((authority) => enrolPerson(ports, settings, authority, request, meta))

@@ -56,10 +56,11 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
     while (!signal.aborted && (await leads('crl')) && (await step()));
   }
 
-  const repeat = async (job: () => Promise<void>, everyMs: number, fault: string): Promise<void> => {
+  const repeat = async (job: () => Promise<void>, everyMs: number, failureMessage: string): Promise<void> => {
     while (!signal.aborted) {
       await wait(everyMs);
-      if (!signal.aborted) await job().catch((error: Error) => log.error({ error: error.message }, fault));
+      if (!signal.aborted)
+        await job().catch((error: Error) => log.error({ error: error.message }, failureMessage));
     }
   };
   const running = [

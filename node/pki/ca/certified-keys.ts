@@ -51,13 +51,13 @@ const publicKeys = new WeakMap<OwnKey['facts'], PublicKeyFacts>();
 function publicKeyOf({ facts }: OwnKey): PublicKeyFacts {
   const known = publicKeys.get(facts);
   if (known) return known;
-  const octets = fromBase64Url(facts.publicKey);
-  const read = {
-    sha256: hash('sha256', octets),
-    isPostQuantum: facts.technology !== 'openpgp' && isPostQuantum(octets),
+  const spki = fromBase64Url(facts.publicKey);
+  const parsed = {
+    sha256: hash('sha256', spki),
+    isPostQuantum: facts.technology !== 'openpgp' && isPostQuantum(spki),
   };
-  publicKeys.set(facts, read);
-  return read;
+  publicKeys.set(facts, parsed);
+  return parsed;
 }
 
 /**
@@ -84,15 +84,15 @@ export function currentSmimeKeys(
     return origin !== 'own-ca' || (ours.has(facts.sha256) && at + renewBeforeMs <= facts.notAfter);
   });
   // Post-quantum keys are kept apart, because most recipients do not support them.
-  const isNew = ({ key }: CertifiedOwnKey): boolean => publicKeyOf(key).isPostQuantum;
-  const good = all.filter((item) => !isNew(item));
-  const signature = best(good, 'sign');
-  const encrypting = best(good, 'encrypt');
+  const hasPostQuantumKey = ({ key }: CertifiedOwnKey): boolean => publicKeyOf(key).isPostQuantum;
+  const classical = all.filter((item) => !hasPostQuantumKey(item));
+  const signature = best(classical, 'sign');
+  const encrypting = best(classical, 'encrypt');
   if (!signature || !encrypting) return null;
   const alsoEncrypts = signature.certificate.facts.usages.includes('encrypt');
   const isOwnCa = (item: CertifiedOwnKey): boolean => item.certificate.origin === 'own-ca';
   const encryption = alsoEncrypts && isOwnCa(signature) === isOwnCa(encrypting) ? signature : encrypting;
-  const others = all.filter(isNew);
+  const others = all.filter(hasPostQuantumKey);
   const postQuantum = [best(others, 'encrypt'), best(others, 'sign')].filter((item) => item !== undefined);
   return {
     signature: certifiedKey(signature),
@@ -119,9 +119,9 @@ export function isIssuerRevoked(
 /** The keys to record for a user whose certificates have changed, or null if the record is up to date. */
 export function updatedSmimeKeys(models: ReadModels, address: string, at: Instant): SmimeKeys | null {
   const smime = currentSmimeKeys(models, address, at, 0);
-  const present = models.people.person(address)?.smime;
+  const recordedKeys = models.people.person(address)?.smime;
   const names = (item?: SmimeKeys | null) => item && keysOf(item).map(({ certificate }) => certificate);
-  return isDeepStrictEqual(names(smime), names(present)) ? null : smime;
+  return isDeepStrictEqual(names(smime), names(recordedKeys)) ? null : smime;
 }
 
 const certifiedKey = ({ certificate, key }: CertifiedOwnKey): CertifiedKey => ({
@@ -138,7 +138,7 @@ function best(all: readonly CertifiedOwnKey[], usage: 'sign' | 'encrypt'): Certi
   return all
     .filter(({ certificate }) => certificate.facts.usages.includes(usage))
     .sort((a, b) => {
-      const [ofA, ofB] = [rank(a), rank(b)];
-      return ofB.map((value, i) => value - ofA[i]!).find((difference) => difference !== 0) ?? 0;
+      const [rankA, rankB] = [rank(a), rank(b)];
+      return rankB.map((value, i) => value - rankA[i]!).find((difference) => difference !== 0) ?? 0;
     })[0];
 }

@@ -42,14 +42,14 @@ export async function companyCertifier(
 ): Promise<OpenPgpSigner | null> {
   for (;;) {
     const stored = await ports.ledger.readStream(COMPANY_KEY_STREAM);
-    const present = foldStream(companyKeyDecider, stored);
-    const key = present && (await loadState(ports.ledger, keyRecordDecider, keyStream(present)));
+    const currentKeyId = foldStream(companyKeyDecider, stored);
+    const key = currentKeyId && (await loadState(ports.ledger, keyRecordDecider, keyStream(currentKeyId)));
     if (key && key.status === 'active') {
       const { keyId, publicKey } = key.facts;
       return { keyId, publicKey: fromBase64Url(publicKey), keys: ports.keys };
     }
     try {
-      await make(ports, meta, stored.length);
+      await createCompanyKey(ports, meta, stored.length);
     } catch (error) {
       if (isLogReadOnly(error)) return null;
       if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.
@@ -57,7 +57,7 @@ export async function companyCertifier(
   }
 }
 
-async function make(ports: CompanyKeyPorts, meta: CommandMeta, version: number): Promise<void> {
+async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, version: number): Promise<void> {
   const keyId = randomUUID();
   const place = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
   const created = await ports.keys.generateOpenPgp({
@@ -80,10 +80,10 @@ async function make(ports: CompanyKeyPorts, meta: CommandMeta, version: number):
     at: meta.atMs,
   };
   const chosen = { type: 'CompanyKeyChosen', keyId, at: meta.atMs } as const;
-  const own = stepOf(meta, 'company-key');
+  const stepMeta = stepOf(meta, 'company-key');
   const drafts = [
-    draftOf(companyKeyDecider, COMPANY_KEY_STREAM, chosen, own, 0),
-    draftOf(keyRecordDecider, place.stream, generated, own, 1),
+    draftOf(companyKeyDecider, COMPANY_KEY_STREAM, chosen, stepMeta, 0),
+    draftOf(keyRecordDecider, place.stream, generated, stepMeta, 1),
   ];
   await appendWithRetry(ports.ledger, drafts, { stream: COMPANY_KEY_STREAM, version });
 }

@@ -61,10 +61,10 @@ export async function enrolPerson(
   ports: CaPorts,
   settings: CaSettings,
   authority: OwnAuthority,
-  { address: spelled, name, atFirstNeed = false, reissue: reissueOptions }: EnrolRequest,
+  { address: rawAddress, name, atFirstNeed = false, reissue: reissueOptions }: EnrolRequest,
   meta: CommandMeta,
 ): Promise<EnrolResult> {
-  const address = addressKey(spelled);
+  const address = addressKey(rawAddress);
   const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(domainOf(address)));
   if (domain.status !== 'ours') return { kind: 'refused', refusal: 'not-our-domain' };
   const { language } = domain.settings;
@@ -74,8 +74,8 @@ export async function enrolPerson(
   for (let attempt = 0; ; attempt++) {
     const { person, version } = await readPerson(ports, address);
     const smime = person.status === 'enrolled' ? person.smime : null;
-    const isGood = smime !== null && (await areKeysUsable(ports, smime, meta.atMs, reissueOptions?.before));
-    const present = isGood ? smime : null;
+    const isUsable = smime !== null && (await areKeysUsable(ports, smime, meta.atMs, reissueOptions?.before));
+    const present = isUsable ? smime : null;
     if (present && (await hasPostQuantum(ports, present, profile.postQuantum.length, meta.atMs))) {
       return { kind: 'done', smime: present };
     }

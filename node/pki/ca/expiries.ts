@@ -15,7 +15,7 @@ import { perAddress } from '#projections/per-address.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** An item in use that expires. */
-export interface EndingRow {
+export interface ExpiryRow {
   readonly what:
     | 'own-certificate'
     | 'own-imported-certificate'
@@ -42,21 +42,21 @@ export interface ExpiryDeps extends Pick<ProcessContext, 'settings' | 'layout'> 
 const SHOW_EXPIRED_MS = 30 * DAY_MS; // Items that expired longer ago are not shown.
 
 /** Sorted by expiry. External users' items are included only if they expire by `partnersUntilMs`. */
-export function listExpiries(parts: ExpiryDeps, nowMs: number, partnersUntilMs: number): EndingRow[] {
-  const { models } = parts;
+export function listExpiries(deps: ExpiryDeps, nowMs: number, partnersUntilMs: number): ExpiryRow[] {
+  const { models } = deps;
   const rows = [
-    ...ofPeople(models),
-    ...(partnersUntilMs > 0 ? ofPartners(models, nowMs, partnersUntilMs) : []),
-    ...ofAuthorities(models),
-    ...ofServers(parts),
-    ...ofClouds(models),
+    ...userExpiries(models),
+    ...(partnersUntilMs > 0 ? partnerExpiries(models, nowMs, partnersUntilMs) : []),
+    ...caExpiries(models),
+    ...serverExpiries(deps),
+    ...cloudExpiries(models),
   ];
   return rows
     .filter(({ endsAtMs }) => endsAtMs > nowMs - SHOW_EXPIRED_MS)
     .sort((a, b) => a.endsAtMs - b.endsAtMs);
 }
 
-function* ofPeople({ people, certificates }: ReadModels): Iterable<EndingRow> {
+function* userExpiries({ people, certificates }: ReadModels): Iterable<ExpiryRow> {
   for (const { address, smime, openPgp } of people.people()) {
     for (const id of new Set([smime?.signature.certificate, smime?.encryption.certificate])) {
       const known = id === undefined ? null : certificates.get(id);
@@ -71,12 +71,12 @@ function* ofPeople({ people, certificates }: ReadModels): Iterable<EndingRow> {
   }
 }
 
-function* ofPartners(
+function* partnerExpiries(
   { certificates, partnerKeys }: ReadModels,
   nowMs: number,
   untilMs: number,
-): Iterable<EndingRow> {
-  const lastEndOf = perAddress((address) =>
+): Iterable<ExpiryRow> {
+  const latestExpiryOf = perAddress((address) =>
     certificates
       .ofAddress(address)
       .reduce((last, item) => (encrypts(item) ? Math.max(last, item.facts.notAfter) : last), 0),
@@ -86,7 +86,7 @@ function* ofPartners(
     if (facts.notAfter > untilMs) continue;
     if (facts.keyId !== null || origin === 'own-ca' || origin === 'directory' || !encrypts(known)) continue;
     if (facts.notAfter < nowMs - SHOW_EXPIRED_MS) continue;
-    const last = facts.addresses.find((address) => lastEndOf(address) <= facts.notAfter);
+    const last = facts.addresses.find((address) => latestExpiryOf(address) <= facts.notAfter);
     if (last !== undefined) yield rowOf(known, 'partner-certificate', last);
   }
   for (const { facts, status, fingerprint } of partnerKeys.all()) {
@@ -99,14 +99,14 @@ function* ofPartners(
 const encrypts = ({ status, trust, facts }: KnownCertificate): boolean =>
   status === 'known' && trust !== 'distrusted' && facts.usages.includes('encrypt');
 
-const rowOf = ({ facts }: KnownCertificate, what: EndingRow['what'], name: string): EndingRow => ({
+const rowOf = ({ facts }: KnownCertificate, what: ExpiryRow['what'], name: string): ExpiryRow => ({
   what,
   id: `smime/${facts.sha256}`,
   name,
   endsAtMs: facts.notAfter,
 });
 
-function* ofAuthorities({ authorities }: ReadModels): Iterable<EndingRow> {
+function* caExpiries({ authorities }: ReadModels): Iterable<ExpiryRow> {
   const own = new Set<string>();
   for (const { facts, crl } of authorities.authorities()) {
     const { sha256, subject: name, notAfter } = facts;
@@ -120,7 +120,7 @@ function* ofAuthorities({ authorities }: ReadModels): Iterable<EndingRow> {
   }
 }
 
-function* ofServers({ settings, layout }: Pick<ExpiryDeps, 'settings' | 'layout'>): Iterable<EndingRow> {
+function* serverExpiries({ settings, layout }: Pick<ExpiryDeps, 'settings' | 'layout'>): Iterable<ExpiryRow> {
   for (const part of ['receive', 'web', 'portal', 'publish', 'webmail'] as const) {
     const path = settings[part]?.tlsCertificate;
     if (path) yield* serverRow('server-file', `${part}.tlsCertificate`, path);
@@ -137,13 +137,13 @@ function* ofServers({ settings, layout }: Pick<ExpiryDeps, 'settings' | 'layout'
 }
 
 /** The certificates that the gateway presents to cloud mail servers, which otherwise reject its mail. */
-function* ofClouds({ cloudServers }: ReadModels): Iterable<EndingRow> {
+function* cloudExpiries({ cloudServers }: ReadModels): Iterable<ExpiryRow> {
   for (const { name, certificate } of cloudServers.all()) {
     if (certificate) yield { what: 'cloud-certificate', id: null, name, endsAtMs: certificate.notAfterMs };
   }
 }
 
-function* serverRow(what: EndingRow['what'], name: string, path: string): Iterable<EndingRow> {
+function* serverRow(what: ExpiryRow['what'], name: string, path: string): Iterable<ExpiryRow> {
   try {
     const pem = readIfExists(path);
     if (pem) yield { what, id: null, name, endsAtMs: new NodeCertificate(pem).validToDate.getTime() };
@@ -153,7 +153,7 @@ function* serverRow(what: EndingRow['what'], name: string, path: string): Iterab
 }
 
 /** How many days before expiry an operator is asked to act. Items that renew automatically are not listed. */
-const WARN_DAYS: Partial<Record<EndingRow['what'], number>> = {
+const WARN_DAYS: Partial<Record<ExpiryRow['what'], number>> = {
   'own-authority': 90, // A new CA has to be distributed to partners first.
   'trust-anchor': 30,
   'own-imported-certificate': 14,
@@ -163,7 +163,7 @@ const WARN_DAYS: Partial<Record<EndingRow['what'], number>> = {
 };
 
 /** The items that an operator must act on now. */
-export function needingAction(rows: readonly EndingRow[], nowMs: number): EndingRow[] {
+export function needingAction(rows: readonly ExpiryRow[], nowMs: number): ExpiryRow[] {
   return rows.filter(({ what, endsAtMs }) => {
     const days = WARN_DAYS[what];
     return days !== undefined && endsAtMs < nowMs + days * DAY_MS;
@@ -171,13 +171,13 @@ export function needingAction(rows: readonly EndingRow[], nowMs: number): Ending
 }
 
 /** CRLs last a week, so they always expire soon. That matters only once their renewal is overdue. */
-export function isRoutine({ what, endsAtMs }: Pick<EndingRow, 'what' | 'endsAtMs'>, nowMs: number): boolean {
+export function isRoutine({ what, endsAtMs }: Pick<ExpiryRow, 'what' | 'endsAtMs'>, nowMs: number): boolean {
   return what === 'own-list' && endsAtMs >= nowMs + (WARN_DAYS[what] ?? 0) * DAY_MS;
 }
 
 /** For the alert: the item that expires first, and how many there are. */
 export function expiringSoon(
-  rows: readonly EndingRow[],
+  rows: readonly ExpiryRow[],
   nowMs: number,
 ): { readonly count: number; readonly name: string; readonly endsAtMs: number } | null {
   const soon = needingAction(rows, nowMs);

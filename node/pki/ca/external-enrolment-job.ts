@@ -48,25 +48,26 @@ export async function enrolDuePeople(
   signal: AbortSignal,
 ): Promise<void> {
   const { ports, settings, node, log, isActive } = options;
-  const silent = new Set<string>();
+  const unreachable = new Set<string>();
   for (const { address, name, issuer } of findDuePeople(ports.models, ports.nowMs())) {
     const { url } = issuer;
-    if (silent.has(url)) continue;
+    if (unreachable.has(url)) continue;
     const actor = `node/${node}`;
     const meta = { requestId: randomUUID(), actor, reason: 'external CA', atMs: ports.nowMs() };
     try {
       if (signal.aborted || !(await isActive())) return;
-      const end = await requestFromIssuer(
+      const result = await requestFromIssuer(
         ports,
         settings,
         issuer,
         { address, name, keepsRefusedKey: true },
         meta,
       );
-      if (end.kind === 'refused') log.warn({ address, url, why: end.why }, 'certificate request rejected');
-      if (end.kind !== 'waits' || end.why === '') continue;
-      silent.add(url);
-      log.warn({ url, why: end.why }, 'external CA is unavailable');
+      if (result.kind === 'refused')
+        log.warn({ address, url, why: result.why }, 'certificate request rejected');
+      if (result.kind !== 'waits' || result.why === '') continue;
+      unreachable.add(url);
+      log.warn({ url, why: result.why }, 'external CA is unavailable');
     } catch (error) {
       if (signal.aborted) return;
       log.warn({ address, url, error: (error as Error).message }, 'certificate not requested');
@@ -80,22 +81,22 @@ function findDuePeople({ people, externalIssuing, certificates }: ReadModels, at
   if (issuers.length === 0) return [];
   const waiting: DuePerson[] = [];
   const others: DuePerson[] = [];
-  const silent = new Set<string>();
+  const unreachable = new Set<string>();
   for (const { address, name, smime } of people.people()) {
     const issuer = issuerOfAddress(issuers, address);
     if (!issuer) continue;
     const request = seenBy(externalIssuing.requestOf(addressKey(address)), issuer.url);
     if (request.status === 'waiting') {
       if (request.askAt <= at) waiting.push({ address, name, issuer });
-      else if (request.why !== '') silent.add(issuer.url);
-    } else if (smime && !isOfDomain(address) && isDue(request, certificates, at))
+      else if (request.why !== '') unreachable.add(issuer.url);
+    } else if (smime && !isDomainKeyAddress(address) && isDue(request, certificates, at))
       others.push({ address, name, issuer });
   }
-  return [...waiting, ...others].filter(({ issuer }) => !silent.has(issuer.url));
+  return [...waiting, ...others].filter(({ issuer }) => !unreachable.has(issuer.url));
 }
 
 /** Partners have assigned this exact certificate to the domain, so our own CA renews it, and only when it expires. */
-const isOfDomain = (address: string): boolean => domainOfKeys(address) !== null;
+const isDomainKeyAddress = (address: string): boolean => domainOfKeys(address) !== null;
 
 function isDue(
   request: Exclude<ExternalRequest, { status: 'waiting' }>,

@@ -129,9 +129,9 @@ export async function requestFromIssuer(
 
 /** Backs off by a quarter each time, so that an issuer that takes days does not cause thousands of events. */
 function nextAttemptAt(since: number, askAtMs: number | null, at: number): number {
-  const longer = (at - since) / 4;
-  if (askAtMs === null) return Math.round(at + Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, longer)));
-  const askAt = Math.max(askAtMs, at + Math.min(LATER_MAX_MS, longer));
+  const backoffMs = (at - since) / 4;
+  if (askAtMs === null) return Math.round(at + Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, backoffMs)));
+  const askAt = Math.max(askAtMs, at + Math.min(LATER_MAX_MS, backoffMs));
   return Math.round(Math.min(askAt, at + RETRY_DELAY_MAX_MS));
 }
 
@@ -227,9 +227,9 @@ async function recordIssued(
   { ledger }: Pick<CaPorts, 'ledger'>,
   { own, above }: Issued,
   { address, keyId }: { readonly address: string; readonly keyId: string },
-  given: CommandMeta,
+  requestMeta: CommandMeta,
 ): Promise<void> {
-  const meta = stepOf(given, 'issued');
+  const meta = stepOf(requestMeta, 'issued');
   const at = meta.atMs;
   const stream = externalRequestStream(address);
   const { length: version } = await ledger.readStream(stream);

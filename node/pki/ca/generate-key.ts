@@ -32,7 +32,7 @@ export interface KeyToRecord {
   draft(index: number): Draft;
 }
 
-type MadeKey = Pick<KeyFacts, 'keyId' | 'secret' | 'resident'> & { readonly publicKey: Uint8Array };
+type NewKey = Pick<KeyFacts, 'keyId' | 'secret' | 'resident'> & { readonly publicKey: Uint8Array };
 
 /** Most HSMs do not support the other types (Ed25519, post-quantum), so those are sealed in the log. */
 const HSM_KEY_TYPES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
@@ -54,7 +54,7 @@ export async function generateKey(
   const created = await (inHsm
     ? generateInHsm(ports, algorithm, place)
     : generateSealed(ports, algorithm, owner, place));
-  const { publicKey, ...kept } = created;
+  const { publicKey, ...storage } = created;
   if (keyStream(created.keyId) !== stream)
     throw new Error('the key id from the keys process does not match its stream');
   const facts: KeyFacts = {
@@ -62,7 +62,7 @@ export async function generateKey(
     usage,
     owner,
     publicKey: toBase64Url(publicKey),
-    ...kept,
+    ...storage,
   };
   return {
     keyId: created.keyId,
@@ -77,7 +77,7 @@ async function generateSealed(
   algorithm: KeyAlgorithm,
   owner: KeyOwner,
   place: SecretPlace,
-): Promise<MadeKey> {
+): Promise<NewKey> {
   const { secret, ...created } = await keys.generate({ algorithm, subject: subjectOf(owner), place });
   return { ...created, secret: recordSecret(secret) };
 }
@@ -86,7 +86,7 @@ async function generateInHsm(
   { keys }: Pick<CaPorts, 'keys'>,
   algorithm: KeyAlgorithm,
   place: SecretPlace,
-): Promise<MadeKey> {
+): Promise<NewKey> {
   const { keyId, publicKey, gateway, uri } = await keys.generateInHsm({ algorithm, place });
   return { keyId, publicKey, resident: { [gateway]: uri } };
 }

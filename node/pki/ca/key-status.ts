@@ -41,9 +41,9 @@ export async function areKeysUsable(
   issuedBefore = 0,
 ): Promise<boolean> {
   if (notAfter < at + RENEW_BEFORE_MS) return false;
-  const goodFor = (item: CertifiedKey, usage: 'sign' | 'encrypt') =>
-    isGood(ledger, item, usage, issuedBefore);
-  return (await goodFor(signature, 'sign')) && (await goodFor(encryption, 'encrypt'));
+  const usableFor = (item: CertifiedKey, usage: 'sign' | 'encrypt') =>
+    isUsable(ledger, item, usage, issuedBefore);
+  return (await usableFor(signature, 'sign')) && (await usableFor(encryption, 'encrypt'));
 }
 
 /** Whether the user has as many usable post-quantum keys as the profile requires. */
@@ -53,13 +53,13 @@ export async function hasPostQuantum(
   requested: number,
   at: Instant,
 ): Promise<boolean> {
-  const good = await Promise.all(
-    postQuantum.map((item) => isGood(ledger, item, null, 0, at + RENEW_BEFORE_MS)),
+  const usable = await Promise.all(
+    postQuantum.map((item) => isUsable(ledger, item, null, 0, at + RENEW_BEFORE_MS)),
   );
-  return good.filter(Boolean).length >= requested;
+  return usable.filter(Boolean).length >= requested;
 }
 
-async function isGood(
+async function isUsable(
   ledger: CaPorts['ledger'],
   { keyId, certificate }: CertifiedKey,
   usage: 'sign' | 'encrypt' | null,

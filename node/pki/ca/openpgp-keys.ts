@@ -54,20 +54,20 @@ export async function provisionOpenPgpKey(
   for (let attempt = 0; ; attempt++) {
     const stored = await ports.ledger.readStream(personStream(address));
     const person = foldStream(personDecider, stored);
-    const present = person.status === 'enrolled' ? person.openPgp : null;
-    const lasts = (present?.notAfter ?? Infinity) > meta.atMs + RENEW_BEFORE_MS;
-    const key = present && (await loadState(ports.ledger, keyRecordDecider, keyStream(present.keyId)));
+    const current = person.status === 'enrolled' ? person.openPgp : null;
+    const isLongLived = (current?.notAfter ?? Infinity) > meta.atMs + RENEW_BEFORE_MS;
+    const key = current && (await loadState(ports.ledger, keyRecordDecider, keyStream(current.keyId)));
     // A revoked key stays assigned to its user until it is replaced.
-    if (present && key?.status === 'active') {
-      if (lasts) return { kind: 'done', fingerprint: present.fingerprint };
+    if (current && key?.status === 'active') {
+      if (isLongLived) return { kind: 'done', fingerprint: current.fingerprint };
       // An imported key's expiry was its owner's choice, so it is not extended.
       if (!isImported(key.facts)) {
-        const isDone = await renewOpenPgpKey(ports, [present.keyId], meta).catch((error) => {
+        const isDone = await renewOpenPgpKey(ports, [current.keyId], meta).catch((error) => {
           // Without a quorum, keep using the key until it expires.
-          if (errorCode(error) === 'no-quorum' && (present.notAfter ?? Infinity) > meta.atMs) return true;
+          if (errorCode(error) === 'no-quorum' && (current.notAfter ?? Infinity) > meta.atMs) return true;
           throw error;
         });
-        if (isDone) return { kind: 'done', fingerprint: present.fingerprint };
+        if (isDone) return { kind: 'done', fingerprint: current.fingerprint };
         continue; // Revoked meanwhile, or another gateway has renewed it.
       }
     }
@@ -135,13 +135,13 @@ export async function renewOpenPgpKey(
 ): Promise<boolean> {
   for (let attempt = 0; ; attempt++) {
     const streams = await Promise.all(keyIds.map((keyId) => ports.ledger.readStream(keyStream(keyId))));
-    const present = streams.flatMap((stored) => {
+    const current = streams.flatMap((stored) => {
       const key = foldStream(keyRecordDecider, stored);
       return key.status === 'active' ? [{ facts: key.facts, version: stored.length }] : [];
     });
-    const [first] = present;
+    const [first] = current;
     if (!first) return false;
-    const records = present.map(({ facts }) => facts);
+    const records = current.map(({ facts }) => facts);
     const drafts = await renewal(ports, first.facts, records, meta);
     // The expected version detects a concurrent revocation or renewal.
     const expect = { stream: keyStream(first.facts.keyId), version: first.version };
@@ -216,8 +216,9 @@ async function renewedPublicKey(
   const signer = { keyId: key.keyId, publicKey: fromBase64Url(key.publicKey), keys: ports.keys };
   // An imported key's expiry was its owner's choice, so it is not extended.
   const notAfter = isImported(key) ? null : meta.atMs + VALIDITY_MS;
-  const longer = notAfter === null ? signer.publicKey : await withExtendedExpiry(signer, notAfter, meta.atMs);
-  const extended = await keyWithSubkey({ ...signer, publicKey: longer }, subkey, meta.atMs);
+  const withNewExpiry =
+    notAfter === null ? signer.publicKey : await withExtendedExpiry(signer, notAfter, meta.atMs);
+  const extended = await keyWithSubkey({ ...signer, publicKey: withNewExpiry }, subkey, meta.atMs);
   const company = await companyCertifier(ports, meta);
   const publicKey = company ? await certifiedKey(extended, company, 'public', meta.atMs) : extended;
   return { publicKey, notAfter: notAfter ?? (await describeKey(publicKey, meta.atMs)).expiresAtMs };

@@ -66,12 +66,12 @@ export function issuerUrls({ facts }: OwnAuthority): { crlUrl: string; issuerUrl
 // publish the others too.
 
 /** `http://crl.example.org/internal.crl` → `http://crl.example.org/people-1.crl` */
-export const crlUrlOf = (rootList: string, authorityId: string): string =>
-  new URL(`${authorityId}.crl`, rootList).href;
+export const crlUrlOf = (rootCrlUrl: string, authorityId: string): string =>
+  new URL(`${authorityId}.crl`, rootCrlUrl).href;
 
 /** A CA's certificate is published next to its CRL (caIssuers, RFC 5280 §4.2.2.1). */
-export function caCertificateUrl(list: string): string {
-  const url = new URL(list);
+export function caCertificateUrl(crlUrl: string): string {
+  const url = new URL(crlUrl);
   url.pathname = url.pathname.replace(/(\.crl)?$/i, '.cer');
   return url.href;
 }

@@ -20,7 +20,7 @@ const CRL_VALIDITY_MS = 7 * DAY_MS;
 const LONG_VALIDITY_MS = 360 * DAY_MS;
 const LONG_RENEW_BEFORE_MS = LONG_VALIDITY_MS - 30 * DAY_MS; // So that it is renewed almost whenever the key is available.
 /** The most entries (about 50 KB) for a CRL stored whole in the log. Longer ones are rebuilt (own-authority.ts). */
-const WHOLE_LINES_MAX = 1_000;
+const INLINE_ENTRIES_MAX = 1_000;
 /** A gateway can be down for a long weekend before partners see a stale CRL. */
 const RENEW_BEFORE_MS = 4 * DAY_MS;
 
@@ -45,12 +45,12 @@ export async function ensureCrl(
   ports: CaPorts,
   authorityId: string,
   meta: CommandMeta,
-  leaves?: true,
+  goesOffline?: true,
 ): Promise<boolean> {
   for (let attempt = 0; ; attempt++) {
     const own = await readAuthority(ports, authorityId);
     if (!own) return false;
-    const { crl, crlIsDue, keyIsAway = leaves } = own.state;
+    const { crl, crlIsDue, keyIsAway = goesOffline } = own.state;
     const renewBeforeMs = keyIsAway ? LONG_RENEW_BEFORE_MS : RENEW_BEFORE_MS;
     if (!crlIsDue && crl && crl.nextUpdate >= meta.atMs + renewBeforeMs) return false;
     const thisUpdate = Math.floor(meta.atMs / 1_000) * 1_000; // CRL times are whole seconds.
@@ -73,7 +73,7 @@ export async function ensureCrl(
     );
     const stream = authorityStream(authorityId);
     const content =
-      lines.length <= WHOLE_LINES_MAX
+      lines.length <= INLINE_ENTRIES_MAX
         ? { der: toBase64Url(der) }
         : { signature: toBase64Url(signature), revokedCount: countRevoked(own.state) };
     const issued = { number, thisUpdate, nextUpdate, ...content, at: meta.atMs };

@@ -49,7 +49,7 @@ export type ReissueStep = () => Promise<boolean>;
 
 export function reissueStep(ports: ReissuePorts): ReissueStep {
   const { ledger, authority, models, feed, nowMs } = ports;
-  const tries = new Map<string, { count: number; why: string }>();
+  const attempts = new Map<string, { count: number; why: string }>();
   let begunAt = 0;
 
   const meta = (): CommandMeta => ({
@@ -61,20 +61,20 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
   const submit = (command: ReissueCommand) =>
     execute(ledger, reissueDecider, REISSUE_STREAM, command, meta());
 
-  async function seen(): Promise<void> {
+  async function catchUp(): Promise<void> {
     await feed.reached((await ledger.head()).position);
   }
 
   return async () => {
     const reissue = await loadState(ledger, reissueDecider, REISSUE_STREAM);
     if (reissue.status !== 'running') return false;
-    if (begunAt !== reissue.begunAt) tries.clear();
+    if (begunAt !== reissue.begunAt) attempts.clear();
     begunAt = reissue.begunAt;
-    await seen();
+    await catchUp();
     const { plan, people } = reissue;
-    const left = [...peopleToReissue(models, plan.scope, begunAt, issuedAt)];
-    const next = left.filter(({ address }) => (tries.get(address)?.count ?? 0) < ROUNDS_MAX);
-    const done = people - left.length;
+    const pending = [...peopleToReissue(models, plan.scope, begunAt, issuedAt)];
+    const next = pending.filter(({ address }) => (attempts.get(address)?.count ?? 0) < ROUNDS_MAX);
+    const done = people - pending.length;
     if (next.length > 0 && !reissue.firstIsDone && done >= (plan.first ?? 0)) {
       await submit({ type: 'PauseReissue', after: 'first-stage', at: nowMs() });
       return false;
@@ -84,19 +84,19 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
       await issueFor(reissue, next.slice(0, stage));
       return true;
     }
-    if (plan.revoke !== 'never' && (await revokeOld(reissue, left))) return true;
+    if (plan.revoke !== 'never' && (await revokeOld(reissue, pending))) return true;
     await authority.ensureCrl(meta());
-    const failed = [...tries].map(([address, { why }]): ReissueFailure => ({ address, why }));
+    const failed = [...attempts].map(([address, { why }]): ReissueFailure => ({ address, why }));
     const reported = failed.slice(0, REPORTED_FAILURES_MAX);
     await submit({ type: 'EndReissue', done, failed: reported, cancelled: false, at: nowMs() });
     return false;
   };
 
-  async function issueFor({ plan }: Running, part: readonly EnrolledPerson[]): Promise<void> {
+  async function issueFor({ plan }: Running, batch: readonly EnrolledPerson[]): Promise<void> {
     const fromMs = nowMs();
-    const before = new Map(part.map(({ address, smime }) => [address, smime]));
+    const before = new Map(batch.map(({ address, smime }) => [address, smime]));
     await Promise.all(
-      part.map(async ({ address, name }) => {
+      batch.map(async ({ address, name }) => {
         const reissueOptions = { before: begunAt, keepKeys: plan.keepKeys };
         const why = await authority
           .enrol({ address, name, atFirstNeed: true, reissue: reissueOptions }, meta())
@@ -104,13 +104,13 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
             (result) => (result.kind === 'done' ? null : result.refusal),
             (error: Error) => error.message,
           );
-        if (why === null) tries.delete(address);
-        else tries.set(address, { count: (tries.get(address)?.count ?? 0) + 1, why });
+        if (why === null) attempts.delete(address);
+        else attempts.set(address, { count: (attempts.get(address)?.count ?? 0) + 1, why });
       }),
     );
     if (plan.revoke === 'at-once') {
       const old = [...before].flatMap(([address, smime]) =>
-        smime && !tries.has(address) ? keysOf(smime).map(({ certificate }) => certificate) : [],
+        smime && !attempts.has(address) ? keysOf(smime).map(({ certificate }) => certificate) : [],
       );
       const known = [...new Set(old)].flatMap((sha256) => models.certificates.get(sha256) ?? []);
       await revokeMany(
@@ -121,14 +121,14 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
       );
     }
     if (plan.perMinute === null) return;
-    await ports.wait(Math.max(0, (part.length * 60_000) / plan.perMinute - (nowMs() - fromMs)));
+    await ports.wait(Math.max(0, (batch.length * 60_000) / plan.perMinute - (nowMs() - fromMs)));
   }
 
   /** Skips users who got no new certificate, since partners still need the old one. Returns true if there may be more. */
   async function revokeOld({ plan }: Running, failed: readonly EnrolledPerson[]): Promise<boolean> {
-    const kept = new Set(failed.map(({ address }) => address));
+    const skipped = new Set(failed.map(({ address }) => address));
     const old = [...certificatesToRevoke(models, plan.scope, begunAt, nowMs(), issuedAt)].filter(
-      ({ facts }) => !facts.addresses.some((address) => kept.has(address)),
+      ({ facts }) => !facts.addresses.some((address) => skipped.has(address)),
     );
     await revokeMany(ports.ca, old.slice(0, REVOKE_BATCH_SIZE), plan.reason, meta());
     return old.length > 0;

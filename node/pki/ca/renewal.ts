@@ -36,9 +36,9 @@ export async function renewOpenPgpKeys(
     if (openPgp === null || (openPgp.notAfter ?? Infinity) > meta.atMs + OPENPGP_RENEW_BEFORE_MS) continue;
     const key = models.ownKeys.get(openPgp.keyId);
     if (key?.status !== 'active' || isImported(key.facts) || !models.people.domainOf(address)) continue;
-    const own = stepOf(meta, address);
+    const stepMeta = stepOf(meta, address);
     try {
-      if (await renewOpenPgpKey(ports, [openPgp.keyId], own)) renewed += 1;
+      if (await renewOpenPgpKey(ports, [openPgp.keyId], stepMeta)) renewed += 1;
     } catch (error) {
       if (isLogUnavailable(error)) throw error; // This affects every key.
       onFailure(address, (error as Error).message);
@@ -73,11 +73,13 @@ export async function renewPeople(
     if (renewed >= PEOPLE_MAX) break;
     const requested = postQuantum.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
     if (!smime) continue;
-    const signs = models.certificates.get(smime.signature.certificate);
-    const isDue = smime.notAfter < at + RENEW_BEFORE_MS || (signs && isIssuerRevoked(models, signs));
+    const signingCertificate = models.certificates.get(smime.signature.certificate);
+    const isDue =
+      smime.notAfter < at + RENEW_BEFORE_MS ||
+      (signingCertificate && isIssuerRevoked(models, signingCertificate));
     if (!isDue && requested === 0) continue;
-    const good = currentSmimeKeys(models, address, at, RENEW_BEFORE_MS);
-    if (good && (good.postQuantum?.length ?? 0) >= requested) continue; // An imported certificate also counts.
+    const current = currentSmimeKeys(models, address, at, RENEW_BEFORE_MS);
+    if (current && (current.postQuantum?.length ?? 0) >= requested) continue; // An imported certificate also counts.
     const request = { address, name, atFirstNeed: true };
     const why = await authority.enrol(request, { ...meta, requestId: randomUUID() }).then(
       (done) => (done.kind === 'done' ? null : done.refusal),

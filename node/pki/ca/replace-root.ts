@@ -43,11 +43,12 @@ export async function replaceRoot(
   const { ledger } = ports;
   const { state } = await readIssuing(ports);
   const root = await makeRoot(ports, settings, meta);
-  const below = (['people', 'servers'] as const).map((p) =>
+  const intermediates = (['people', 'servers'] as const).map((p) =>
     subordinate(ports, settings, root, p, state, meta),
   );
   const drafts: Draft[] = [];
-  for (const item of [root, ...(await Promise.all(below))]) drafts.push(...item.drafts(drafts.length));
+  for (const item of [root, ...(await Promise.all(intermediates))])
+    drafts.push(...item.drafts(drafts.length));
 
   async function add<C, E extends { readonly type: string }, S>(
     decider: Decider<C, E, S, string>,

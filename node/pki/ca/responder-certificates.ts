@@ -19,7 +19,7 @@ export interface ResponderCertificatesOptions extends RequestPorts {
 export function startResponderCertificates(options: ResponderCertificatesOptions): () => void {
   const { ports, models, node, folder, nowMs } = options;
   /** Excludes an offline root. */
-  const present = () =>
+  const activeAuthorities = () =>
     [...models.authorities.authorities()].filter(
       ({ facts, keyIsAway }) => facts.notAfter > nowMs() && !keyIsAway,
     );
@@ -27,10 +27,10 @@ export function startResponderCertificates(options: ResponderCertificatesOptions
     folder,
     renewBeforeMs: RENEW_BEFORE_MS,
     fits: (certificates: readonly { readonly issuer: { readonly key: string } }[]) =>
-      certificates.length >= present().length,
+      certificates.length >= activeAuthorities().length,
     async issue(publicKey: Uint8Array) {
       const certificates = [];
-      for (const { facts } of present()) {
+      for (const { facts } of activeAuthorities()) {
         const authority = await readAuthority(ports, facts.authorityId);
         if (!authority) continue;
         const { certificate: issuer } = authority;

@@ -65,14 +65,14 @@ export async function revokeMany(
   const byAuthority = Map.groupBy(certificates, ({ authorityId }) => authorityId ?? '');
   for (const [authorityId, all] of byAuthority) {
     for (let from = 0; from < all.length; from += BATCH_EVENTS_MAX - 1) {
-      const part = all.slice(from, from + BATCH_EVENTS_MAX - 1);
-      const requestId = `${meta.requestId}|${authorityId}|${part[0]?.facts.serial}`;
-      await revokePart(ports, authorityId, part, reason, { ...meta, requestId });
+      const batch = all.slice(from, from + BATCH_EVENTS_MAX - 1);
+      const requestId = `${meta.requestId}|${authorityId}|${batch[0]?.facts.serial}`;
+      await revokeBatch(ports, authorityId, batch, reason, { ...meta, requestId });
     }
   }
 }
 
-async function revokePart(
+async function revokeBatch(
   ports: Pick<CaPorts, 'ledger'>,
   authorityId: string,
   certificates: readonly KnownCertificate[],

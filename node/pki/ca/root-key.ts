@@ -14,7 +14,7 @@ import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type OwnAuthority, readAuthority, readIssuing } from './own-authority.ts';
 import { ensureCrl, ensureCrls } from './publish-crl.ts';
 
-const LENT_MS = 3_600_000;
+const LOAN_MS = 3_600_000;
 
 export type RootKeyRefusal = 'unknown' | 'key-is-away' | 'key-is-here' | 'another-key';
 
@@ -62,8 +62,8 @@ export async function removeRootKey(
       ['people', people],
       ['servers', servers],
     ] as const) {
-      const part = stepOf(meta, purpose);
-      if (issuer === ROOT_AUTHORITY_ID) await createIssuing(ports, settings, purpose, part);
+      const stepMeta = stepOf(meta, purpose);
+      if (issuer === ROOT_AUTHORITY_ID) await createIssuing(ports, settings, purpose, stepMeta);
     }
     await ensureCrls(ports, meta);
     await ensureCrl(ports, ROOT_AUTHORITY_ID, stepOf(meta, 'long'), true);
@@ -83,13 +83,13 @@ export async function lendRootKey(
 ): Promise<RootKeyResult<number>> {
   const root = await readAuthority(ports);
   if (!root) return refused('unknown');
-  const until = meta.atMs + LENT_MS;
+  const until = meta.atMs + LOAN_MS;
   const command = { type: 'LendAuthorityKey', until, at: meta.atMs } as const;
   if (!root.state.keyIsAway) return refused('key-is-here');
   if (!(await holdsKeyOf(ports, root, { p12, password }))) return refused('another-key');
   // Record first, so that the key is never available without a record.
   await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
-  await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, forMs: LENT_MS });
+  await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, forMs: LOAN_MS });
   await ensureCrls(ports, stepOf(meta, 'lists'));
   return { kind: 'done', value: until };
 }

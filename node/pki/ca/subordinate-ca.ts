@@ -74,9 +74,9 @@ export async function installAuthority(
   }
   const { own, waiting } = found;
   const above = issuerChain(own, certificates);
-  const breaches = externalCaViolations(own, above[0] ?? null, meta.atMs);
-  if (breaches.length > 0)
-    return { kind: 'refused', why: `The certificate cannot be used: ${breaches.join('; ')}.` };
+  const violations = externalCaViolations(own, above[0] ?? null, meta.atMs);
+  if (violations.length > 0)
+    return { kind: 'refused', why: `The certificate cannot be used: ${violations.join('; ')}.` };
   if (!above.at(-1)?.isSelfIssued) {
     const name = nameText((above.at(-1) ?? own).issuer);
     return { kind: 'refused', why: `The issuer certificate is missing: ${name}. Add it to the file.` };

@@ -46,7 +46,7 @@ export function buildAddon(): string {
   if (!existsSync(join(headers, 'node_api.h')))
     throw new AddonError(`the Node.js headers are missing: ${headers}/node_api.h not found`);
   const file = builtFile(folder);
-  const draft = `${file}.${process.pid}`;
+  const tempFile = `${file}.${process.pid}`;
   try {
     mkdirSync(dirname(file), { recursive: true });
   } catch (error) {
@@ -62,7 +62,7 @@ export function buildAddon(): string {
   ];
   const includes = ['-I', join(folder, 'includes'), '-I', headers];
   const sources = SOURCES.map((name) => join(folder, 'src', name));
-  const run = spawnSync('c++', [...options, ...defines, ...includes, ...sources, '-o', draft, '-ldl'], {
+  const run = spawnSync('c++', [...options, ...defines, ...includes, ...sources, '-o', tempFile, '-ldl'], {
     encoding: 'utf8',
     timeout: BUILD_MS_MAX,
   });
@@ -71,6 +71,6 @@ export function buildAddon(): string {
       `pkcs11js has to be compiled, but no C++ compiler was found (${run.error.message}): install one (Debian: apt-get install g++), then run \`sealgate hsm build\``,
     );
   if (run.status !== 0) throw new AddonError(`the compiler failed: ${run.stderr.split('\n')[0]}`);
-  renameSync(draft, file);
+  renameSync(tempFile, file);
   return file;
 }

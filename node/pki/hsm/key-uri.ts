@@ -25,13 +25,13 @@ export const keyUri = ({ token, serial, id }: { token: string; serial: string; i
 
 /** Throws `malformed` if this is not a PKCS#11 URI that names a private key. */
 export function parseKeyUri(uri: string): KeyName {
-  const wrong = (): HsmError => new HsmError('malformed', 'not a pkcs11: URI of a private key');
+  const malformed = (): HsmError => new HsmError('malformed', 'not a pkcs11: URI of a private key');
   const path = /^pkcs11:([^?#]*)/.exec(uri)?.[1];
-  if (path === undefined) throw wrong();
+  if (path === undefined) throw malformed();
   const attributes = new Map<string, Buffer>();
   for (const part of path.split(';')) {
     const [, name, value] = /^([a-z-]+)=((?:[^%]|%[0-9A-Fa-f]{2})*)$/.exec(part) ?? [];
-    if (name === undefined || value === undefined || attributes.has(name)) throw wrong();
+    if (name === undefined || value === undefined || attributes.has(name)) throw malformed();
     attributes.set(name, unescaped(value));
   }
   const id = attributes.get('id');
@@ -40,7 +40,7 @@ export function parseKeyUri(uri: string): KeyName {
     (id === undefined && object === undefined) ||
     (attributes.get('type')?.toString() ?? 'private') !== 'private'
   )
-    throw wrong();
+    throw malformed();
   return {
     ...(id && { id }),
     ...(object !== undefined && { object }),

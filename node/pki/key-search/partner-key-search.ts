@@ -87,7 +87,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
   const servedAtMs = new Map<string, number>();
   const keyOf = (source: string, address: string): string => `${source}\n${addressKey(address)}`;
   /** Servers know an address without its subaddress tag. */
-  const known = (address: string): string => models.reach.namesOf(address).at(-1) ?? address;
+  const baseAddress = (address: string): string => models.reach.namesOf(address).at(-1) ?? address;
   const search = () => models.keySearch.search;
 
   /** WKD and DANE use a different server for each domain. */
@@ -97,17 +97,17 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
   /** One request, unless the server is paused. Key servers limit lookups by address and by fingerprint separately. */
   async function request(source: KeySource, address: string, fingerprint?: string): Promise<LookupResult> {
     const server = serverOf(source, address);
-    const limited = fingerprint ? `${server}\nby fingerprint` : server;
-    const pause = paused.get(limited);
+    const rateLimitKey = fingerprint ? `${server}\nby fingerprint` : server;
+    const pause = paused.get(rateLimitKey);
     if (pause && pause.untilMs > nowMs()) return { ...pause.failure, retryAtMs: pause.untilMs };
     const { waitMs } = search();
     const running = querySource(source, keys, { fetch, address, fingerprint, timeoutMs: REQUEST_MS }).catch(
       (error: Error): LookupResult => ({ kind: 'silent', why: error.message }),
     );
     if ((await within(waitMs, running)) === null)
-      updatePause(limited, { kind: 'silent', why: `no answer within ${waitMs} ms` });
+      updatePause(rateLimitKey, { kind: 'silent', why: `no answer within ${waitMs} ms` });
     const response = withOutage(server, await running);
-    updatePause(limited, response);
+    updatePause(rateLimitKey, response);
     return response;
   }
 
@@ -129,15 +129,15 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
       : response;
   }
 
-  function isOpen(source: KeySource, address: string): boolean {
+  function isDue(source: KeySource, address: string): boolean {
     const before = cache.get(keyOf(source.name, address));
     return !before || before.untilMs <= nowMs() || before.answer !== null;
   }
 
   const dueFor = (address: string, methods: readonly SignMethod[]): KeySource[] =>
-    sourcesFor(search(), address, methods).filter((source) => isOpen(source, address));
+    sourcesFor(search(), address, methods).filter((source) => isDue(source, address));
 
-  function begin(source: KeySource, address: string): CacheEntry {
+  function startLookup(source: KeySource, address: string): CacheEntry {
     const key = keyOf(source.name, address);
     const before = cache.get(key);
     if (before && before.untilMs > nowMs()) return before;
@@ -185,10 +185,10 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
   }
 
   return {
-    sourcesFor: (recipient, methods) => dueFor(known(recipient), methods).map(({ name }) => name),
+    sourcesFor: (recipient, methods) => dueFor(baseAddress(recipient), methods).map(({ name }) => name),
     async refresh(fingerprint, addresses) {
       const requests = new Map<string, readonly [KeySource, string]>();
-      for (const address of addresses.map(known))
+      for (const address of addresses.map(baseAddress))
         for (const source of sourcesFor(search(), address, ['openpgp']))
           requests.set(isKeyServer(source) ? source.name : keyOf(source.name, address), [source, address]);
       const found = [...requests.values()].map(([source, address]) =>
@@ -197,32 +197,32 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
       return (await Promise.all(found)).flat();
     },
     async ask(name, recipient, withinMs) {
-      const address = known(recipient);
+      const address = baseAddress(recipient);
       const source = search().sources.find((item) => item.name === name);
       if (!source) return { kind: 'refused', why: 'the source has been removed' };
-      const entry = begin(source, address);
+      const entry = startLookup(source, address);
       if (!entry.answer) return NOT_FOUND; // Another message has used the answer meanwhile.
       const waitMs = paused.has(serverOf(source, address)) ? Math.min(withinMs, RETRY_WAIT_MS) : withinMs;
-      const late = wait(waitMs, { kind: 'silent', why: 'no answer in time' } as const, { ref: false });
-      const response = await Promise.race([entry.answer, late]);
+      const timeout = wait(waitMs, { kind: 'silent', why: 'no answer in time' } as const, { ref: false });
+      const response = await Promise.race([entry.answer, timeout]);
       if (response.kind === 'answered') entry.seen = digestOf(response);
       return response;
     },
     used(name, recipient) {
-      const entry = cache.get(keyOf(name, known(recipient)));
+      const entry = cache.get(keyOf(name, baseAddress(recipient)));
       // Keep a failure or a new request that has replaced the result meanwhile.
       if (entry?.summary.code === 'lookup.found') entry.answer = null;
     },
     summaryFor(recipient) {
-      const address = known(recipient);
+      const address = baseAddress(recipient);
       return joinReasons(
         search().sources.flatMap(({ name }) => cache.get(keyOf(name, address))?.summary ?? []),
       );
     },
     async hasNewKeys(recipient, methods) {
-      const address = known(recipient);
+      const address = baseAddress(recipient);
       const lookup = dueFor(address, methods).map(async (source) => {
-        const entry = begin(source, address);
+        const entry = startLookup(source, address);
         const response = entry.answer && (await within(search().waitMs, entry.answer));
         const isNew = response !== null && hasKeys(response) && digestOf(response) !== entry.seen;
         if (!isNew && response && isComplete(response)) entry.answer = null;

@@ -176,7 +176,7 @@ async function queryDane({ fetch, address, timeoutMs }: LookupRequest): Promise<
   const [openPgp, smime] = await Promise.all([send(OPENPGPKEY, '_openpgpkey'), send(SMIMEA, '_smimecert')]);
   const records = [openPgp, smime].map(validated);
   const failure = [openPgp, smime].find((response) => response.kind !== 'ok');
-  if (failure && records.every((some) => some.length === 0)) return failed(failure);
+  if (failure && records.every((list) => list.length === 0)) return failed(failure);
   const [keys = [], certificates = []] = records;
   return {
     kind: 'answered',
@@ -200,7 +200,7 @@ const CERTIFICATES = ['usercertificate', 'usersmimecertificate'];
 /** Active Directory does not support `;binary`, and other servers add it where needed (RFC 4522 §5). */
 const ATTRIBUTES = ['userCertificate', 'userSMIMECertificate', 'pgpKey'];
 /** Attributes that a directory does not know match nothing. */
-const USUAL_FILTER = '(|(mail=%a)(proxyAddresses=smtp:%a)(gpgMailbox=%a)(pgpUserID=*<%a>*))';
+const DEFAULT_FILTER = '(|(mail=%a)(proxyAddresses=smtp:%a)(gpgMailbox=%a)(pgpUserID=*<%a>*))';
 
 type Directory = Extract<KeySource, { kind: 'ldap' }>;
 
@@ -222,7 +222,7 @@ async function queryLdap(
   } satisfies Partial<DirectorySearch>;
   const base = await baseOf(directory.base, common, fetch);
   if (typeof base !== 'string') return failed(base);
-  const filter = (directory.filter || USUAL_FILTER).replaceAll('%a', () => escapeFilterValue(address));
+  const filter = (directory.filter || DEFAULT_FILTER).replaceAll('%a', () => escapeFilterValue(address));
   const response = await fetch.searchDirectory({
     ...common,
     base,

@@ -62,7 +62,7 @@ function clientCertificates(
     const known = models.certificates.get(sha256);
     return known && known.trust !== 'distrusted' ? [{ ...known, trust: 'trusted', trustSince: since }] : [];
   };
-  const given = assigned.flatMap(({ key, since }) =>
+  const fromAssignments = assigned.flatMap(({ key, since }) =>
     key.startsWith('smime/') ? vouched(key.slice('smime/'.length), since) : [],
   );
   const person = names.find(
@@ -72,10 +72,10 @@ function clientCertificates(
   const all = [
     ...listed.flatMap((sha256) => vouched(sha256, 0)),
     ...named.filter(({ trust }) => trust === 'trusted'),
-    ...given,
+    ...fromAssignments,
   ];
-  const once = new Map(all.map((item) => [item.facts.sha256, item]));
-  return [...once.values()].filter(
+  const unique = new Map(all.map((item) => [item.facts.sha256, item]));
+  return [...unique.values()].filter(
     ({ facts }) => !facts.usages.includes('ca') && ownKeyFor(models, facts) === null,
   );
 }
@@ -86,12 +86,12 @@ function clientOpenPgpKeys(
   assigned: readonly AssignedKey[],
 ): KnownPartnerKey[] {
   const named = names.flatMap((name) => models.partnerKeys.ofAddress(name));
-  const given = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
+  const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
     const known = key.startsWith('openpgp/') ? models.partnerKeys.get(key.slice('openpgp/'.length)) : null;
-    const isFit = known && known.status !== 'distrusted' && known.status !== 'revoked';
-    return isFit ? [{ ...known, status: 'trusted', importedAtMs: since }] : [];
+    const isUsable = known && known.status !== 'distrusted' && known.status !== 'revoked';
+    return isUsable ? [{ ...known, status: 'trusted', importedAtMs: since }] : [];
   });
-  const all = [...named.filter(({ status }) => status === 'trusted'), ...given];
-  const once = new Map(all.map((item) => [item.fingerprint, item]));
-  return [...once.values()].filter(({ fingerprint }) => models.ownKeys.ofFingerprint(fingerprint) === null);
+  const all = [...named.filter(({ status }) => status === 'trusted'), ...fromAssignments];
+  const unique = new Map(all.map((item) => [item.fingerprint, item]));
+  return [...unique.values()].filter(({ fingerprint }) => models.ownKeys.ofFingerprint(fingerprint) === null);
 }

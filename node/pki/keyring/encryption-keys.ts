@@ -48,14 +48,17 @@ async function firstFound(
 }
 
 function hasKeyOfItsOwn({ certificates, partnerKeys }: ReadModels, address: string, nowMs: number): boolean {
-  const lasts = (end: number | null): boolean => end === null || end > nowMs;
+  const isUnexpired = (end: number | null): boolean => end === null || end > nowMs;
   return (
     certificates
       .ofAddress(address)
       .some(
-        ({ trust, status, facts }) => trust === 'trusted' && status !== 'revoked' && lasts(facts.notAfter),
+        ({ trust, status, facts }) =>
+          trust === 'trusted' && status !== 'revoked' && isUnexpired(facts.notAfter),
       ) ||
-    partnerKeys.ofAddress(address).some(({ status, facts }) => status === 'trusted' && lasts(facts.expiresAt))
+    partnerKeys
+      .ofAddress(address)
+      .some(({ status, facts }) => status === 'trusted' && isUnexpired(facts.expiresAt))
   );
 }
 
@@ -110,7 +113,7 @@ export async function encryptionCertificate(
   nowMs: number,
 ): Promise<Found> {
   if (known.length === 0) return { found: null, why: reason('cause.noCertificate') };
-  const good = new Set<string>();
+  const validPaths = new Set<string>();
   const unknown = new Map<string, FailedLookup>();
   const candidates: (Candidate & { certificate: KnownCertificate })[] = [];
   for (const certificate of known) {
@@ -121,16 +124,16 @@ export async function encryptionCertificate(
       unknown.set(candidate.id, error.lookup);
       return false;
     };
-    const isGood =
+    const hasValidPath =
       candidate.trust === 'by-path' &&
       isCurrent &&
       (await validator.mayEncrypt(certificate).catch(noteUnknown));
-    if (isGood) good.add(candidate.id);
-    const needsCheck = candidate.trust !== 'distrusted' && isCurrent && !isGood;
+    if (hasValidPath) validPaths.add(candidate.id);
+    const needsCheck = candidate.trust !== 'distrusted' && isCurrent && !hasValidPath;
     const revoked = needsCheck && (await validator.isRevoked(certificate));
     candidates.push({ ...candidate, revoked: candidate.revoked || revoked, certificate });
   }
-  const choice = chooseCandidate(candidates, 'encrypt', nowMs, (c) => good.has(c.id));
+  const choice = chooseCandidate(candidates, 'encrypt', nowMs, (c) => validPaths.has(c.id));
   if (choice.inUse) return { found: fromBase64Url(choice.inUse.certificate.facts.der), why: '' };
   const isUnchecked = ({ candidate, why }: (typeof choice.unfit)[number]): boolean =>
     why === 'not-trusted' && unknown.has(candidate.id);

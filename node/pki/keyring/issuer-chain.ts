@@ -19,16 +19,16 @@ interface Chains {
   readonly byCertificate: Map<string, readonly X509Certificate[]>;
 }
 
-const remembered = new WeakMap<Models['certificates'], Chains>();
+const cache = new WeakMap<Models['certificates'], Chains>();
 
 /** The direct issuer comes first and the root last. */
 export function issuersAbove(models: Models, certificate: X509Certificate): readonly X509Certificate[] {
   const { authorities, certificates } = models;
   const revision = `${authorities.revision} ${certificates.authoritiesRevision}`;
-  let chains = remembered.get(certificates);
+  let chains = cache.get(certificates);
   if (chains?.revision !== revision || chains.byCertificate.size >= CHAINS_MAX) {
     chains = { revision, byCertificate: new Map() };
-    remembered.set(certificates, chains);
+    cache.set(certificates, chains);
   }
   const known = chains.byCertificate.get(certificate.sha256);
   if (known) return known;

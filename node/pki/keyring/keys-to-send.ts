@@ -66,8 +66,8 @@ function keysOfDomain({ models, nowMs }: SigningPorts, domain: string): KeysToSe
   const ids = [...new Set([...inUse, ...others])].filter((id) => id !== undefined);
   const certificates = ids.flatMap((id) => {
     const known = models.certificates.get(id);
-    const isGood = known?.facts.keyId && known.status === 'known' && known.facts.notAfter > nowMs();
-    return isGood ? [fromBase64Url(known.facts.der)] : [];
+    const isValid = known?.facts.keyId && known.status === 'known' && known.facts.notAfter > nowMs();
+    return isValid ? [fromBase64Url(known.facts.der)] : [];
   });
   const openPgp = ids.flatMap((id) => {
     const key = models.ownKeys.ofFingerprint(id);

@@ -37,8 +37,8 @@ export function decryptCertificates(models: ReadModels, address: string): OwnCer
   });
   const names = [...new Set([address, domainKeysOf(address)])];
   const all = [...names.flatMap((name) => certifiedKeys(models, name)), ...assigned];
-  const once = new Map(all.map((item) => [item.certificate.facts.sha256, item]));
-  return [...once.values()].map(({ certificate, key }) =>
+  const unique = new Map(all.map((item) => [item.certificate.facts.sha256, item]));
+  return [...unique.values()].map(({ certificate, key }) =>
     ownCertificate(models, certificate, key.facts.keyId),
   );
 }
@@ -48,10 +48,10 @@ const domainKeysOf = (address: string): string =>
 
 /** Fingerprints of what operators assigned to the address or its domain. */
 function assignedKeys({ reach }: ReadModels, address: string, technology: 'smime' | 'openpgp'): string[] {
-  const before = `${technology}/`;
+  const prefix = `${technology}/`;
   return reach
     .keysFor(address, true)
-    .flatMap(({ key }) => (key.startsWith(before) ? [key.slice(before.length)] : []));
+    .flatMap(({ key }) => (key.startsWith(prefix) ? [key.slice(prefix.length)] : []));
 }
 
 export function ownCertificate(
@@ -61,8 +61,10 @@ export function ownCertificate(
 ): OwnCertificate {
   const certificate = fromBase64Url(facts.der);
   // The intermediate CAs, which the recipient needs.
-  const above = issuersAbove(models, cachedCertificate(certificate)).filter((item) => !item.isSelfIssued);
-  return { keyId, certificate, chain: above.map(({ der }) => der), encryptionCertificate: null };
+  const intermediates = issuersAbove(models, cachedCertificate(certificate)).filter(
+    (item) => !item.isSelfIssued,
+  );
+  return { keyId, certificate, chain: intermediates.map(({ der }) => der), encryptionCertificate: null };
 }
 
 /** The keys of the address and its domain, and those that an operator assigned to it. */

@@ -62,9 +62,9 @@ export async function signingKeys(
   method: 'smime' | 'openpgp',
 ): Promise<SigningKeys> {
   const { models, provision, nowMs } = ports;
-  const goodFor = (ms: number): SigningKeys | null =>
+  const validFor = (ms: number): SigningKeys | null =>
     method === 'smime' ? smimeFor(models, address, nowMs(), ms) : openPgpUntil(models, address, nowMs() + ms);
-  const ready = goodFor(RENEW_BEFORE_MS);
+  const ready = validFor(RENEW_BEFORE_MS);
   if (ready) return ready;
   if (models.people.domainOf(address) === null) return NONE;
   try {
@@ -72,11 +72,11 @@ export async function signingKeys(
   } catch (error) {
     // The keys are due for renewal but still valid, so do not delay the message. The hourly renewal reports the
     // problem.
-    const today = goodFor(0);
-    if (today) return today;
+    const stillValid = validFor(0);
+    if (stillValid) return stillValid;
     throw error;
   }
-  return goodFor(RENEW_BEFORE_MS) ?? NONE;
+  return validFor(RENEW_BEFORE_MS) ?? NONE;
 }
 
 function smimeFor(
@@ -90,24 +90,25 @@ function smimeFor(
   if (!current) return null;
   const { encryption, signature, postQuantum = [] } = current;
   const smime = pairOf(models, signature, encryption);
-  const [opens, signs] = (['encrypt', 'sign'] as const).map((usage) =>
+  const [decryption, signing] = (['encrypt', 'sign'] as const).map((usage) =>
     postQuantum.find((item) => models.certificates.get(item.certificate)?.facts.usages.includes(usage)),
   );
-  const other = postQuantum.length > 0 && pairOf(models, signs ?? signature, opens ?? encryption);
+  const other = postQuantum.length > 0 && pairOf(models, signing ?? signature, decryption ?? encryption);
   return smime && { smime, ...(other && { postQuantum: other }), openpgp: null };
 }
 
 /** The signing certificate, with the certificate for encrypting replies. */
-function pairOf(models: ReadModels, signs: CertifiedKey, opens: CertifiedKey): OwnCertificate | null {
-  const certificate = models.certificates.get(signs.certificate);
+function pairOf(models: ReadModels, signing: CertifiedKey, decryption: CertifiedKey): OwnCertificate | null {
+  const certificate = models.certificates.get(signing.certificate);
   if (!certificate) return null;
-  const other = opens.certificate === signs.certificate ? null : models.certificates.get(opens.certificate);
+  const other =
+    decryption.certificate === signing.certificate ? null : models.certificates.get(decryption.certificate);
   const encryptionCertificate = other ? fromBase64Url(other.facts.der) : null;
-  return { ...ownCertificate(models, certificate, signs.keyId), encryptionCertificate };
+  return { ...ownCertificate(models, certificate, signing.keyId), encryptionCertificate };
 }
 
 /** A user's OpenPGP key if it is valid at that time. Never provisions one. */
-export function presentOpenPgpKey(models: ReadModels, address: string, atMs: number): Uint8Array | null {
+export function existingOpenPgpKey(models: ReadModels, address: string, atMs: number): Uint8Array | null {
   return openPgpUntil(models, address, atMs)?.openpgp?.publicKey ?? null;
 }
 

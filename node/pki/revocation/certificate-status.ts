@@ -50,11 +50,11 @@ const SIGNERS_MAX = 4;
 type Ports = Pick<StatusPorts, 'authorities' | 'lists' | 'local' | 'nowMs'>;
 
 /** Returns null unless the CRL was signed by an authorised signer. */
-function signedFor(ports: Ports, request: StatusQuery, url: string, crl: Crl): VerifiedCrl | null {
+function verifyCrl(ports: Ports, request: StatusQuery, url: string, crl: Crl): VerifiedCrl | null {
   const byIssuer = verifiedCrl(crl, request.issuer);
   if (byIssuer) return byIssuer;
   const path = pathOfSigner(ports, request, crl);
-  if (path === null || !isGood(ports, path, url)) return null;
+  if (path === null || !isSignerUnrevoked(ports, path, url)) return null;
   return verifiedCrl(crl, request.issuer, { signer: path[0] as X509Certificate, url });
 }
 
@@ -86,15 +86,19 @@ function pathOfSigner(
  * Checks a signer's path against CRLs signed directly by its CAs. The CRL at `url` is excluded, since it cannot vouch
  * for its own signer.
  */
-function isGood({ authorities, lists, local, nowMs }: Ports, path: CertificatePath, url: string): boolean {
+function isSignerUnrevoked(
+  { authorities, lists, local, nowMs }: Ports,
+  path: CertificatePath,
+  url: string,
+): boolean {
   return path.slice(0, -1).every((certificate, index) => {
     const issuer = path[index + 1] as X509Certificate;
     const own = authorities.statusOf(certificate, issuer, nowMs());
     if (own) return own.kind === 'good';
     const urls = certificate.extensions.crlUrls.filter((item) => item !== url);
     const found = [...lists.at(urls).map(({ crl }) => crl), ...local.of(issuer.subject.key)];
-    const about = found.flatMap((crl) => verifiedCrl(crl, issuer) ?? []);
-    const { kind } = crlVerdict(about, certificate, nowMs());
+    const verified = found.flatMap((crl) => verifiedCrl(crl, issuer) ?? []);
+    const { kind } = crlVerdict(verified, certificate, nowMs());
     // A signer that names no other CRL is accepted.
     return kind === 'good' || (kind === 'unknown' && urls.length === 0);
   });
@@ -123,17 +127,17 @@ export async function certificateStatus(
     const hasList = ports.local.of(issuer.subject.key).length > 0;
     return { kind: 'unknown', why, noSource: true, ...(!hasList && { forAllOfIssuer: true }) };
   }
-  let here = checkCachedCrls(ports, request, urls);
-  if (here.kind === 'revoked' && here.reason === 'certificateHold') {
+  let cached = checkCachedCrls(ports, request, urls);
+  if (cached.kind === 'revoked' && cached.reason === 'certificateHold') {
     // A later CRL may have lifted the hold (RFC 5280 §5.3.1).
     await within(Math.min(timeoutMs, REFRESH_TIMEOUT_MS), checkFetchedCrls(ports, request, urls));
-    here = checkCachedCrls(ports, request, urls);
+    cached = checkCachedCrls(ports, request, urls);
   }
-  if (here.kind === 'revoked') return here;
+  if (cached.kind === 'revoked') return cached;
   const reasons: string[] = [];
   const pending = queryServers(ports, request, reasons, Math.min(HEAD_START_MS, timeoutMs / 2));
   // While a cached CRL is current, wait only briefly for a newer one.
-  const waitMs = here.kind === 'good' ? Math.min(timeoutMs, REFRESH_TIMEOUT_MS) : timeoutMs;
+  const waitMs = cached.kind === 'good' ? Math.min(timeoutMs, REFRESH_TIMEOUT_MS) : timeoutMs;
   const definite = await within(waitMs, pending);
   if (definite) return definite;
   const afterwards = checkCachedCrls(ports, request, urls);
@@ -212,15 +216,15 @@ async function checkFetchedCrls(
 function checkLocalCrls(ports: StatusPorts, request: StatusQuery): CrlVerdict {
   const { issuer, extensions } = request.certificate;
   const [url = ''] = extensions.crlUrls;
-  const signed = ports.local.of(issuer.key).flatMap((crl) => signedFor(ports, request, url, crl) ?? []);
+  const signed = ports.local.of(issuer.key).flatMap((crl) => verifyCrl(ports, request, url, crl) ?? []);
   return crlVerdict(signed, request.certificate, ports.nowMs());
 }
 
 /** Uses only CRLs that have already been fetched. */
 function checkCachedCrls(ports: StatusPorts, request: StatusQuery, urls: readonly string[]): CrlVerdict {
   const found = ports.lists.at(urls);
-  const changes = ports.lists.at(found.flatMap(({ crl }) => crl.deltaUrls));
-  const signed = [...found, ...changes].flatMap(({ url, crl }) => signedFor(ports, request, url, crl) ?? []);
+  const deltas = ports.lists.at(found.flatMap(({ crl }) => crl.deltaUrls));
+  const signed = [...found, ...deltas].flatMap(({ url, crl }) => verifyCrl(ports, request, url, crl) ?? []);
   return crlVerdict(signed, request.certificate, ports.nowMs());
 }
 
@@ -232,11 +236,15 @@ export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): Vali
       const certificates = path.map((der) => readCertificate(der));
       const anchor = certificates.at(-1);
       if (!anchor) return [];
-      const along = others.flatMap(readable);
+      const extraCertificates = others.flatMap(parseOrSkip);
       return Promise.all(
         certificates.slice(0, -1).map((certificate, index) => {
           const issuer = certificates[index + 1] ?? anchor;
-          return certificateStatus(ports, { certificate, issuer, anchor, others: along }, timeoutMs);
+          return certificateStatus(
+            ports,
+            { certificate, issuer, anchor, others: extraCertificates },
+            timeoutMs,
+          );
         }),
       );
     },
@@ -244,7 +252,7 @@ export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): Vali
 }
 
 /** These certificates are untrusted input, so unparsable ones are ignored. */
-function readable(der: Uint8Array): X509Certificate[] {
+function parseOrSkip(der: Uint8Array): X509Certificate[] {
   const certificate = tryParse(() => readCertificate(der));
   return certificate instanceof X509Error ? [] : [certificate];
 }

@@ -51,14 +51,14 @@ export function validateClient(
         if (closed.signal.aborted || performance.now() - downSinceMs > restartWaitMs) throw unavailable();
         await pause(POLL_MS, closed.signal);
       }
-      const hangs = setTimeout(() => ipc.close(), RESPONSE_TIMEOUT_MS);
+      const watchdog = setTimeout(() => ipc.close(), RESPONSE_TIMEOUT_MS);
       try {
         return await ipc.call<T>(method, request);
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'disconnected') throw error;
         await pause(POLL_MS, closed.signal); // Gives `follow` time to notice too.
       } finally {
-        clearTimeout(hangs);
+        clearTimeout(watchdog);
       }
     }
   }

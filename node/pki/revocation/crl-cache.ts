@@ -19,7 +19,7 @@ const DOWNLOAD_MS = 30 * 60_000; // The largest CRL at 40 KB/s.
 const BYTES_MAX = 60 * 1024 * 1024; // The largest public CRLs have about 50 MB; it must fit into one IPC frame.
 const REFRESH_MS = 3_600_000;
 /** The memory limit for the most recently used CRLs. Needed because untrusted certificates choose the URLs. */
-const HELD_BYTES_MAX = 128 * 1024 * 1024;
+const CACHE_BYTES_MAX = 128 * 1024 * 1024;
 const ENTRIES_MAX = 5000;
 
 interface CacheEntry {
@@ -45,9 +45,9 @@ export interface CrlCache {
 
 export function crlCache(
   fetch: Pick<FetchPort, 'get'>,
-  folder: CrlStore,
+  store: CrlStore,
   nowMs: () => number,
-  heldBytesMax = HELD_BYTES_MAX,
+  cacheBytesMax = CACHE_BYTES_MAX,
   waitMs = WAIT_MS,
 ): CrlCache {
   /** In LRU order, most recent last. */
@@ -57,7 +57,7 @@ export function crlCache(
     let bytes = 0;
     for (const entry of entries.values()) bytes += sizeOf(entry);
     for (const [url, entry] of entries) {
-      if (bytes <= heldBytesMax && entries.size <= ENTRIES_MAX) return;
+      if (bytes <= cacheBytesMax && entries.size <= ENTRIES_MAX) return;
       if (entry.running) continue;
       bytes -= sizeOf(entry);
       entries.delete(url);
@@ -65,8 +65,8 @@ export function crlCache(
   }
 
   async function fill(entry: CacheEntry, url: string): Promise<void> {
-    const stored = entry.problem === null ? await folder.read(url) : null;
-    const earlier = stored && readable(stored.octets);
+    const stored = entry.problem === null ? await store.read(url) : null;
+    const earlier = stored && parseCrl(stored.octets);
     entry.problem = '';
     if (stored && earlier && typeof earlier !== 'string') {
       entry.list = earlier;
@@ -80,7 +80,7 @@ export function crlCache(
     const limits = { timeoutMs: DOWNLOAD_MS, silenceMs: SILENCE_MS, bytesMax: BYTES_MAX };
     const response = await fetch.get({ url, ...limits, validators: entry.validators });
     if (response.kind !== 'ok') return postpone(entry, response.detail, response.retryAtMs);
-    const found = response.notModified && entry.list ? entry.list : readable(response.bytes);
+    const found = response.notModified && entry.list ? entry.list : parseCrl(response.bytes);
     if (typeof found === 'string') return postpone(entry, found);
     // A mirror that lags behind must not undo a revocation, nor replace a current CRL with an expired one.
     const { thisUpdateMs = 0, nextUpdateMs = 0 } = entry.list ?? {};
@@ -95,7 +95,7 @@ export function crlCache(
     if (!response.notModified) entry.validators = response.validators;
     entry.list = found;
     entry.untilMs = dueTime(found, nowMs());
-    folder.write(url, found.der, entry.validators);
+    store.write(url, found.der, entry.validators);
     if (entry.untilMs <= nowMs())
       postpone(entry, `the CRL expired at ${new Date(entry.untilMs).toISOString()}`);
   }
@@ -149,7 +149,7 @@ const dueTime = ({ nextUpdateMs }: Crl, fetchedAtMs: number): number =>
   Math.min(fetchedAtMs + REFRESH_MS, nextUpdateMs ?? Number.POSITIVE_INFINITY);
 
 /** Returns the CRL, or an error message. */
-function readable(bytes: Uint8Array): Crl | string {
+function parseCrl(bytes: Uint8Array): Crl | string {
   const crl = tryParse(() => readCrl(dersIn(bytes)[0] ?? bytes));
   return crl instanceof X509Error ? `not a CRL: ${crl.message}` : crl;
 }

@@ -27,7 +27,7 @@ export interface CrlStore {
 /** `onError` is called if a write fails, for example because the disk is full. */
 export function crlStore(
   folder: string,
-  onFault: (error: Error) => void,
+  onError: (error: Error) => void,
   bytesMax = BYTES_MAX,
 ): CrlStore & { readonly written: () => Promise<void> } {
   const pathOf = (url: string): string =>
@@ -76,7 +76,7 @@ export function crlStore(
       }
     },
     write(url, octets, validators) {
-      last = last.then(() => store(pathOf(url), octets, validators)).catch(onFault);
+      last = last.then(() => store(pathOf(url), octets, validators)).catch(onError);
       return last;
     },
   };

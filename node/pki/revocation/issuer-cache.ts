@@ -19,10 +19,10 @@ import { ISSUER_UNAVAILABLE } from './port.ts';
 const WAIT_MS = 5_000; // A later response is cached for the next call.
 const FETCH_MS = 60_000;
 const BYTES_MAX = 256 * 1024; // Enough for a bridge CA's P7C with all its cross-certificates.
-const KEPT_MS = DAY_MS; // CA certificates change rarely.
-const ADDRESSES_MAX = 3;
+const CACHE_MS = DAY_MS; // CA certificates change rarely.
+const URLS_MAX = 3;
 const ISSUERS_MAX = 20;
-const REMEMBERED_MAX = 500; // The CAs of all partners, at a few KB each.
+const CACHE_ENTRIES_MAX = 500; // The CAs of all partners, at a few KB each.
 
 /** A string describes why the fetch failed. */
 type Issuers = readonly X509Certificate[] | string;
@@ -40,13 +40,13 @@ export function issuerCache(
   nowMs: () => number,
   waitMs = WAIT_MS,
 ): FetchIssuers {
-  const byUrl = new LRUCache<string, Fetched>({ max: REMEMBERED_MAX });
+  const byUrl = new LRUCache<string, Fetched>({ max: CACHE_ENTRIES_MAX });
 
   async function fetchFrom(url: string): Promise<Issuers> {
     const response = await fetch.get({ url, timeoutMs: FETCH_MS, bytesMax: BYTES_MAX });
     const found = response.kind === 'ok' ? authoritiesIn(response.bytes) : [];
     if (found.length > 0) {
-      byUrl.set(url, { untilMs: nowMs() + KEPT_MS, issuers: Promise.resolve(found) });
+      byUrl.set(url, { untilMs: nowMs() + CACHE_MS, issuers: Promise.resolve(found) });
       return found;
     }
     const failure = response.kind !== 'ok' && isTemporary(url, response) ? response : null;
@@ -61,14 +61,14 @@ export function issuerCache(
     const issuers = within(waitMs, fetchFrom(url)).then(
       (found) => found ?? `${url}: no answer within ${waitMs} ms`,
     );
-    byUrl.set(url, { untilMs: nowMs() + KEPT_MS, issuers });
+    byUrl.set(url, { untilMs: nowMs() + CACHE_MS, issuers });
     return issuers;
   }
 
   return async (der) => {
     const { issuerUrls } = readCertificate(der).extensions;
     const problems: string[] = [];
-    for (const url of issuerUrls.slice(0, ADDRESSES_MAX)) {
+    for (const url of issuerUrls.slice(0, URLS_MAX)) {
       const issuers = await issuersAt(url);
       if (typeof issuers === 'string') problems.push(issuers);
       else if (issuers.length > 0) return issuers.map((item) => item.der);

@@ -109,10 +109,10 @@ export class KnownAuthorities {
       const certificate = readCertificate(fromBase64Url(authority.facts.der));
       const octets = latestCrl(authority);
       const list = octets && verifiedCrl(readCrl(octets), certificate);
-      const lines = crlEntries(authority, 0).map(
+      const entries = crlEntries(authority, 0).map(
         ({ serial, revokedAt, reason }) => [serial, { atMs: revokedAt, reason }] as const,
       );
-      own.set(certificate.publicKeySha256, { list, revoked: new Map(lines) });
+      own.set(certificate.publicKeySha256, { list, revoked: new Map(entries) });
     }
     return own;
   }

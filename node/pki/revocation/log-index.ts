@@ -77,8 +77,9 @@ export class LogIndex {
     if (!this.authorities.apply(event)) return false;
     const { position, stream, version, kind, schema, atMs, actor, reason } = event;
     // Each CRL supersedes the previous one.
-    const stays = (before: RecordedEvent): boolean => before.kind !== 'CrlIssued' || before.stream !== stream;
-    if (kind === 'CrlIssued') this.#events = this.#events.filter(stays);
+    const isRetained = (before: RecordedEvent): boolean =>
+      before.kind !== 'CrlIssued' || before.stream !== stream;
+    if (kind === 'CrlIssued') this.#events = this.#events.filter(isRetained);
     // Copy the payload, which is a view that would keep the whole batch in memory.
     const payload = Uint8Array.from(event.payload);
     this.#events.push({ position, stream, version, kind, schema, atMs, actor, reason, payload });
@@ -126,8 +127,8 @@ export class SerialIndex {
   /** The positions of all certificates that may have this serial. */
   *find(serial: string): Iterable<bigint> {
     const mark = hash('sha256', serial, 'buffer').readUInt32LE(0);
-    const last = this.#positions.length - 1;
-    for (let slot = mark & last; this.#positions[slot] !== 0; slot = (slot + 1) & last) {
+    const mask = this.#positions.length - 1;
+    for (let slot = mark & mask; this.#positions[slot] !== 0; slot = (slot + 1) & mask) {
       if (this.#marks[slot] === mark) yield BigInt(this.#positions[slot]!);
     }
   }
@@ -143,9 +144,9 @@ export class SerialIndex {
   }
 
   #put(mark: number, position: number): void {
-    const last = this.#positions.length - 1;
-    let slot = mark & last;
-    while (this.#positions[slot] !== 0) slot = (slot + 1) & last;
+    const mask = this.#positions.length - 1;
+    let slot = mark & mask;
+    while (this.#positions[slot] !== 0) slot = (slot + 1) & mask;
     this.#positions[slot] = position;
     this.#marks[slot] = mark;
   }

@@ -53,7 +53,7 @@ const keyOf = (certificate: X509Certificate, issuer: X509Certificate): string =>
 export function ocspClient(
   fetch: Pick<FetchPort, 'exchange'>,
   nowMs: () => number,
-  folder?: CrlStore,
+  store?: CrlStore,
   waitMs = WAIT_MS,
 ): OcspClient {
   const cache = new LRUCache<string, DefiniteVerdict & { readonly untilMs: number }>({ max: CACHE_MAX });
@@ -103,7 +103,7 @@ export function ocspClient(
     }
     // A cache in front of the responder may still have a response from before the revocation.
     if (before?.kind === 'revoked' && verdict.thisUpdateMs < before.thisUpdateMs) return before;
-    if (verdict.kind === 'revoked' || before?.kind === 'revoked') void folder?.write(key, result.bytes);
+    if (verdict.kind === 'revoked' || before?.kind === 'revoked') void store?.write(key, result.bytes);
     return remember(key, verdict, nowMs());
   }
 
@@ -116,7 +116,7 @@ export function ocspClient(
 
   async function loadRevocation(certificate: X509Certificate, issuer: X509Certificate): Promise<void> {
     const key = keyOf(certificate, issuer);
-    const stored = await folder?.read(key);
+    const stored = await store?.read(key);
     if (!stored || cache.has(key)) return;
     const response = tryParse(() => readOcspResponse(stored.octets));
     if (response instanceof X509Error || typeof response === 'string') return;

@@ -18,9 +18,10 @@ export function requestInPath(path: string): Uint8Array | null {
 
 /** Intermediaries may cache the response to a GET. */
 export function ocspHeaders({ untilMs }: OcspReply, method: string, nowMs: number): Record<string, string> {
-  const forS = untilMs === null || method !== 'GET' ? 0 : Math.floor((untilMs - nowMs) / 1000);
+  const maxAgeSeconds = untilMs === null || method !== 'GET' ? 0 : Math.floor((untilMs - nowMs) / 1000);
   return {
     'content-type': 'application/ocsp-response',
-    'cache-control': forS > 0 ? `max-age=${forS}, public, no-transform, must-revalidate` : 'no-store',
+    'cache-control':
+      maxAgeSeconds > 0 ? `max-age=${maxAgeSeconds}, public, no-transform, must-revalidate` : 'no-store',
   };
 }

@@ -10,11 +10,11 @@ import type { OcspReply } from './ocsp-responder.ts';
 const REQUEST_MS = 10_000;
 const CONNECTIONS_MAX = 200;
 
-type Answer = (request: Uint8Array) => Promise<OcspReply>;
+type OcspHandler = (request: Uint8Array) => Promise<OcspReply>;
 
 export async function ocspListener(
   { address, port }: { readonly address: string; readonly port: number },
-  result: Answer,
+  result: OcspHandler,
   log: Log,
 ): Promise<{ close(): Promise<void> }> {
   const server = createServer({ requestTimeout: REQUEST_MS }, (request, response) => {
@@ -38,7 +38,11 @@ export async function ocspListener(
   };
 }
 
-async function respond(request: IncomingMessage, response: ServerResponse, reply: Answer): Promise<void> {
+async function respond(
+  request: IncomingMessage,
+  response: ServerResponse,
+  reply: OcspHandler,
+): Promise<void> {
   const query = await readRequest(request);
   if (typeof query === 'number') {
     response.writeHead(query, { ...(query === 405 && { allow: 'GET, POST' }), connection: 'close' }).end();
@@ -54,12 +58,12 @@ async function respond(request: IncomingMessage, response: ServerResponse, reply
 async function readRequest(request: IncomingMessage): Promise<Uint8Array | number> {
   if (request.method === 'GET') return requestInPath(request.url ?? '') ?? 400;
   if (request.method !== 'POST') return 405;
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let size = 0;
-  for await (const piece of request as AsyncIterable<Buffer>) {
-    size += piece.length;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    size += chunk.length;
     if (size > REQUEST_BYTES_MAX) return 413;
-    pieces.push(piece);
+    chunks.push(chunk);
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }

@@ -137,8 +137,8 @@ async function recordedCertificate(
     const state = await loadState(ledger, certificateDecider, event.stream);
     if (state.status === 'absent' || state.facts.serial !== serial) continue;
     const certificate = readCertificate(fromBase64Url(state.facts.der));
-    const isIssuers = certificate.issuer.key === issuer.subject.key && certificate.isSignedBy(issuer);
-    if (isIssuers) return { certificate, state };
+    const isFromIssuer = certificate.issuer.key === issuer.subject.key && certificate.isSignedBy(issuer);
+    if (isFromIssuer) return { certificate, state };
   }
   return null;
 }

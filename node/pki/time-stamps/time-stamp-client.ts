@@ -110,10 +110,10 @@ const failed = (why: string): TimeStampResult => ({ kind: 'failed', why });
 export async function requestTimeStamp(
   { fetch, keys, judge, nowMs }: TimeStampPorts,
   server: TimeStampServer,
-  over: Uint8Array,
+  data: Uint8Array,
 ): Promise<TimeStampResult> {
   const { url, policy } = server;
-  const imprint = createHash('sha256').update(over).digest();
+  const imprint = createHash('sha256').update(data).digest();
   const nonce = BigInt(`0x${randomBytes(NONCE_BYTES).toString('hex')}`);
   const response = await fetch.exchange({
     method: 'POST',
@@ -130,9 +130,9 @@ export async function requestTimeStamp(
     return failed(isUnknownCa(response.code) ? `${response.detail}; ${CA_HINT}` : response.detail);
   if (response.status === 401) return failed('the server rejected the user name or password');
   if (response.status !== 200) return failed(`the server returned HTTP status ${response.status}`);
-  const read = readTimeStampResponse(response.bytes);
-  if (read.kind === 'refused') return failed(read.why);
-  const stamp = readTimeStamp(read.token, over);
+  const parsed = readTimeStampResponse(response.bytes);
+  if (parsed.kind === 'refused') return failed(parsed.why);
+  const stamp = readTimeStamp(parsed.token, data);
   if (stamp === null || stamp.nonce !== nonce) return failed('the time stamp does not match this signature');
   if (policy !== null && stamp.policy !== policy) return failed(`the server used policy ${stamp.policy}`);
   const atMs = nowMs();
@@ -150,7 +150,7 @@ export async function requestTimeStamp(
       `the certificate of ${identity.name} is not acceptable: ${PROBLEM_TEXTS[problem] ?? problem}`,
     );
   }
-  return { kind: 'stamped', token: read.token, atMs: stamp.atMs, authority: identity.name };
+  return { kind: 'stamped', token: parsed.token, atMs: stamp.atMs, authority: identity.name };
 }
 
 const PROBLEM_TEXTS: Readonly<Record<string, string>> = {

@@ -65,7 +65,7 @@ function certificateOf(folder: string, previous: Buffer | null): ServerCertifica
 export function followCertificate(
   folder: string,
   log: Log,
-  on: (certificate: ServerCertificate) => void,
+  onCertificate: (certificate: ServerCertificate) => void,
 ): () => void {
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let previous: Buffer | null = null;
@@ -75,7 +75,7 @@ export function followCertificate(
       const found = certificateOf(folder, previous);
       if (!found) return;
       previous = found.cert;
-      on(found);
+      onCertificate(found);
     } catch (error) {
       log.error(
         { error: (error as Error).message },

@@ -14,7 +14,7 @@ export interface ConnectionLimits {
 export class OpenConnections {
   readonly #limits: ConnectionLimits;
   readonly #sockets = new Set<Socket>();
-  readonly #ofNetwork = new Map<string, number>();
+  readonly #countByNetwork = new Map<string, number>();
 
   constructor(limits: ConnectionLimits) {
     this.#limits = limits;
@@ -23,24 +23,24 @@ export class OpenConnections {
   /** Returns false, and closes the socket, if there are too many connections. */
   admit(socket: Socket): boolean {
     const network = networkOf(socket.remoteAddress ?? '');
-    const count = this.#ofNetwork.get(network) ?? 0;
+    const count = this.#countByNetwork.get(network) ?? 0;
     if (this.#sockets.size >= this.#limits.most || count >= this.#limits.perNetwork) {
       socket.destroy();
       return false;
     }
     this.#sockets.add(socket);
-    this.#ofNetwork.set(network, count + 1);
+    this.#countByNetwork.set(network, count + 1);
     socket.once('close', () => {
       this.#sockets.delete(socket);
-      const left = (this.#ofNetwork.get(network) ?? 1) - 1;
-      if (left === 0) this.#ofNetwork.delete(network);
-      else this.#ofNetwork.set(network, left);
+      const remaining = (this.#countByNetwork.get(network) ?? 1) - 1;
+      if (remaining === 0) this.#countByNetwork.delete(network);
+      else this.#countByNetwork.set(network, remaining);
     });
     return true;
   }
 
   /** Applies the limits to a server that has its own connection listener. */
-  admitThoseOf(server: Server): void {
+  attachTo(server: Server): void {
     server.prependListener('connection', (socket: Socket) => this.admit(socket));
   }
 

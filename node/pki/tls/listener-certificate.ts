@@ -27,15 +27,16 @@ export async function listenerCertificate(
   part: Part,
   pollMs: number = POLL_MS,
 ): Promise<ListenerCertificate> {
-  const given = configuredCertificate(settings, part);
-  if (given) return ofFiles(given, (known) => configuredCertificate(settings, part, known), log, pollMs);
+  const configured = configuredCertificate(settings, part);
+  if (configured)
+    return fromFiles(configured, (known) => configuredCertificate(settings, part, known), log, pollMs);
   // `receive` does not wait for our CA. It accepts mail without STARTTLS meanwhile.
   if ((part === 'web' || part === 'publish') && settings[part]?.tls === 'own-ca')
-    return ofOwnAuthority({ web: layout.webTls, publish: layout.publishTls }[part], log);
+    return fromOwnCa({ web: layout.webTls, publish: layout.publishTls }[part], log);
   return { first: null, onNew: () => {}, stop: () => {} };
 }
 
-function ofFiles(
+function fromFiles(
   first: ServerCertificate,
   read: (known: ServerCertificate) => ServerCertificate | null,
   log: Log,
@@ -68,7 +69,7 @@ function ofFiles(
   };
 }
 
-async function ofOwnAuthority(folder: string, log: Log): Promise<ListenerCertificate> {
+async function fromOwnCa(folder: string, log: Log): Promise<ListenerCertificate> {
   const found = Promise.withResolvers<ServerCertificate>();
   let use: (certificate: ServerCertificate) => void = found.resolve;
   const stop = followCertificate(folder, log, (certificate) => use(certificate));

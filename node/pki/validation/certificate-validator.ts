@@ -21,7 +21,7 @@ import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { silentIssuers } from './issuers-without-status.ts';
+import { issuersWithoutStatus } from './issuers-without-status.ts';
 import { missingIssuers, topOfChain } from './missing-issuers.ts';
 import { isRevokedFor, noPath, type PathVerdict, pathVerdict } from './path-verdict.ts';
 import { type CertificateValidator, LookupFailed } from './port.ts';
@@ -59,11 +59,11 @@ export function certificateValidator(
 ): CertificateValidator {
   let revision = '';
   let anchors = new CertificatePool();
-  let clockAnchors = anchors; // Also includes the CAs trusted only for time stamps.
+  let timeStampAnchors = anchors; // Also includes the CAs trusted only for time stamps.
   /** Keyed by fingerprint, so that each is parsed only once. A company with many partners has thousands. */
   let partnersAuthorities = new Map<string, X509Certificate>();
   let authorities = new CertificatePool();
-  const silent = silentIssuers(nowMs);
+  const statusless = issuersWithoutStatus(nowMs);
   const verdicts = new Map<string, ValidationResult & { readonly untilMs: number }>();
   const revisionNow = (): string =>
     [
@@ -78,14 +78,14 @@ export function certificateValidator(
     if (revisionNow() === revision) return;
     revision = revisionNow();
     verdicts.clear();
-    silent.clear();
+    statusless.clear();
     const readDer = (der: string): X509Certificate => readCertificate(fromBase64Url(der));
     const read = ({ facts }: { facts: { der: string } }): X509Certificate => readDer(facts.der);
     const own = [...models.authorities.authorities()].map(read);
     const roots = own.filter(({ isSelfIssued }) => isSelfIssued);
     anchors = new CertificatePool([...[...models.authorities.anchors()].map(read), ...roots]);
-    const clocks = models.timeStamps.servers.flatMap(({ trusted }) => trusted.map(readDer));
-    clockAnchors = new CertificatePool([...anchors.all(), ...clocks]);
+    const timeStampCas = models.timeStamps.servers.flatMap(({ trusted }) => trusted.map(readDer));
+    timeStampAnchors = new CertificatePool([...anchors.all(), ...timeStampCas]);
     const accepted = models.certificates.authorities().filter((item) => !isRefused(item));
     const before = partnersAuthorities;
     const readOnce = (item: KnownCertificate) => before.get(item.facts.sha256) ?? read(item);
@@ -117,16 +117,16 @@ export function certificateValidator(
       : validateByPath(request));
     // CRLs may omit expired certificates (RFC 5280 §3.3), so for one validated as of an earlier time, absence proves
     // nothing.
-    const isOver = checked.problem === null && request.leaf.notAfterMs < nowMs();
-    const verdict = isOver ? { ...checked, unchecked: true } : checked;
+    const isExpired = checked.problem === null && request.leaf.notAfterMs < nowMs();
+    const verdict = isExpired ? { ...checked, unchecked: true } : checked;
     if (revisionNow() !== revision) return verdict; // Do not cache a verdict that predates a change.
     if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
     const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.noSource);
     const forMs = isPending || verdict.issuerProblem ? UNKNOWN_MS : VERDICT_MS;
-    const ends = (verdict.statuses ?? []).flatMap((status) =>
+    const expiries = (verdict.statuses ?? []).flatMap((status) =>
       status.kind === 'good' ? [status.untilMs] : [],
     );
-    verdicts.set(key, { ...verdict, untilMs: Math.min(nowMs() + forMs, ...ends) });
+    verdicts.set(key, { ...verdict, untilMs: Math.min(nowMs() + forMs, ...expiries) });
     return verdict;
   }
 
@@ -147,22 +147,22 @@ export function certificateValidator(
 
   async function validateByPath(query: ValidationRequest): Promise<ValidationResult> {
     const { leaf, others: sent, usage, atMs, provenAtMs, below } = query;
-    const trusted = usage === 'time-stamp' ? clockAnchors : anchors;
-    const demand = { usage, atMs, anchors: below ? new CertificatePool(below) : trusted };
-    const request = { ...demand, intermediates: knownAuthorities(sent) };
+    const trusted = usage === 'time-stamp' ? timeStampAnchors : anchors;
+    const constraints = { usage, atMs, anchors: below ? new CertificatePool(below) : trusted };
+    const request = { ...constraints, intermediates: knownAuthorities(sent) };
     const problems: string[] = [];
     const others = [...sent, ...(await missingIssuers(leaf, request, (item) => issuersOf(item, problems)))];
     const intermediates = knownAuthorities(others);
     const statuses: CertificateStatus[] = [];
     const verdict = await pathVerdict(
-      pathsOf(leaf, { ...demand, intermediates }),
+      pathsOf(leaf, { ...constraints, intermediates }),
       provenAtMs,
       async (path) => {
-        const ofPath = await silent.statusOf(path, () =>
+        const pathStatuses = await statusless.statusOf(path, () =>
           validate.statusOf({ path: dersOf(path), others: dersOf(others), timeoutMs: TIMEOUT_MS }),
         );
-        statuses.push(...ofPath);
-        return ofPath;
+        statuses.push(...pathStatuses);
+        return pathStatuses;
       },
     );
     if (verdict.problem === 'not-trusted' && usage === 'sign' && !below)
@@ -192,11 +192,13 @@ export function certificateValidator(
     const issuers = [...anchors.issuersOf(leaf), ...knownAuthorities(others).issuersOf(leaf)];
     const isIssuer = (item: X509Certificate): boolean => item.sha256 !== leaf.sha256 && leaf.isSignedBy(item);
     // A directory supplies no chain, and no operator has reviewed the certificate.
-    const isToFetch = models.certificates.get(leaf.sha256)?.origin === 'directory' && !leaf.isSelfIssued;
-    const issuer = issuers.find(isIssuer) ?? (isToFetch ? (await issuersOf(leaf)).find(isIssuer) : undefined);
+    const shouldFetchIssuer =
+      models.certificates.get(leaf.sha256)?.origin === 'directory' && !leaf.isSelfIssued;
+    const issuer =
+      issuers.find(isIssuer) ?? (shouldFetchIssuer ? (await issuersOf(leaf)).find(isIssuer) : undefined);
     if (!issuer) return verdict(null);
     const request = { path: dersOf([leaf, issuer]), others: dersOf(others) };
-    const [status] = await silent.statusOf([leaf, issuer], () =>
+    const [status] = await statusless.statusOf([leaf, issuer], () =>
       validate.statusOf({ ...request, timeoutMs: TRUSTED_TIMEOUT_MS }),
     );
     if (status?.kind !== 'revoked') return { ...verdict(null), statuses: status ? [status] : [] };
@@ -250,8 +252,8 @@ export function certificateValidator(
       } = await evaluate(request).catch(unknownIfUnavailable);
       // With no problem reported, a revocation must postdate the signature. The issuer may not know of one recorded
       // here.
-      const hereAtMs = problem === null ? models.certificates.get(leaf.sha256)?.revocation?.at : null;
-      const revokedLaterAtMs = byIssuerAtMs ?? hereAtMs ?? null;
+      const recordedAtMs = problem === null ? models.certificates.get(leaf.sha256)?.revocation?.at : null;
+      const revokedLaterAtMs = byIssuerAtMs ?? recordedAtMs ?? null;
       const identity = {
         name: nameText(leaf.subject),
         addresses: addressesOf(leaf),
@@ -319,8 +321,8 @@ function keyOf({ leaf, others, usage, atMs, provenAtMs, below }: ValidationReque
   const ids = (certificates: readonly X509Certificate[]): string =>
     certificates.map(({ sha256 }) => sha256).join();
   // Certificates from a sender must not share a cache key with CAs that an operator chose.
-  const along = below ? `${ids(others)} below ${ids(below)}` : ids(others);
-  const hash = along === '' ? '' : createHash('sha256').update(along).digest('base64');
+  const context = below ? `${ids(others)} below ${ids(below)}` : ids(others);
+  const hash = context === '' ? '' : createHash('sha256').update(context).digest('base64');
   const time = provenAtMs === null ? Math.floor(atMs / VERDICT_MS) : `at ${provenAtMs}`;
   return `${leaf.sha256}|${usage}|${hash}|${time}`;
 }
@@ -338,12 +340,12 @@ type Voucher = 'operator' | readonly X509Certificate[] | null;
 async function gatewayDomains(
   models: ReadModels,
   leaf: X509Certificate,
-  isGood: (voucher: Voucher) => Promise<boolean>,
+  isAccepted: (voucher: Voucher) => Promise<boolean>,
 ): Promise<string[]> {
   const domains: string[] = [];
   for (const domain of domainsNamed(leaf)) {
     const voucher = voucherFor(models, leaf, domain);
-    if (voucher !== undefined && (await isGood(voucher))) domains.push(domain);
+    if (voucher !== undefined && (await isAccepted(voucher))) domains.push(domain);
   }
   return domains;
 }

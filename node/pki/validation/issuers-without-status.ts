@@ -8,21 +8,21 @@ import type { CertificatePath } from '#node/formats/crypto/x509/path-builder.ts'
 import type { CertificateStatus, ValidatePort } from '#node/pki/revocation/port.ts';
 
 /** An administrator may add the issuer's CRL to the local folder at any time. */
-const SILENT_MS = 60_000;
+const CACHE_MS = 60_000;
 
 type StatusOfPath = (path: CertificatePath) => Promise<readonly CertificateStatus[]>;
 
-export interface SilentIssuers {
+export interface IssuersWithoutStatus {
   /** Calls `query` unless every status on the path is cached. */
   statusOf(path: CertificatePath, query: StatusOfPath): ReturnType<ValidatePort['statusOf']>;
   clear(): void;
 }
 
-export function silentIssuers(nowMs: () => number): SilentIssuers {
+export function issuersWithoutStatus(nowMs: () => number): IssuersWithoutStatus {
   /** Keyed by the issuer's fingerprint. */
   const known = new Map<string, { readonly status: CertificateStatus; readonly untilMs: number }>();
 
-  function knownOf(certificate: X509Certificate, issuer: X509Certificate): CertificateStatus | null {
+  function cachedStatus(certificate: X509Certificate, issuer: X509Certificate): CertificateStatus | null {
     const result = known.get(issuer.sha256);
     return result && result.untilMs > nowMs() && hasNoRevocationUrls(certificate) ? result.status : null;
   }
@@ -30,13 +30,13 @@ export function silentIssuers(nowMs: () => number): SilentIssuers {
   return {
     async statusOf(path, query) {
       const issued = path.slice(0, -1).map((certificate, i) => ({ certificate, issuer: path[i + 1]! }));
-      const here = issued.flatMap(({ certificate, issuer }) => knownOf(certificate, issuer) ?? []);
-      if (here.length === issued.length) return here;
+      const cached = issued.flatMap(({ certificate, issuer }) => cachedStatus(certificate, issuer) ?? []);
+      if (cached.length === issued.length) return cached;
       const statuses = await query(path);
       for (const [i, { issuer }] of issued.entries()) {
         const status = statuses[i];
         if (status?.kind === 'unknown' && status.forAllOfIssuer)
-          known.set(issuer.sha256, { status, untilMs: nowMs() + SILENT_MS });
+          known.set(issuer.sha256, { status, untilMs: nowMs() + CACHE_MS });
       }
       return statuses;
     },

@@ -34,14 +34,14 @@ export async function pathVerdict(
   provenAtMs: number | null,
   statusOf: (path: CertificatePath) => Promise<readonly CertificateStatus[]>,
 ): Promise<PathVerdict> {
-  const lost = new Set<string>();
+  const compromisedKeys = new Set<string>();
   let best: PathVerdict | null = null;
   for (let checked = 0; checked < PATHS_MAX; ) {
     const next = paths.next();
     if (next.done) return best ?? noPath(problemOf(next.value.problem));
     const path = next.value;
     // Another certificate for a compromised key does not help.
-    if (path.some(({ publicKeySha256 }) => lost.has(publicKeySha256))) continue;
+    if (path.some(({ publicKeySha256 }) => compromisedKeys.has(publicKeySha256))) continue;
     checked += 1;
     const statuses = await statusOf(path);
     const verdict = { ...summarise(statuses, provenAtMs), path };
@@ -49,8 +49,8 @@ export async function pathVerdict(
     if (statuses[0] && isRevokedFor(statuses[0], provenAtMs)) return verdict; // The leaf's issuer is the same on every path.
     if (best === null || rankOf(verdict) < rankOf(best)) best = verdict;
     for (const [index, status] of statuses.entries()) {
-      const isStolen = status.kind === 'revoked' && /Compromise$/.test(status.reason);
-      if (isStolen) lost.add(path[index]!.publicKeySha256);
+      const isCompromised = status.kind === 'revoked' && /Compromise$/.test(status.reason);
+      if (isCompromised) compromisedKeys.add(path[index]!.publicKeySha256);
     }
   }
   return best!;

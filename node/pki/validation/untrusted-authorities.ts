@@ -53,10 +53,10 @@ export function watchAuthorities(
 ): AuthorityWatch {
   const seen = new Map(readSeenAuthorities(layout).map((item) => [item.sha256, item]));
   const authorityOf = new Map<string, X509Certificate>();
-  let writing: NodeJS.Timeout | null = null;
+  let writeTimer: NodeJS.Timeout | null = null;
 
   function write(): void {
-    writing = null;
+    writeTimer = null;
     const path = layout.seenAuthorities;
     try {
       mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
@@ -80,20 +80,20 @@ export function watchAuthorities(
       const authority = hasNoPath && signer ? authorityOf.get(signer.fingerprint) : undefined;
       if (!authority || !signer) return;
       const atMs = nowMs();
-      seen.set(authority.sha256, usedAgain(seen.get(authority.sha256), authority, signer.addresses[0], atMs));
+      seen.set(authority.sha256, recordUse(seen.get(authority.sha256), authority, signer.addresses[0], atMs));
       for (const { sha256, lastAtMs } of seen.values()) if (lastAtMs < atMs - UNUSED_MS) seen.delete(sha256);
       if (seen.size > AUTHORITIES_MAX) seen.delete(leastUsed([...seen.values()], authority.sha256));
-      writing ??= setTimeout(write, WRITE_MS);
+      writeTimer ??= setTimeout(write, WRITE_MS);
     },
     stop() {
-      if (writing === null) return;
-      clearTimeout(writing);
+      if (writeTimer === null) return;
+      clearTimeout(writeTimer);
       write();
     },
   };
 }
 
-function usedAgain(
+function recordUse(
   before: SeenAuthority | undefined,
   { sha256, der }: X509Certificate,
   address: string | undefined,

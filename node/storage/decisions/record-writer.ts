@@ -19,8 +19,8 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { newRecordFileName, RecordSealer, recordFilesIn } from './record-file.ts';
 
-const GATHER_MS = 100; // Batches concurrent records without a delay that an operator would notice.
-const GATHERED_CHARS_MAX = 1024 * 1024;
+const BATCH_MS = 100; // Batches concurrent records without a delay that an operator would notice.
+const BATCH_CHARS_MAX = 1024 * 1024;
 const WAITING_CHARS_MAX = 32 * 1024 * 1024; // The backlog while the disk hangs. Further records are dropped.
 const FILE_BYTES_MAX = 8 * 1024 * 1024; // A file is read whole; this is about 20,000 messages.
 const FILE_SPAN_MS = 6 * 3_600_000; // A record is deleted at most this long before its retention period ends.
@@ -55,9 +55,9 @@ interface OpenFile {
 export function recordWriter(options: RecordWriterOptions): RecordWriter {
   const { folder, keptMs, nowMs, onError, fileBytesMax = FILE_BYTES_MAX } = options;
   let lines: string[] = [];
-  let gatheredChars = 0;
+  let batchChars = 0;
   let waitingChars = 0;
-  let gatheredSinceMs = 0;
+  let batchStartMs = 0;
   let timer: NodeJS.Timeout | null = null;
   let failing = false;
   let file: OpenFile | null = null;
@@ -104,15 +104,15 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
     if (timer) clearTimeout(timer);
     timer = null;
     if (lines.length === 0) return;
-    const [piece, chars, sinceMs] = [lines, gatheredChars, gatheredSinceMs];
+    const [piece, chars, sinceMs] = [lines, batchChars, batchStartMs];
     lines = [];
-    gatheredChars = 0;
+    batchChars = 0;
     writing = writing
       .then(async () => {
-        const to = await fileFor(chars / 4, sinceMs);
-        const bytes = await to.sealer.piece(piece);
-        await to.handle.appendFile(bytes);
-        to.sizeBytes += bytes.length;
+        const target = await fileFor(chars / 4, sinceMs);
+        const bytes = await target.sealer.piece(piece);
+        await target.handle.appendFile(bytes);
+        target.sizeBytes += bytes.length;
         failing = false;
       })
       .catch(async (error: Error) => {
@@ -127,12 +127,12 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
   return {
     write(line) {
       if (waitingChars + line.length > WAITING_CHARS_MAX) return failed(new Error('the disk is too slow'));
-      if (lines.length === 0) gatheredSinceMs = nowMs();
+      if (lines.length === 0) batchStartMs = nowMs();
       lines.push(line);
-      gatheredChars += line.length;
+      batchChars += line.length;
       waitingChars += line.length;
-      if (gatheredChars > GATHERED_CHARS_MAX) flush();
-      else timer ??= setTimeout(flush, GATHER_MS);
+      if (batchChars > BATCH_CHARS_MAX) flush();
+      else timer ??= setTimeout(flush, BATCH_MS);
     },
     async close() {
       clearInterval(pruning);

@@ -32,11 +32,11 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
   const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
   const closed = new AbortController();
 
-  const again = <T>(call: () => Promise<T>): Promise<T> =>
+  const withRetry = <T>(call: () => Promise<T>): Promise<T> =>
     retryWhileDisconnected(call, waitMs, closed.signal);
 
   function call<M extends keyof LedgerCalls, T>(method: M, params: LedgerCalls[M]): Promise<T> {
-    return again(() => ipc.call<T>(method, params));
+    return withRetry(() => ipc.call<T>(method, params));
   }
 
   function stream<M extends keyof LedgerStreams>(
@@ -52,7 +52,7 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
   return {
     append: (batch, expect) => call<'append', Appended>('append', { batch, expect }),
     readStream: (name) =>
-      again(async () => {
+      withRetry(async () => {
         const all: StoredEvent[] = [];
         await stream('readStream', { stream: name }, ({ events }) => void all.push(...events)).done;
         return all;
@@ -67,7 +67,7 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
       }
       return all;
     },
-    subscribe: (from, on) => followLedger(stream, from, on, closed.signal),
+    subscribe: (from, onPiece) => followLedger(stream, from, onPiece, closed.signal),
     head: (level) => call<'head', Head>('head', level ?? null),
     status: () => call<'status', LogStatus>('status', null),
     identity: () => call('identity', null),

@@ -57,7 +57,7 @@ export interface ClusterView {
 export interface ClusterPort {
   view(): Promise<ClusterView>;
   /** Reports the view now and on every change. Resumes automatically after a ledger restart. */
-  follow(on: (view: ClusterView) => void): Subscription;
+  follow(onView: (view: ClusterView) => void): Subscription;
   /**
    * Takes over the spool of a gateway whose lease has expired, provided that its epoch is still `epoch`. Returns the
    * resulting state.

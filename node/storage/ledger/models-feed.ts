@@ -24,7 +24,7 @@ const NAME = `read-models-${READ_MODELS_FORMAT}`;
 const KEYS_MAX = 20_000;
 
 /** The snapshot's contents, in V8's structured clone format, which newer V8 versions can read. */
-interface WrittenModels {
+interface ModelsSnapshot {
   readonly version: string;
   readonly state: ReturnType<ReadModels['save']>;
 }
@@ -34,9 +34,9 @@ async function restoreModels(ledger: Pick<LedgerPort, 'snapshots'>, models: Read
   try {
     const snapshot = await ledger.snapshots.load(NAME);
     if (!snapshot) return false;
-    const written = deserialize(snapshot.data) as WrittenModels; // The store has verified its hash.
-    if (written.version !== VERSION || written.state.position !== snapshot.at.position) return false;
-    models.restore(written.state);
+    const contents = deserialize(snapshot.data) as ModelsSnapshot; // The store has verified its hash.
+    if (contents.version !== VERSION || contents.state.position !== snapshot.at.position) return false;
+    models.restore(contents.state);
     return true;
   } catch {
     models.restore({ ...new ReadModels().save(), texts: null }); // Undo a partial restore.
@@ -52,9 +52,9 @@ async function saveModels(
 ): Promise<void> {
   if (models.partnerKeys.size > KEYS_MAX) return;
   try {
-    const written: WrittenModels = { version: VERSION, state: models.save() };
+    const contents: ModelsSnapshot = { version: VERSION, state: models.save() };
     const { position, hash, generation } = at;
-    await ledger.snapshots.save(NAME, { position, hash, generation }, serialize(written));
+    await ledger.snapshots.save(NAME, { position, hash, generation }, serialize(contents));
   } catch {
     // The next start just replays more.
   }
@@ -98,8 +98,8 @@ export async function feedModels(
   const isLarge = models.certificates.size > LONG_REPLAY_EVENTS;
   let savedAt = from;
   let saving: Promise<unknown> = Promise.resolve();
-  const save = async (ifNewEvents: bigint): Promise<void> => {
-    if (!head || head.position !== models.position || head.position - savedAt < ifNewEvents) return;
+  const save = async (minNewEvents: bigint): Promise<void> => {
+    if (!head || head.position !== models.position || head.position - savedAt < minNewEvents) return;
     savedAt = head.position;
     await saveModels(ledger, models, head);
   };

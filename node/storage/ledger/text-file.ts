@@ -33,7 +33,7 @@ const NOTHING: SavedTexts = { bytes: 0, sha256: createHash('sha256').digest('hex
 
 /** `keeps` is true for the one process that writes the persistent file. */
 export function textFile(path: string, { keeps }: { keeps: boolean }): TextStore {
-  const made = (): number => {
+  const create = (): number => {
     mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
     const own = keeps ? path : `${path}-${process.pid}`;
     rmSync(own, { force: true }); // Existing readers keep using the previous file.
@@ -41,18 +41,18 @@ export function textFile(path: string, { keeps }: { keeps: boolean }): TextStore
     if (!keeps) unlinkSync(own);
     return file;
   };
-  return textsIn({ made, kept: () => openSync(path, keeps ? 'r+' : 'r'), keeps });
+  return textsIn({ create, openExisting: () => openSync(path, keeps ? 'r+' : 'r'), keeps });
 }
 
 interface Files {
   /** Creates an empty file and returns its descriptor. */
-  made(): number;
+  create(): number;
   /** Opens the persistent file. Throws if it is missing. */
-  kept(): number;
+  openExisting(): number;
   readonly keeps: boolean;
 }
 
-export function textsIn({ made, kept, keeps }: Files): TextStore {
+export function textsIn({ create, openExisting, keeps }: Files): TextStore {
   /** Bytes before `from` are in `before`, and all others in `file`, at the same offset. */
   let [before, file, from]: [number | null, number | null, number] = [null, null, 0];
   let hash = createHash('sha256');
@@ -67,7 +67,7 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
 
   function write({ start, octets: bytes }: Piece): void {
     try {
-      file ??= made();
+      file ??= create();
       for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, start + at);
     } catch {
       unwritten.push({ start, octets: Buffer.from(bytes) });
@@ -99,11 +99,12 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
     get(place) {
       const length = place % TEXT_BYTES_MAX;
       const start = (place - length) / TEXT_BYTES_MAX;
-      const held =
+      const buffered =
         start >= last.start
           ? last
           : unwritten.find((piece) => start >= piece.start && start < piece.start + piece.octets.length);
-      if (held) return held.octets.toString('base64url', start - held.start, start - held.start + length);
+      if (buffered)
+        return buffered.octets.toString('base64url', start - buffered.start, start - buffered.start + length);
       const bytes = Buffer.allocUnsafe(length);
       if (readSync((start < from ? before : file) ?? -1, bytes, 0, length, start) !== length)
         throw new Error('a read model text is truncated');
@@ -112,9 +113,9 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
     save(): SavedTexts {
       if (!keeps) throw new Error('a temporary text store cannot be saved');
       if (used > 0) keepLast();
-      const left = unwritten; // There may be disk space again.
+      const pending = unwritten; // There may be disk space again.
       unwritten = [];
-      for (const piece of left) write(piece);
+      for (const piece of pending) write(piece);
       if (unwritten.length > 0) throw new Error('could not write read model texts');
       return { bytes: last.start, sha256: hash.copy().digest('hex') };
     },
@@ -125,7 +126,7 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
       [unwritten, used, last] = [[], 0, { start: bytes, octets: last.octets }];
       hash = createHash('sha256');
       if (bytes > 0) {
-        before = kept();
+        before = openExisting();
         hash = hashOf(before, bytes);
         if (keeps) file = before;
       }

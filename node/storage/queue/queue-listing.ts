@@ -26,7 +26,7 @@ export interface QueueListing {
 }
 
 /** The journal's state as read so far. */
-interface Known {
+interface JournalCache {
   /** Changes when the sender rewrites the journal. */
   readonly inode: number;
   readonly states: Map<string, QueuedState>;
@@ -34,7 +34,7 @@ interface Known {
   readAt: number;
 }
 
-const known = new WeakMap<Layout, Known>();
+const caches = new WeakMap<Layout, JournalCache>();
 
 export function listQueue(layout: Layout): QueueListing {
   const { states, gone } = readJournal(layout);
@@ -62,32 +62,32 @@ export async function untilDescribed(layout: Layout): Promise<void> {
 /** The ids that have left the queue. The sender drops a file that comes again under one of them. */
 export const goneFromQueue = (layout: Layout): ReadonlySet<string> => readJournal(layout).gone;
 
-function readJournal(layout: Layout): Known {
+function readJournal(layout: Layout): JournalCache {
   const path = journalPath(layout);
   const { ino: inode = 0, size = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
-  const last = known.get(layout);
+  const last = caches.get(layout);
   const isSame = last !== undefined && last.inode === inode && size >= last.readAt;
-  const now: Known = isSame ? last : { inode, states: new Map(), gone: new Set(), readAt: 0 };
-  known.set(layout, now);
-  if (size === now.readAt) return now;
+  const cache: JournalCache = isSame ? last : { inode, states: new Map(), gone: new Set(), readAt: 0 };
+  caches.set(layout, cache);
+  if (size === cache.readAt) return cache;
   const texts = new Map<string, string>();
   /** Messages with the same reply share one string. */
-  const shared = (text: string): string => {
+  const intern = (text: string): string => {
     const first = texts.get(text) ?? text;
     if (first === text) texts.set(text, text);
     return first;
   };
-  for (const { text, endsAt } of journalLines(path, now.readAt)) {
-    now.readAt = endsAt;
+  for (const { text, endsAt } of journalLines(path, cache.readAt)) {
+    cache.readAt = endsAt;
     const line = parseJournalLine(text);
     if (line === null) continue;
     if ('gone' in line) {
-      now.states.delete(line.gone);
-      now.gone.add(line.gone);
-    } else if ('forgotten' in line) now.gone.delete(line.forgotten);
-    else now.states.set(line.queueId, { ...line, lastAnswer: shared(line.lastAnswer) });
+      cache.states.delete(line.gone);
+      cache.gone.add(line.gone);
+    } else if ('forgotten' in line) cache.gone.delete(line.forgotten);
+    else cache.states.set(line.queueId, { ...line, lastAnswer: intern(line.lastAnswer) });
   }
-  return now;
+  return cache;
 }
 
 function idsIn(folder: string): string[] {

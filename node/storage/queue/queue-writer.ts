@@ -21,7 +21,7 @@ import { writeDurably } from './durable-file.ts';
 import { type QueueHeader, queueFileOf } from './queue-header.ts';
 
 const WRITE_BYTES = 256 * 1024; // Messages up to this size are sealed and written in one go; larger ones in writes of this size.
-const DRAFTS_AT_ONCE = 32; // Per message, since each holds a descriptor and its sealed bytes. Eight per thread of the pool.
+const CONCURRENT_DRAFTS_MAX = 32; // Per message, since each holds a descriptor and its sealed bytes. Eight per thread of the pool.
 const PUBLIC_KEY_BYTES = 32;
 
 export class QueueWriteError extends Error {
@@ -57,40 +57,44 @@ export function queueWriter(layout: Layout): QueueWriter {
   if (publicKey.length !== PUBLIC_KEY_BYTES) throw new Error(`${layout.queuePublicKey} is not a public key`);
   mkdirSync(layout.queueIncoming, { recursive: true, mode: FOLDER_MODE });
   const spares = new SpareFiles(layout.queueSpare);
-  const own = pooledRandomBytes(4).toString('hex');
+  const writerId = pooledRandomBytes(4).toString('hex');
   let drafts = 0;
   let ready: Promise<FolderSync> | null = null;
 
   /** Returns null if the copy is already queued. */
-  async function draftOf(copy: QueueCopy): Promise<Draft | null> {
+  async function writeDraft(copy: QueueCopy): Promise<Draft | null> {
     const target = `${layout.queueReady}/${queueFileOf(copy.header.queueId)}`;
     if (existsSync(target)) return null;
-    const path = `${layout.queueIncoming}/${copy.header.queueId}.${own}-${drafts++}.tmp`;
+    const path = `${layout.queueIncoming}/${copy.header.queueId}.${writerId}-${drafts++}.tmp`;
     const sealer = new Sealer(publicKey);
     const pieces = copy.pieces[Symbol.iterator]();
-    const front = gathered(pieces);
+    const front = readStart(pieces);
     if (front.whole) await writeSynced(path, Buffer.concat(sealer.whole(copy.header, front.held)), spares);
     else await writeDurably(path, (fd) => writeLarge(fd, sealer, copy.header, front.held, pieces));
     return { path, target };
   }
 
-  async function draftsOf(copies: readonly QueueCopy[]): Promise<Draft[]> {
-    const made: Draft[] = [];
-    for (let first = 0; first < copies.length; first += DRAFTS_AT_ONCE) {
-      const ends = await Promise.allSettled(copies.slice(first, first + DRAFTS_AT_ONCE).map(draftOf));
-      made.push(...ends.flatMap((end) => (end.status === 'fulfilled' ? (end.value ?? []) : [])));
-      const failed = ends.find((end) => end.status === 'rejected');
+  async function writeDrafts(copies: readonly QueueCopy[]): Promise<Draft[]> {
+    const written: Draft[] = [];
+    for (let first = 0; first < copies.length; first += CONCURRENT_DRAFTS_MAX) {
+      const results = await Promise.allSettled(
+        copies.slice(first, first + CONCURRENT_DRAFTS_MAX).map(writeDraft),
+      );
+      written.push(
+        ...results.flatMap((result) => (result.status === 'fulfilled' ? (result.value ?? []) : [])),
+      );
+      const failed = results.find((result) => result.status === 'rejected');
       if (!failed) continue;
-      for (const draft of made) rmSync(draft.path, { force: true });
+      for (const draft of written) rmSync(draft.path, { force: true });
       throw failed.reason;
     }
-    return made;
+    return written;
   }
 
   return {
     async write(copies) {
       try {
-        for (const draft of await draftsOf(copies)) renameSync(draft.path, draft.target);
+        for (const draft of await writeDrafts(copies)) renameSync(draft.path, draft.target);
         ready ??= FolderSync.open(layout.queueReady, spares);
         await (await ready).sync();
       } catch (error) {
@@ -105,7 +109,7 @@ export function queueWriter(layout: Layout): QueueWriter {
 }
 
 /** Reads a whole small message, or the start of a large one. */
-function gathered(pieces: Iterator<Uint8Array>): { held: Uint8Array[]; whole: boolean } {
+function readStart(pieces: Iterator<Uint8Array>): { held: Uint8Array[]; whole: boolean } {
   const held: Uint8Array[] = [];
   for (let heldBytes = 0; heldBytes <= WRITE_BYTES; ) {
     const next = pieces.next();

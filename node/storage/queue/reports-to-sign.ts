@@ -15,18 +15,18 @@ export function withReportsSigned(queue: QueueWriter, layout: Layout): QueueWrit
   const isForOutside = ({ zone, kind }: QueueHeader): boolean => zone === 'outside' && kind === 'dsn';
   return {
     async write(copies) {
-      const isWaited = existsSync(layout.queueReports) && existsSync(layout.spoolPublicKey);
-      const detours = isWaited ? copies.filter(({ header }) => isForOutside(header)) : [];
-      if (detours.length > 0) {
+      const canDivert = existsSync(layout.queueReports) && existsSync(layout.spoolPublicKey);
+      const diverted = canDivert ? copies.filter(({ header }) => isForOutside(header)) : [];
+      if (diverted.length > 0) {
         // Opened each time, since the key may have changed since the last report.
         const protect = queueWriter({
           ...layout,
           queuePublicKey: layout.spoolPublicKey,
           queueReady: layout.queueReports,
         });
-        await protect.write(detours).finally(() => protect.close());
+        await protect.write(diverted).finally(() => protect.close());
       }
-      await queue.write(copies.filter((copy) => !detours.includes(copy)));
+      await queue.write(copies.filter((copy) => !diverted.includes(copy)));
     },
     close: () => queue.close(),
   };

@@ -208,8 +208,8 @@ export function dropStaleHolds(
   kept: ReadonlySet<string>,
 ): void {
   const tried = new Set(recipients);
-  for (const { holdId, spoolId: of } of holdsIn(layout)) {
-    if (of !== spoolId || kept.has(holdId)) continue;
+  for (const { holdId, spoolId: holdSpoolId } of holdsIn(layout)) {
+    if (holdSpoolId !== spoolId || kept.has(holdId)) continue;
     if (sidecar(layout, holdId)?.recipients.every((address) => tried.has(address))) remove(layout, holdId);
   }
 }

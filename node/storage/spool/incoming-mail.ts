@@ -48,8 +48,8 @@ export class IncomingMail {
   readonly #path: string;
   readonly #sealer: Sealer;
   readonly #headerBytesMax: number;
-  #held: Uint8Array[] = [];
-  #heldBytes = 0;
+  #buffered: Uint8Array[] = [];
+  #bufferedBytes = 0;
   /** Set once the message is streaming. */
   #file: Promise<FileHandle> | null = null;
   #position = 0;
@@ -75,24 +75,24 @@ export class IncomingMail {
     this.#sizeBytes += bytes.length;
     if (this.#failure !== null) return undefined; // Reported at the end of the message.
     if (this.#file !== null) return this.#stream(this.#sealer.push(bytes));
-    this.#held.push(bytes);
-    this.#heldBytes += bytes.length;
-    if (this.#heldBytes <= MEMORY_BYTES_MAX) return undefined;
+    this.#buffered.push(bytes);
+    this.#bufferedBytes += bytes.length;
+    if (this.#bufferedBytes <= MEMORY_BYTES_MAX) return undefined;
     this.#position = this.#sealer.beginLate(this.#headerBytesMax);
     this.#file = open(this.#path, 'wx', FILE_MODE);
     this.#file.catch((error) => this.#fail(error));
-    const sealed = this.#held.flatMap((piece) => this.#sealer.push(piece));
-    this.#held = [];
-    this.#heldBytes = 0;
+    const sealed = this.#buffered.flatMap((piece) => this.#sealer.push(piece));
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
     return this.#stream(sealed);
   }
 
   /** Rejects with the error of the file system or of `sideTask`, leaving nothing of the message behind. */
-  async commit(header: SealedHeader, beside: WhileSpooling | null = null): Promise<void> {
+  async commit(header: SealedHeader, sideTask: WhileSpooling | null = null): Promise<void> {
     const target = `${this.#folders.ready}/${this.spoolId}${SPOOL_FILE_SUFFIX}`;
     try {
-      if (this.#file === null) await this.#writeSmall(header, beside);
-      else await this.#finishLarge(this.#file, header, beside);
+      if (this.#file === null) await this.#writeSmall(header, sideTask);
+      else await this.#finishLarge(this.#file, header, sideTask);
       renameSync(this.#path, target);
     } catch (error) {
       rmSync(this.#path, { force: true });
@@ -107,31 +107,31 @@ export class IncomingMail {
     }
   }
 
-  async #writeSmall(header: SealedHeader, beside: WhileSpooling | null): Promise<void> {
-    const held = this.#held;
-    this.#held = [];
+  async #writeSmall(header: SealedHeader, sideTask: WhileSpooling | null): Promise<void> {
+    const buffered = this.#buffered;
+    this.#buffered = [];
     await endOfTick();
-    const whole = Buffer.concat(this.#sealer.whole(header, held));
+    const whole = Buffer.concat(this.#sealer.whole(header, buffered));
     const writing = writeSynced(this.#path, whole, this.#folders.spares);
-    await (beside === null ? writing : both(writing, beside(whole.length, whole)));
+    await (sideTask === null ? writing : awaitBoth(writing, sideTask(whole.length, whole)));
   }
 
   async #finishLarge(
     opening: Promise<FileHandle>,
     header: SealedHeader,
-    beside: WhileSpooling | null,
+    sideTask: WhileSpooling | null,
   ): Promise<void> {
-    this.#hold(this.#sealer.end());
+    this.#buffer(this.#sealer.end());
     this.#flush();
     this.#position = 0;
-    this.#hold(this.#sealer.front(header));
+    this.#buffer(this.#sealer.front(header));
     this.#flush();
     await this.#writes;
     const file = await opening;
     try {
       if (this.#failure !== null) throw this.#failure;
-      if (beside === null) await file.datasync();
-      else await both(file.datasync(), beside((await file.stat()).size, null));
+      if (sideTask === null) await file.datasync();
+      else await awaitBoth(file.datasync(), sideTask((await file.stat()).size, null));
     } finally {
       file.close().catch(() => {}); // It is synced or abandoned, so a close error loses nothing.
     }
@@ -150,26 +150,26 @@ export class IncomingMail {
     close().catch(() => {}); // Anything left behind is removed at the next start.
   }
 
-  #hold(sealed: readonly Buffer[]): void {
+  #buffer(sealed: readonly Buffer[]): void {
     for (const piece of sealed) {
-      this.#held.push(piece);
-      this.#heldBytes += piece.length;
+      this.#buffered.push(piece);
+      this.#bufferedBytes += piece.length;
     }
   }
 
   #stream(sealed: readonly Buffer[]): Promise<void> | undefined {
-    this.#hold(sealed);
-    return this.#heldBytes >= WRITE_BYTES ? this.#flush() : undefined;
+    this.#buffer(sealed);
+    return this.#bufferedBytes >= WRITE_BYTES ? this.#flush() : undefined;
   }
 
   /** One write at a time. The next is prepared while it runs, and after that the sender has to wait. */
   #flush(): Promise<void> {
     const before = this.#writes;
-    const bytes = Buffer.concat(this.#held);
+    const bytes = Buffer.concat(this.#buffered);
     const at = this.#position;
     this.#position += bytes.length;
-    this.#held = [];
-    this.#heldBytes = 0;
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
     this.#writes = before.then(async () => {
       if (this.#failure !== null) return;
       try {
@@ -186,14 +186,14 @@ export class IncomingMail {
 
   #fail(error: unknown): void {
     this.#failure ??= error;
-    this.#held = [];
-    this.#heldBytes = 0;
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
   }
 }
 
 /** Waits for both even if one fails, so that nothing still uses the file when the caller removes it. */
-async function both(writing: Promise<void>, beside: Promise<void>): Promise<void> {
-  for (const end of await Promise.allSettled([writing, beside])) {
-    if (end.status === 'rejected') throw end.reason;
+async function awaitBoth(writing: Promise<void>, sideTask: Promise<void>): Promise<void> {
+  for (const result of await Promise.allSettled([writing, sideTask])) {
+    if (result.status === 'rejected') throw result.reason;
   }
 }

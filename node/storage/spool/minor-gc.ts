@@ -9,13 +9,13 @@ import { runInNewContext } from 'node:vm';
 const COLLECT_EVERY_BYTES = 8 * 1024 * 1024; // About 10 ms of a thread's work. Small messages do not count.
 
 let collect: ((options: { type: 'minor' }) => void) | null = null;
-let leftBytes = 0;
+let garbageBytes = 0;
 
 /** Call after each full chunk produced in this thread. */
 export function noteGarbage(bytes: number): void {
-  leftBytes += bytes;
-  if (leftBytes < COLLECT_EVERY_BYTES) return;
-  leftBytes = 0;
+  garbageBytes += bytes;
+  if (garbageBytes < COLLECT_EVERY_BYTES) return;
+  garbageBytes = 0;
   if (!collect) {
     setFlagsFromString('--expose-gc');
     collect = runInNewContext('gc') as typeof collect;

@@ -30,7 +30,7 @@ export class SealedFileError extends Error {
 }
 
 /** A reusable buffer for one chunk, so that a message does not leave its size in garbage. Never held across an await. */
-const passing = Buffer.allocUnsafeSlow(CHUNK_BYTES + TAG_BYTES);
+const chunkBuffer = Buffer.allocUnsafeSlow(CHUNK_BYTES + TAG_BYTES);
 
 function nonceOf(index: number, last: boolean): Buffer {
   const nonce = Buffer.allocUnsafe(12).fill(0);
@@ -71,7 +71,7 @@ export class Sealer {
   whole(header: unknown, pieces: readonly Uint8Array[]): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const mailBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    const front = Buffer.allocUnsafe(steppedBytes(4 + json.length + mailBytes) - mailBytes).fill(SPACE);
+    const front = Buffer.allocUnsafe(paddedBytes(4 + json.length + mailBytes) - mailBytes).fill(SPACE);
     front.writeUInt32BE(front.length - 4);
     json.copy(front, 4);
     const out = [...this.#box(), ...this.push(front)];
@@ -135,11 +135,11 @@ export class Sealer {
   end(): Buffer[] {
     let at = 0;
     for (const piece of this.#pending) {
-      passing.set(piece, at);
+      chunkBuffer.set(piece, at);
       at += piece.length;
     }
-    const last = this.#chunk(passing.subarray(0, at), true);
-    passing.fill(0, 0, at);
+    const last = this.#chunk(chunkBuffer.subarray(0, at), true);
+    chunkBuffer.fill(0, 0, at);
     this.#pending = [];
     return last;
   }
@@ -153,12 +153,12 @@ export class Sealer {
 }
 
 /** Rounds a plaintext length up so that its file is a multiple of FILE_STEP_BYTES. */
-function steppedBytes(plainBytes: number): number {
-  let stepped = plainBytes;
+function paddedBytes(plainBytes: number): number {
+  let padded = plainBytes;
   for (;;) {
-    const over = (BOX_END + stepped + Math.ceil(stepped / CHUNK_BYTES) * TAG_BYTES) % FILE_STEP_BYTES;
-    if (over === 0) return stepped;
-    stepped += FILE_STEP_BYTES - over;
+    const remainder = (BOX_END + padded + Math.ceil(padded / CHUNK_BYTES) * TAG_BYTES) % FILE_STEP_BYTES;
+    if (remainder === 0) return padded;
+    padded += FILE_STEP_BYTES - remainder;
   }
 }
 
@@ -207,17 +207,17 @@ export async function openSealedFile<H>(
 
 function mailOctets(reader: ChunkReader, base: number): Octets {
   const sizeBytes = reader.plainBytes - base;
-  const within = (start: number, end: number): void => {
+  const checkRange = (start: number, end: number): void => {
     if (start < 0 || end > sizeBytes || start > end) throw new RangeError(`octets [${start}, ${end})`);
   };
   return {
     sizeBytes,
     slice(start, end) {
-      within(start, end);
+      checkRange(start, end);
       return reader.range(base + start, base + end);
     },
     chunks(start = 0, end = sizeBytes) {
-      within(start, end);
+      checkRange(start, end);
       return reader.pieces(base + start, base + end);
     },
   };
@@ -250,7 +250,7 @@ class ChunkReader {
     if (this.#cached && index === this.#cachedIndex) return this.#cached;
     const at = index * (CHUNK_BYTES + TAG_BYTES);
     const length = Math.min(CHUNK_BYTES + TAG_BYTES, this.#sealedBytes - at);
-    const sealed = passing.subarray(0, length);
+    const sealed = chunkBuffer.subarray(0, length);
     if (readSync(this.#fd, sealed, 0, sealed.length, this.#start + at) !== sealed.length) {
       throw new SealedFileError('sealed file is truncated');
     }

@@ -24,7 +24,7 @@ export interface SealedScratch {
 }
 
 /** Closes the file once no scratch, Octets or reader refers to it. */
-const forgotten = new FinalizationRegistry<number>((fd) => closeSync(fd));
+const finalizer = new FinalizationRegistry<number>((fd) => closeSync(fd));
 
 /** `folder` is created when the first large scratch needs it. */
 export function sealedScratch(folder: string): SealedScratch {
@@ -41,7 +41,7 @@ export function sealedScratch(folder: string): SealedScratch {
       pieces.push(Uint8Array.prototype.slice.call(piece));
       if (sizeBytes <= MEMORY_BYTES_MAX) return;
       file = new ScratchFile(folder);
-      for (const kept of pieces) file.append(kept);
+      for (const buffered of pieces) file.append(buffered);
       pieces = [];
     },
     octets() {
@@ -50,7 +50,7 @@ export function sealedScratch(folder: string): SealedScratch {
     close() {
       pieces = [];
       if (file) {
-        forgotten.unregister(file);
+        finalizer.unregister(file);
         closeSync(file.fd);
       }
       file = null;
@@ -68,7 +68,7 @@ class ScratchFile {
     const path = join(folder, randomBytes(16).toString('hex'));
     this.fd = openSync(path, 'wx+', FILE_MODE);
     unlinkSync(path);
-    forgotten.register(this, this.fd, this);
+    finalizer.register(this, this.fd, this);
   }
 
   append(piece: Uint8Array): void {
@@ -95,10 +95,10 @@ class ScratchFile {
     let skip = start - at;
     while (at < end) {
       const sealed = Buffer.allocUnsafe(Math.min(READ_BYTES, end - at));
-      const got = readSync(this.fd, sealed, 0, sealed.length, at);
-      if (got === 0) throw new Error('scratch file is truncated');
-      const plain = reader.update(sealed.subarray(0, got));
-      at += got;
+      const bytesRead = readSync(this.fd, sealed, 0, sealed.length, at);
+      if (bytesRead === 0) throw new Error('scratch file is truncated');
+      const plain = reader.update(sealed.subarray(0, bytesRead));
+      at += bytesRead;
       yield skip > 0 ? plain.subarray(skip) : plain;
       skip = 0;
     }

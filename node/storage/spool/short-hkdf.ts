@@ -12,32 +12,32 @@ const TEXT_BYTES_MAX = 128;
 const [INNER, OUTER] = [0x36, 0x5c]; // RFC 2104 §2
 
 /** Zeroed after each use. */
-const room = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX);
+const scratch = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX);
 
 /** Binary strings (one character per byte) are used throughout, since a Buffer result costs three times as much. */
 const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes, 'binary');
 
-function hashBehind(key: string, pad: number, text: string): string {
+function hashWithPad(key: string, pad: number, text: string): string {
   if (text.length > TEXT_BYTES_MAX) throw new RangeError(`${text.length} octets for a short HKDF`);
-  for (let at = 0; at < BLOCK_BYTES; at++) room[at] = (at < key.length ? key.charCodeAt(at) : 0) ^ pad;
-  for (let at = 0; at < text.length; at++) room[BLOCK_BYTES + at] = text.charCodeAt(at);
-  return sha256(room.subarray(0, BLOCK_BYTES + text.length));
+  for (let at = 0; at < BLOCK_BYTES; at++) scratch[at] = (at < key.length ? key.charCodeAt(at) : 0) ^ pad;
+  for (let at = 0; at < text.length; at++) scratch[BLOCK_BYTES + at] = text.charCodeAt(at);
+  return sha256(scratch.subarray(0, BLOCK_BYTES + text.length));
 }
 
 /** `key` must be at most one block. */
-const hmac = (key: string, text: string): string => hashBehind(key, OUTER, hashBehind(key, INNER, text));
+const hmac = (key: string, text: string): string => hashWithPad(key, OUTER, hashWithPad(key, INNER, text));
 
 const textOf = (bytes: Uint8Array): string => Reflect.apply(String.fromCharCode, null, bytes);
 
 /** `secret` must be at most 128 bytes, and `info` at most 95 ASCII characters. */
 export function shortHkdf(secret: Uint8Array, salt: Uint8Array, info: string, sizeBytes: number): Buffer {
   const key = hmac(salt.length > BLOCK_BYTES ? sha256(salt) : textOf(salt), textOf(secret));
-  const made = Buffer.alloc(sizeBytes);
+  const output = Buffer.alloc(sizeBytes);
   let block = '';
   for (let at = 0; at < sizeBytes; at += HASH_BYTES) {
     block = hmac(key, `${block}${info}${String.fromCharCode(at / HASH_BYTES + 1)}`);
-    made.write(block, at, 'latin1');
+    output.write(block, at, 'latin1');
   }
-  room.fill(0);
-  return made;
+  scratch.fill(0);
+  return output;
 }

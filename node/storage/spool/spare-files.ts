@@ -33,9 +33,9 @@ import { FILE_STEP_BYTES } from './sealed-file.ts';
 
 const SPARE_BYTES_MAX = 128 * 1024; // Covers most messages. With SPARES_MAX files that is at most 128 MB, usually about 16 MB.
 const SPARES_MAX = 1024; // Enough for a few seconds in which more arrives than leaves.
-const REST_MS = 60_000;
+const IDLE_MS = 60_000;
 const LIST_BELOW = 16; // Listing the folder costs about 30 µs, so it is not done on every sync.
-const FULL_MS = 250; // Listing a full folder costs a fifth as much as a message, so it is rate-limited.
+const FULL_RECHECK_MS = 250; // Listing a full folder costs a fifth as much as a message, so it is rate-limited.
 
 /** `<steps>-<serial>`, so that a taker knows the size. Later runs never reuse a serial. */
 function spareName(sizeBytes: number, serial: string): string {
@@ -54,26 +54,26 @@ export function keepSpares(folder: string): SpareKeeper {
   for (const name of readdirSync(folder)) rmSync(join(folder, name), { force: true });
   const run = Date.now().toString(36);
   let serial = 0;
-  let room = SPARES_MAX;
-  let lookedMs = Number.NEGATIVE_INFINITY;
-  let resting = new Set<string>();
+  let freeSlots = SPARES_MAX;
+  let listedAtMs = Number.NEGATIVE_INFINITY;
+  let idle = new Set<string>();
 
   /** Deletes the spares that went unused for a whole interval. */
   const timer = setInterval(() => {
     const names = readdirSync(folder);
-    for (const name of names) if (resting.has(name)) rmSync(join(folder, name), { force: true });
-    resting = new Set(names);
-    room = SPARES_MAX - names.length;
-  }, REST_MS);
+    for (const name of names) if (idle.has(name)) rmSync(join(folder, name), { force: true });
+    idle = new Set(names);
+    freeSlots = SPARES_MAX - names.length;
+  }, IDLE_MS);
   timer.unref();
 
   function hasRoom(): boolean {
-    if (room > 0) return true;
+    if (freeSlots > 0) return true;
     const nowMs = performance.now();
-    if (nowMs - lookedMs < FULL_MS) return false;
-    lookedMs = nowMs;
-    room = SPARES_MAX - readdirSync(folder).length;
-    return room > 0;
+    if (nowMs - listedAtMs < FULL_RECHECK_MS) return false;
+    listedAtMs = nowMs;
+    freeSlots = SPARES_MAX - readdirSync(folder).length;
+    return freeSlots > 0;
   }
 
   function toSpares(path: string): boolean {
@@ -82,7 +82,7 @@ export function keepSpares(folder: string): SpareKeeper {
     if (sizeBytes === 0 || sizeBytes > SPARE_BYTES_MAX) return false;
     try {
       renameSync(path, `${folder}/${spareName(sizeBytes, `${run}-${serial++}`)}`);
-      room -= 1;
+      freeSlots -= 1;
       return true;
     } catch {
       return false; // Fall back to deleting it, which reports any error.
@@ -147,11 +147,11 @@ export class SpareFiles {
   #next(sizeBytes: number): string | null {
     if (this.#count === 0) return null;
     const steps = `${Math.ceil(sizeBytes / FILE_STEP_BYTES)}`;
-    const fitting = this.#usable.get(steps) ?? this.#usable.values().next().value ?? [];
-    const name = fitting.pop() ?? null;
+    const candidates = this.#usable.get(steps) ?? this.#usable.values().next().value ?? [];
+    const name = candidates.pop() ?? null;
     this.#count -= 1;
-    if (fitting.length === 0)
-      for (const [key, names] of this.#usable) if (names === fitting) this.#usable.delete(key);
+    if (candidates.length === 0)
+      for (const [key, names] of this.#usable) if (names === candidates) this.#usable.delete(key);
     return name;
   }
 }

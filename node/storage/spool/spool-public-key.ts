@@ -15,24 +15,24 @@ export type SpoolPublicKey = () => Uint8Array;
 
 export async function spoolPublicKey(path: string): Promise<SpoolPublicKey> {
   const untilMs = performance.now() + WAIT_MS;
-  let key = keyIn(path);
+  let key = readKey(path);
   while (key === null) {
     if (performance.now() > untilMs) throw new Error(`no spool key in ${path}`);
     await wait(RETRY_MS);
-    key = keyIn(path);
+    key = readKey(path);
   }
   let known = key;
-  let lookedMs = performance.now();
+  let readAtMs = performance.now();
   return () => {
-    if (performance.now() - lookedMs < POLL_MS) return known;
-    lookedMs = performance.now();
-    known = keyIn(path) ?? known;
+    if (performance.now() - readAtMs < POLL_MS) return known;
+    readAtMs = performance.now();
+    known = readKey(path) ?? known;
     return known;
   };
 }
 
 /** Returns null if there is no key yet. */
-function keyIn(path: string): Buffer | null {
+function readKey(path: string): Buffer | null {
   try {
     const key = readFileSync(path);
     return key.length === KEY_BYTES ? key : null;

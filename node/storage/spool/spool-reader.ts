@@ -50,9 +50,9 @@ export function spoolReader(
   async function scan(first = false): Promise<void> {
     const names: string[] = [];
     for await (const entry of await opendir(folder)) names.push(entry.name);
-    const waits = isHalted();
-    if (!waits) for (const name of names.sort()) emit(name, first); // Oldest first: the ids begin with the time.
-    if (!stopped) timer = setTimeout(() => void scan(first && waits), SCAN_MS);
+    const halted = isHalted();
+    if (!halted) for (const name of names.sort()) emit(name, first); // Oldest first: the ids begin with the time.
+    if (!stopped) timer = setTimeout(() => void scan(first && halted), SCAN_MS);
   }
 
   const watcher = watch(folder, (_event, name) => {

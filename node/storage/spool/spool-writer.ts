@@ -83,13 +83,17 @@ export class SpoolWriter {
   }
 
   /** Resolves when the message is on stable storage. Otherwise rejects with a `SpoolError`, leaving nothing behind. */
-  async commit(mail: IncomingMail, header: SealedHeader, beside: WhileSpooling | null = null): Promise<void> {
+  async commit(
+    mail: IncomingMail,
+    header: SealedHeader,
+    sideTask: WhileSpooling | null = null,
+  ): Promise<void> {
     if (this.#broken) {
       mail.abort();
       throw new SpoolError('spool-broken', 'an earlier sync failed');
     }
     try {
-      await mail.commit(header, beside);
+      await mail.commit(header, sideTask);
     } catch (error) {
       if (error instanceof SpoolError) throw error; // Thrown by `sideTask`.
       throw this.#classify(error as NodeJS.ErrnoException);

@@ -16,7 +16,7 @@ import {
 } from '#domain/pki/certificates/owner-notice.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
-import { type EndingRow, type ExpiryDeps, listExpiries, needingAction } from '#node/pki/ca/expiries.ts';
+import { type ExpiryDeps, type ExpiryRow, listExpiries, needingAction } from '#node/pki/ca/expiries.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -42,7 +42,7 @@ export function expiryNoticesJob(ports: NoticePorts): Job {
   return { name: 'send expiry notices', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
-const nameOf = ({ id, name }: EndingRow): string => id ?? name;
+const nameOf = ({ id, name }: ExpiryRow): string => id ?? name;
 
 async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   const { settings, ledger } = ports;
@@ -64,18 +64,18 @@ async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   const recorded = result.kind === 'done' ? result.events.flatMap((event) => event.things) : [];
   if (recorded.length === 0) return;
   const fresh = new Set(recorded.map(({ thing }) => thing));
-  const isFresh = (row: EndingRow): boolean => fresh.has(nameOf(row));
+  const isFresh = (row: ExpiryRow): boolean => fresh.has(nameOf(row));
   await send(ports, to, local.filter(isFresh), partners.filter(isFresh));
 }
 
 async function send(
   ports: NoticePorts,
   to: string,
-  local: readonly EndingRow[],
-  partners: readonly EndingRow[],
+  local: readonly ExpiryRow[],
+  partners: readonly ExpiryRow[],
 ): Promise<void> {
   const t = noticeTexts(ports.models.people.domainOf(to)?.settings.language ?? 'en');
-  const part = (title: string, rows: readonly EndingRow[]): string[] => {
+  const part = (title: string, rows: readonly ExpiryRow[]): string[] => {
     const lines = rows
       .slice(0, SHOWN_MAX)
       .map(({ name, endsAtMs }) => `${new Date(endsAtMs).toISOString().slice(0, 10)}  ${name}`);
@@ -137,7 +137,7 @@ async function notifyOwners(ports: OwnerPorts): Promise<void> {
 
 /** Somebody of ours has to get the next one; a partner's is not ours to care for. */
 function needsOwnerAction(
-  { what, id, name }: EndingRow,
+  { what, id, name }: ExpiryRow,
   { people, ownKeys, externalIssuing }: ReadModels,
 ): boolean {
   // Nobody reads mail to the name that the keys of a whole domain have: the postmaster is notified instead.
@@ -162,7 +162,7 @@ function needsOwnerAction(
 }
 
 /** In the last stage that has begun; none before the first, or when it is over. */
-function expiringItemOf({ id, name, endsAtMs }: EndingRow, atMs: number): OwnerItem[] {
+function expiringItemOf({ id, name, endsAtMs }: ExpiryRow, atMs: number): OwnerItem[] {
   const days = OWNER_STAGES.findLast((stage) => endsAtMs < atMs + stage * DAY_MS);
   if (id === null || days === undefined || endsAtMs <= atMs) return [];
   return [{ owner: name, thing: id, endsAt: endsAtMs, days }];

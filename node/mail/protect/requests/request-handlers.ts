@@ -12,7 +12,7 @@ import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import { openPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
-import { type ProvisionKeys, presentOpenPgpKey, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
+import { existingOpenPgpKey, type ProvisionKeys, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
 import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
@@ -180,7 +180,7 @@ function policyFacts(
             enrolled: people.isOurs(sender) && people.isPerson(sender),
           },
     author,
-    authorKey: author.address === null ? null : presentOpenPgpKey(models, author.address, nowMs),
+    authorKey: author.address === null ? null : existingOpenPgpKey(models, author.address, nowMs),
     senderLanguage: person !== null && people.isOurs(person) ? languageOf(models, person) : null,
     senderNotices:
       person !== null && people.isOurs(person)

@@ -117,7 +117,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     forceCloseConnections: true,
   }) as unknown as FastifyInstance;
   const connections = new OpenConnections({ most: 1000, perNetwork: Number.POSITIVE_INFINITY });
-  connections.admitThoseOf(app.server);
+  connections.attachTo(app.server);
   app.addHook('preClose', async () => connections.end());
   app.addContentTypeParser(SEALED, { bodyLimit: DELIVERY_BYTES_MAX }, (_request, payload, done) =>
     done(null, payload),

@@ -51,7 +51,7 @@ const directorySchema = z.object({ newNonce: httpsUrl, newAccount: httpsUrl, new
 const accountSchema = z.object({ contact: z.array(z.string()) });
 export const problemSchema = z.object({ type: z.string().default(''), detail: z.string().default('') });
 
-const text = (data: string | object): string =>
+const toBase64UrlJson = (data: string | object): string =>
   Buffer.from(typeof data === 'string' ? data : JSON.stringify(data)).toString('base64url');
 
 export async function openSession(
@@ -74,8 +74,8 @@ export async function openSession(
   async function post(url: string, payload: object | null, identity: object): Promise<Reply> {
     for (let tries = 1; ; tries += 1) {
       if (nonce === '') nonce = nonceOf(await exchange('HEAD', newNonce));
-      const head = text({ alg: 'ES256', ...identity, nonce, url });
-      const body = payload === null ? '' : text(payload);
+      const head = toBase64UrlJson({ alg: 'ES256', ...identity, nonce, url });
+      const body = payload === null ? '' : toBase64UrlJson(payload);
       const signature = sign('sha256', Buffer.from(`${head}.${body}`), {
         key: key.secret,
         dsaEncoding: 'ieee-p1363',
@@ -89,8 +89,8 @@ export async function openSession(
     }
   }
 
-  const signIn = await accountRequest(ports, issuer, account, key.jwk, newAccount);
-  const registered = await post(newAccount, signIn, { jwk: key.jwk }); // §7.3.1: returns the existing account.
+  const accountPayload = await accountRequest(ports, issuer, account, key.jwk, newAccount);
+  const registered = await post(newAccount, accountPayload, { jwk: key.jwk }); // §7.3.1: returns the existing account.
   if (!registered.ok) throw toAcmeError(registered.problem);
   const [kid = ''] = registered.answer.headers.location ?? [];
   const contact = account.contact && `mailto:${account.contact}`;
@@ -116,7 +116,7 @@ type Exchange = (method: 'GET' | 'HEAD' | 'POST', url: string, body?: object) =>
 
 function exchanger({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
   return async (method, url, body) => {
-    const end = await fetch.exchange({
+    const result = await fetch.exchange({
       method,
       url,
       headers: body ? { 'content-type': 'application/jose+json' } : {},
@@ -126,8 +126,8 @@ function exchanger({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
       timeoutMs: TIMEOUT_MS,
       bytesMax: RESPONSE_BYTES_MAX,
     });
-    if (end.kind === 'ok') return end;
-    throw new AcmeError({ kind: 'failed', why: end.detail });
+    if (result.kind === 'ok') return result;
+    throw new AcmeError({ kind: 'failed', why: result.detail });
   };
 }
 
@@ -155,10 +155,10 @@ async function accountRequest(
 ): Promise<object> {
   const request = { termsOfServiceAgreed: true, ...(contact && { contact: [`mailto:${contact}`] }) };
   if (user === null) return request;
-  const written = await keys.openToken({ purpose: 'server-password', token: user.password });
-  const macKey = Buffer.from(Buffer.from(written).toString('utf8').trim(), 'base64url');
-  const head = text({ alg: 'HS256', kid: user.name, url });
-  const payload = text(jwk);
+  const macKeyText = await keys.openToken({ purpose: 'server-password', token: user.password });
+  const macKey = Buffer.from(Buffer.from(macKeyText).toString('utf8').trim(), 'base64url');
+  const head = toBase64UrlJson({ alg: 'HS256', kid: user.name, url });
+  const payload = toBase64UrlJson(jwk);
   const signature = createHmac('sha256', macKey).update(`${head}.${payload}`).digest('base64url');
   return { ...request, externalAccountBinding: { protected: head, payload, signature } };
 }

@@ -52,7 +52,7 @@ const mailChallengeSchema = z.object({
 /** The context of one attempt. */
 interface Attempt {
   readonly session: AcmeSession;
-  readonly question: EnrolmentRequest;
+  readonly enrolment: EnrolmentRequest;
   readonly atMs: number;
 }
 
@@ -62,7 +62,7 @@ const ask: Connector['ask'] = async (ports, issuer, request) => {
   if (!issuer.account) throw new Error('the ACME CA has no account');
   try {
     const session = await openSession(ports, issuer, issuer.account);
-    return await resumeOrder({ session, question: request, atMs: ports.nowMs() });
+    return await resumeOrder({ session, enrolment: request, atMs: ports.nowMs() });
   } catch (error) {
     if (error instanceof AcmeError) return error.answer;
     throw error;
@@ -70,8 +70,8 @@ const ask: Connector['ask'] = async (ports, issuer, request) => {
 };
 
 /** Validates the directory URL that the CA publishes. */
-function addressOf(written: string): string | null {
-  const url = URL.parse(written.trim());
+function addressOf(input: string): string | null {
+  const url = URL.parse(input.trim());
   if (url?.protocol !== 'https:' || url.username || url.password || url.search || url.hash) return null;
   return url.href;
 }
@@ -79,7 +79,7 @@ function addressOf(written: string): string | null {
 export const acme: Connector = { addressOf, ask };
 
 async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
-  const { session, question: request } = attempt;
+  const { session, enrolment: request } = attempt;
   const open = readOrder(request.resume);
   // An order placed by a different account is inaccessible.
   const order = open?.account === session.thumbprint ? await readOpenOrder(attempt, open.url) : null;
@@ -90,7 +90,7 @@ async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
 }
 
 async function placeOrder(attempt: Attempt, joined: OpenOrder['joined']): Promise<IssuerResponse> {
-  const { session, question: request } = attempt;
+  const { session, enrolment: request } = attempt;
   const identifiers = [{ type: 'email', value: request.address }];
   const response = await post(attempt, session.newOrder, { identifiers });
   const url = httpsUrl.safeParse(response.headers.location?.[0]).data;
@@ -108,7 +108,7 @@ async function advanceOrder(attempt: Attempt, open: OpenOrder, order: Order): Pr
     case 'pending':
       return completeChallenge(attempt, open, order);
     case 'ready': {
-      const csr = Buffer.from(attempt.question.request).toString('base64url');
+      const csr = Buffer.from(attempt.enrolment.request).toString('base64url');
       const next = parseOrder(attempt, await post(attempt, order.finalize, { csr }));
       // If the order is still `ready`, give the CA time before finalising again.
       return next.status === 'ready' ? later(attempt, open, next) : advanceOrder(attempt, open, next);
@@ -131,15 +131,15 @@ async function completeChallenge(attempt: Attempt, open: OpenOrder, order: Order
     await attempt.session.post(open.challenge.url, {}); // Safe to repeat (RFC 8555 §8.2). The order reports the result.
     return later(attempt, open, order);
   }
-  const waits = { askAtMs: attempt.atMs + MAIL_MS };
-  if (open.challenge) return later(attempt, open, waits);
+  const retry = { askAtMs: attempt.atMs + MAIL_MS };
+  if (open.challenge) return later(attempt, open, retry);
   const { status, challenges } = await authorizationOf(attempt, order);
   if (status === 'valid') return later(attempt, open, order);
   const found = challenges.flatMap((item) => mailChallengeSchema.safeParse(item).data ?? []);
   if (!found[0])
     throw new AcmeError({ kind: 'failed', why: 'the server offers no email challenge (RFC 8823)' });
   const { url, from, token } = found[0];
-  return later(attempt, { ...open, challenge: { url, from, token } }, waits);
+  return later(attempt, { ...open, challenge: { url, from, token } }, retry);
 }
 
 function later({ atMs }: Attempt, open: OpenOrder, { askAtMs }: Pick<Order, 'askAtMs'>): IssuerResponse {
@@ -161,9 +161,9 @@ async function authorizationOf(
   attempt: Attempt,
   { authorizations }: Order,
 ): Promise<z.infer<typeof authorizationSchema>> {
-  const read = authorizationSchema.safeParse(jsonOf(await post(attempt, authorizations[0]!, null)));
-  if (!read.success) throw unreadable();
-  return read.data;
+  const parsed = authorizationSchema.safeParse(jsonOf(await post(attempt, authorizations[0]!, null)));
+  if (!parsed.success) throw unreadable();
+  return parsed.data;
 }
 
 /** RFC 8555 §8: the reason is in the challenge or in the order. */
@@ -189,9 +189,9 @@ const isServerProblem = ({ status, type }: Problem): boolean =>
   status >= 500 || status === 429 || SERVER_PROBLEMS.test(type);
 
 function parseOrder({ atMs }: Attempt, response: HttpResponse): Order {
-  const read = orderSchema.safeParse(jsonOf(response));
-  if (!read.success) throw unreadable();
-  return { ...read.data, askAtMs: retryAfter(response, atMs) };
+  const parsed = orderSchema.safeParse(jsonOf(response));
+  if (!parsed.success) throw unreadable();
+  return { ...parsed.data, askAtMs: retryAfter(response, atMs) };
 }
 
 const unreadable = (): AcmeError =>

@@ -45,7 +45,7 @@ export type IssuerResponse =
 
 export interface Connector {
   /** Normalises the server URL that an operator entered for `ExternalIssuer.url`. Returns null if it is invalid. */
-  addressOf(written: string): string | null;
+  addressOf(input: string): string | null;
   /** The key algorithm that the CA requires, or null if it does not say. */
   wantedKey?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<KeyAlgorithm | null>;
   ask(ports: ConnectorPorts, issuer: ExternalIssuer, request: EnrolmentRequest): Promise<IssuerResponse>;

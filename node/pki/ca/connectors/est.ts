@@ -27,9 +27,9 @@ const RSA_BITS = [2048, 3072, 4096] as const;
 /** `attributes` is DER. Returns null if it names no key that we can generate. */
 function keyIn(attributes: Uint8Array): KeyAlgorithm | null {
   try {
-    const inside = readBer(attributes, TAG.sequence).children();
-    while (!inside.atEnd) {
-      const item = inside.next();
+    const cursor = readBer(attributes, TAG.sequence).children();
+    while (!cursor.atEnd) {
+      const item = cursor.next();
       // Some servers list the curve as a bare OID.
       const found = item.tag === TAG.oid ? CURVES[item.oid()] : keyOf(item.children());
       if (found) return found;
@@ -72,9 +72,9 @@ const ask: Connector['ask'] = async (ports, issuer, { request, renews, resume })
 
 /** §4.5. Servers need not support this. */
 const wantedKey: Connector['wantedKey'] = async (ports, issuer) => {
-  const end = await (await exchanger(ports, issuer))('csrattrs');
-  if (end.kind !== 'ok' || end.status !== 200) return null;
-  return keyIn(Buffer.from(Buffer.from(end.bytes).toString('latin1'), 'base64'));
+  const result = await (await exchanger(ports, issuer))('csrattrs');
+  if (result.kind !== 'ok' || result.status !== 200) return null;
+  return keyIn(Buffer.from(Buffer.from(result.bytes).toString('latin1'), 'base64'));
 };
 
 async function exchanger(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Exchange> {
@@ -105,8 +105,8 @@ const base64Lines = (octets: Uint8Array): Buffer =>
   );
 
 /** §3.2.2: the well-known path, with a label if the server hosts several CAs. */
-function addressOf(written: string): string | null {
-  const url = URL.parse(written.trim());
+function addressOf(input: string): string | null {
+  const url = URL.parse(input.trim());
   if (url?.protocol !== 'https:' || url.username || url.password || url.search || url.hash) return null;
   const path = url.pathname.replace(/\/+$/, '').replace(/\/(?:simple(?:re)?enroll|cacerts)$/, '');
   return `${url.origin}${path || '/.well-known/est'}`;
@@ -115,32 +115,32 @@ function addressOf(written: string): string | null {
 export const est: Connector = { addressOf, wantedKey, ask };
 
 async function parseResponse(
-  end: ExchangeResult,
+  result: ExchangeResult,
   operation: string,
   { nowMs }: ConnectorPorts,
   exchange: Exchange,
 ): Promise<IssuerResponse> {
-  if (end.kind !== 'ok') return { kind: 'failed', why: end.detail };
-  const { status } = end;
-  const askAtMs = retryAfter(end, nowMs());
+  if (result.kind !== 'ok') return { kind: 'failed', why: result.detail };
+  const { status } = result;
+  const askAtMs = retryAfter(result, nowMs());
   if (status === 202) return { kind: 'later', askAtMs: askAtMs ?? nowMs() + LATER_MS, resume: operation };
   if (status === 401) return { kind: 'failed', why: 'the server rejected the user name or password' };
   if (status === 404) return { kind: 'failed', why: 'no EST server found at this URL (HTTP status 404)' };
   if (status !== 200) {
-    const why = errorText(end) || `the server returned HTTP status ${status}`;
+    const why = errorText(result) || `the server returned HTTP status ${status}`;
     if (status >= 400 && status < 500) return { kind: 'refused', why };
     return { kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) };
   }
-  const issued = certificatesInFile(end.bytes);
+  const issued = certificatesInFile(result.bytes);
   if (issued.length === 0) return { kind: 'refused', why: 'the response contains no certificate' };
-  const above = hasWholeChain(issued) ? [] : await authorityCertificates(exchange);
-  return { kind: 'issued', certificates: [...issued, ...above].map(({ der }) => der) };
+  const chain = hasWholeChain(issued) ? [] : await authorityCertificates(exchange);
+  return { kind: 'issued', certificates: [...issued, ...chain].map(({ der }) => der) };
 }
 
 /** §4.1. The certificate is usable without them, but recipients may lack the intermediate CAs. */
 async function authorityCertificates(exchange: Exchange): Promise<X509Certificate[]> {
-  const end = await exchange('cacerts');
-  return end.kind === 'ok' && end.status === 200 ? certificatesInFile(end.bytes) : [];
+  const result = await exchange('cacerts');
+  return result.kind === 'ok' && result.status === 200 ? certificatesInFile(result.bytes) : [];
 }
 
 function hasWholeChain(certificates: readonly X509Certificate[]): boolean {

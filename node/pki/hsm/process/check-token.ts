@@ -18,8 +18,8 @@ const TBS = Buffer.from('Sealgate tries a signature');
 
 const spkiKey = (key: Uint8Array) => createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
 
-function same(found: Uint8Array, requested: Uint8Array): void {
-  if (!Buffer.from(found).equals(requested)) throw new Error('the token returned an incorrect result');
+function assertSame(actual: Uint8Array, expected: Uint8Array): void {
+  if (!Buffer.from(actual).equals(expected)) throw new Error('the token returned an incorrect result');
 }
 
 /** Rejects if the token is not usable at all, since that says nothing about its capabilities. */
@@ -27,7 +27,7 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
   await token.sealingKeys({});
   const id = `check-${randomBytes(6).toString('hex')}`;
   const rows: HsmCheck[] = [];
-  const tried = async (use: HsmCheck['use'], attempt: () => Promise<void>): Promise<void> => {
+  const check = async (use: HsmCheck['use'], attempt: () => Promise<void>): Promise<void> => {
     const startMs = performance.now();
     const problem = await attempt().then(
       () => null,
@@ -39,7 +39,7 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
     const key = await token.generate({ id, algorithm });
     await use(key).finally(() => token.remove({ uri: key.uri }));
   };
-  const signs = async ({ uri, publicKey }: HsmKey, scheme: SignatureScheme): Promise<void> => {
+  const checkSignature = async ({ uri, publicKey }: HsmKey, scheme: SignatureScheme): Promise<void> => {
     const signature = await token.sign({ uri, scheme, tbs: TBS });
     const padding = scheme.scheme === 'rsa-pss' ? { padding: constants.RSA_PKCS1_PSS_PADDING } : {};
     const hash = 'hash' in scheme ? scheme.hash : null;
@@ -47,50 +47,59 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
       throw new Error('the signature is wrong');
   };
 
-  await tried('seal', async () => {
+  await check('seal', async () => {
     await token.makeSealingKey({ id });
     const secret = randomBytes(SECRET_BYTES);
     const sealed = await token.seal({ id, name: id, secret });
-    same(await token.open({ id, name: id, sealed }), secret);
+    assertSame(await token.open({ id, name: id, sealed }), secret);
   });
-  await tried('guard', async () => {
+  await check('guard', async () => {
     await token.wrappingKey({}); // `guard` needs it, and the gateway may be generating it right now.
     const problem = await token.guard({ id });
     if (problem !== null) throw new Error(problem);
   });
   await token.removeSealingKey({ id }).catch(() => {}); // The rows above already report any problem.
-  await tried('move-sealing-key', async () => {
+  await check('move-sealing-key', async () => {
     const key = spkiKey(await token.wrappingKey({}));
     const wrapped = publicEncrypt({ key, oaepHash: 'sha1' }, randomBytes(SECRET_BYTES));
     await token.takeSealingKey({ id, wrapped }).finally(() => token.removeSealingKey({ id }));
   });
   const rsa = { type: 'rsa', bits: 2048 } as const;
-  await tried('rsa-sign', () => withKey(rsa, (key) => signs(key, { scheme: 'rsa-pkcs1', hash: 'sha256' })));
-  await tried('rsa-pss-sign', () =>
-    withKey(rsa, (key) => signs(key, { scheme: 'rsa-pss', hash: 'sha256', saltBytes: 32 })),
+  await check('rsa-sign', () =>
+    withKey(rsa, (key) => checkSignature(key, { scheme: 'rsa-pkcs1', hash: 'sha256' })),
   );
-  await tried('rsa-decrypt', () =>
+  await check('rsa-pss-sign', () =>
+    withKey(rsa, (key) => checkSignature(key, { scheme: 'rsa-pss', hash: 'sha256', saltBytes: 32 })),
+  );
+  await check('rsa-decrypt', () =>
     withKey(rsa, async ({ uri, publicKey }) => {
       const key = spkiKey(publicKey);
       const secret = randomBytes(SECRET_BYTES);
-      const ask = { uri, lengthBytes: SECRET_BYTES };
-      const old = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
-      same(await token.unwrapRsa({ ...ask, transport: { scheme: 'rsa-pkcs1' }, ciphertext: old }), secret);
+      const request = { uri, lengthBytes: SECRET_BYTES };
+      const pkcs1 = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
+      assertSame(
+        await token.unwrapRsa({ ...request, transport: { scheme: 'rsa-pkcs1' }, ciphertext: pkcs1 }),
+        secret,
+      );
       const transport = { scheme: 'rsa-oaep', hash: 'sha256', mgfHash: 'sha256' } as const;
       const oaep = publicEncrypt({ key, oaepHash: 'sha256' }, secret);
-      same(await token.unwrapRsa({ ...ask, transport, ciphertext: oaep }), secret);
+      assertSame(await token.unwrapRsa({ ...request, transport, ciphertext: oaep }), secret);
     }),
   );
   const curve = { type: 'ec', curve: 'P-256' } as const;
-  await tried('ecdsa-sign', () => withKey(curve, (key) => signs(key, { scheme: 'ecdsa', hash: 'sha256' })));
-  await tried('ecdh', () =>
+  await check('ecdsa-sign', () =>
+    withKey(curve, (key) => checkSignature(key, { scheme: 'ecdsa', hash: 'sha256' })),
+  );
+  await check('ecdh', () =>
     withKey(curve, async ({ uri, publicKey }) => {
       const other = generateKeyPairSync('ec', { namedCurve: 'P-256' });
       const peerPublicKey = other.publicKey.export({ type: 'spki', format: 'der' });
-      const requested = diffieHellman({ privateKey: other.privateKey, publicKey: spkiKey(publicKey) });
-      same(await token.deriveSharedSecret({ uri, peerPublicKey }), requested);
+      const expected = diffieHellman({ privateKey: other.privateKey, publicKey: spkiKey(publicKey) });
+      assertSame(await token.deriveSharedSecret({ uri, peerPublicKey }), expected);
     }),
   );
-  await tried('ed25519-sign', () => withKey({ type: 'ed25519' }, (key) => signs(key, { scheme: 'ed25519' })));
+  await check('ed25519-sign', () =>
+    withKey({ type: 'ed25519' }, (key) => checkSignature(key, { scheme: 'ed25519' })),
+  );
   return rows;
 }

@@ -13,10 +13,10 @@ import { HsmError } from '#node/pki/hsm/port.ts';
 import type { ThreadData, ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-thread.ts';
 import type { TokenChoice } from '#node/pki/hsm/thread/token-session.ts';
 
-interface Waiting {
+interface PendingJob {
   readonly job: ThreadJob;
   readonly threadId?: number | undefined;
-  isOver?: boolean;
+  isTimedOut?: boolean;
   end(response: ThreadResult): void;
 }
 
@@ -24,10 +24,10 @@ interface Thread {
   readonly worker: Worker;
   readonly id: number;
   /** The job in progress. Its caller may have timed out. */
-  doing: Waiting | null;
+  current: PendingJob | null;
   sinceMs: number;
   /** The token had no session for this thread, so it gets no work until then. */
-  restsUntilMs: number;
+  backoffUntilMs: number;
 }
 
 export interface SessionPool {
@@ -51,21 +51,21 @@ const STOP_MS_MAX = 5_000;
 /** How long new operations are held back so that running ones can finish before a reload. */
 const DRAIN_MS_MAX = 1000;
 /** Other programs may have closed their sessions by then. */
-const REST_MS = 60_000;
+const BACKOFF_MS = 60_000;
 const RELOAD: ThreadJob = { operation: 'finalize', request: null };
 
 export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPool {
   const threads = new Set<Thread>();
-  const queue: Waiting[] = [];
+  const queue: PendingJob[] = [];
   const openLock = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   let reloading: Promise<boolean> | null = null;
   let isFinalizing = false;
   let onIdle = (): void => {};
-  const isIdle = (): boolean => [...threads].every(({ doing }) => doing === null);
+  const isIdle = (): boolean => [...threads].every(({ current: doing }) => doing === null);
 
-  function working(): Thread[] {
+  function availableThreads(): Thread[] {
     const nowMs = performance.now();
-    return [...threads].filter(({ restsUntilMs }) => restsUntilMs <= nowMs);
+    return [...threads].filter(({ backoffUntilMs: restsUntilMs }) => restsUntilMs <= nowMs);
   }
 
   function open(): Thread {
@@ -73,50 +73,50 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
       workerData: { choice, openLock } satisfies ThreadData,
       resourceLimits: { maxOldGenerationSizeMb: THREAD_HEAP_MB },
     });
-    const thread: Thread = { worker, id: worker.threadId, doing: null, sinceMs: 0, restsUntilMs: 0 };
+    const thread: Thread = { worker, id: worker.threadId, current: null, sinceMs: 0, backoffUntilMs: 0 };
     threads.add(thread);
-    let fault = 'the thread ended';
+    let exitReason = 'the thread ended';
     worker.on('message', (response: ThreadResult) => {
-      const { doing } = thread;
-      thread.doing = null;
-      if (response.kind === 'no-session' && working().some((other) => other !== thread)) {
-        thread.restsUntilMs = performance.now() + REST_MS;
-        if (doing && !doing.isOver) queue.unshift(doing);
+      const { current: doing } = thread;
+      thread.current = null;
+      if (response.kind === 'no-session' && availableThreads().some((other) => other !== thread)) {
+        thread.backoffUntilMs = performance.now() + BACKOFF_MS;
+        if (doing && !doing.isTimedOut) queue.unshift(doing);
       } else doing?.end(response);
-      next();
+      dispatch();
     });
     worker.on('error', (error: Error) => {
-      fault = error.message;
+      exitReason = error.message;
     });
     worker.on('exit', () => {
       threads.delete(thread);
-      thread.doing?.end({ kind: 'failed', message: fault });
-      next();
+      thread.current?.end({ kind: 'failed', message: exitReason });
+      dispatch();
     });
     return thread;
   }
 
-  function give(thread: Thread, waiting: Waiting): void {
-    thread.doing = waiting;
+  function assign(thread: Thread, pending: PendingJob): void {
+    thread.current = pending;
     thread.sinceMs = performance.now();
-    thread.worker.postMessage(waiting.job);
+    thread.worker.postMessage(pending.job);
   }
 
   function freeThread(): Thread | null {
-    const ready = working();
-    const idle = ready.find(({ doing }) => doing === null);
+    const ready = availableThreads();
+    const idle = ready.find(({ current: doing }) => doing === null);
     if (idle) return idle;
     if (ready.length < threads.size) return ready.length === 0 ? [...threads][0]! : null;
     return threads.size < sessionsMax ? open() : null;
   }
 
-  function next(): void {
+  function dispatch(): void {
     if (isIdle()) onIdle();
     for (let at = 0; at < queue.length && !reloading; ) {
       const { threadId } = queue[at]!;
-      const thread = working().find(({ id }) => id === threadId) ?? freeThread();
+      const thread = availableThreads().find(({ id }) => id === threadId) ?? freeThread();
       if (!thread) return;
-      if (thread.doing === null) give(thread, queue.splice(at, 1)[0]!);
+      if (thread.current === null) assign(thread, queue.splice(at, 1)[0]!);
       else at += 1;
     }
   }
@@ -135,7 +135,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
   async function finalize(all: Iterable<Thread>): Promise<boolean> {
     if (!isIdle() && !(await drained())) return false;
     isFinalizing = true;
-    for (const thread of all) await new Promise((result) => give(thread, { job: RELOAD, end: result }));
+    for (const thread of all) await new Promise((result) => assign(thread, { job: RELOAD, end: result }));
     isFinalizing = false;
     return true;
   }
@@ -143,7 +143,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
   function reload(limitMs: number, all: Iterable<Thread>): Promise<boolean> {
     reloading ??= finalize(all).finally(() => {
       reloading = null;
-      next();
+      dispatch();
     });
     return Promise.race([reloading, wait(limitMs, false, { ref: false })]);
   }
@@ -151,7 +151,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
   return {
     run: (job, limitMs, threadId) =>
       new Promise((resolve, reject) => {
-        const waiting: Waiting = {
+        const pending: PendingJob = {
           job,
           threadId,
           end(response) {
@@ -160,21 +160,23 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
           },
         };
         const timer = setTimeout(() => {
-          waiting.isOver = true;
-          const at = queue.indexOf(waiting);
+          pending.isTimedOut = true;
+          const at = queue.indexOf(pending);
           if (at >= 0) queue.splice(at, 1);
           reject(new HsmError('slow', `the token did not respond within ${limitMs / 1000} s`));
         }, limitMs);
-        queue.push(waiting);
-        next();
+        queue.push(pending);
+        dispatch();
       }),
     get inUse() {
-      return [...threads].filter(({ doing }) => doing !== null).length;
+      return [...threads].filter(({ current: doing }) => doing !== null).length;
     },
     reload: (limitMs) => reload(limitMs, threads),
     isStuck(forMs) {
       const beforeMs = performance.now() - forMs;
-      const hanging = [...threads].filter(({ doing, sinceMs }) => doing !== null && sinceMs < beforeMs);
+      const hanging = [...threads].filter(
+        ({ current: doing, sinceMs }) => doing !== null && sinceMs < beforeMs,
+      );
       return hanging.length === (isFinalizing ? 1 : sessionsMax);
     },
     async stop() {
@@ -182,7 +184,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
       // Some devices keep sessions that are not closed.
       if (isIdle()) await reload(STOP_MS_MAX, [...threads].slice(0, 1));
       // A thread hanging in the module cannot be terminated; it ends with the process.
-      const idle = [...threads].filter(({ doing }) => doing === null);
+      const idle = [...threads].filter(({ current: doing }) => doing === null);
       await Promise.all(idle.map(({ worker }) => worker.terminate()));
     },
   };

@@ -62,12 +62,12 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   let state: HsmState = 'absent';
   /** The reason for the state. Null until the token is first contacted. */
   let reason: string | null = null;
-  let known: TokenInfo = { token: null, lacks: [] };
+  let info: TokenInfo = { token: null, lacks: [] };
   let login: Promise<void> | null = null;
   /** In-flight key creations. Two concurrent ones would create duplicates, of which lookups find either. */
   const generating = new Map<string, Promise<unknown>>();
 
-  function enter(next: HsmState, why = ''): void {
+  function setState(next: HsmState, why = ''): void {
     const isKnown = next === state && reason !== null;
     state = next;
     reason = why;
@@ -77,7 +77,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   }
 
   function unavailable(next: HsmState, text: string): HsmError {
-    enter(next, text);
+    setState(next, text);
     return new HsmError('unavailable', text);
   }
 
@@ -88,12 +88,12 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
         ? await pool.run(job, limitMs, threadId)
         : result;
     } catch (error) {
-      if (error instanceof HsmError) enter('slow', error.message);
+      if (error instanceof HsmError) setState('slow', error.message);
       throw error;
     }
   }
 
-  async function response(job: ThreadJob, limitMs: number, threadId?: number): Promise<unknown> {
+  async function callToken(job: ThreadJob, limitMs: number, threadId?: number): Promise<unknown> {
     const result = await run(job, limitMs, threadId);
     if (result.kind === 'done') return result.value;
     if (result.kind === 'refused') throw new HsmError(result.code, result.message);
@@ -104,14 +104,14 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   }
 
   async function tryPin(pin: string, byHand: boolean, threadId?: number): Promise<void> {
-    const result = (await response(
+    const result = (await callToken(
       { operation: 'logIn', request: { pin, byHand } },
       LOGIN_MS_MAX,
       threadId,
     )) as LoginResult;
     if (result === 'done') {
       refused.clear();
-      enter('ready');
+      setState('ready');
       return;
     }
     if (result === 'refused') refused.add(pin);
@@ -127,35 +127,35 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     await tryPin(read.pin, false, threadId);
   }
 
-  async function loggedIn(limitMs: number): Promise<void> {
-    const { promise: late, reject } = Promise.withResolvers<never>();
+  async function awaitLogin(limitMs: number): Promise<void> {
+    const { promise: timeout, reject } = Promise.withResolvers<never>();
     const timer = setTimeout(() => {
       const text = `the token did not complete the login within ${limitMs / 1000} s`;
-      enter('slow', text);
+      setState('slow', text);
       reject(new HsmError('slow', text));
     }, limitMs);
-    await Promise.race([login, late]).finally(() => clearTimeout(timer));
+    await Promise.race([login, timeout]).finally(() => clearTimeout(timer));
   }
 
   async function perform(operation: OperationName, request: unknown, limitMs = timeoutMs): Promise<unknown> {
     let threadId: number | undefined;
     for (let attempt = 1; ; attempt++) {
       try {
-        if (login) await loggedIn(limitMs);
-        const value = await response({ operation, request }, limitMs, threadId);
-        if (!WITHOUT_PIN.includes(operation)) enter('ready');
+        if (login) await awaitLogin(limitMs);
+        const value = await callToken({ operation, request }, limitMs, threadId);
+        if (!WITHOUT_PIN.includes(operation)) setState('ready');
         return value;
       } catch (error) {
         if (!(error instanceof LoginNeeded)) throw error;
         if (attempt > 2) throw new HsmError('unavailable', 'the token does not retain the login');
         if (attempt === 2) {
           threadId = error.threadId; // Another thread's login did not apply to this one.
-          while (login) await loggedIn(limitMs);
+          while (login) await awaitLogin(limitMs);
         }
         login ??= logIn(threadId).finally(() => {
           login = null;
         });
-        await loggedIn(limitMs);
+        await awaitLogin(limitMs);
       }
     }
   }
@@ -165,19 +165,19 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     return {
       state,
       ...(AMBIGUOUS_STATES.includes(state) && reason !== null && { missing: reason }),
-      ...known,
+      ...info,
       sessions,
     };
   }
 
   async function status(): Promise<HsmStatus> {
     try {
-      known = (await perform('tokenInfo', {})) as TokenInfo;
+      info = (await perform('tokenInfo', {})) as TokenInfo;
       await perform('sealingKeys', {}); // Needs the PIN.
     } catch (error) {
       if (!(error instanceof HsmError)) throw error;
-      if (error instanceof ModuleFailed) enter('failing', error.message);
-      if (state === 'absent') known = { token: null, lacks: [] };
+      if (error instanceof ModuleFailed) setState('failing', error.message);
+      if (state === 'absent') info = { token: null, lacks: [] };
     }
     return lastSeen();
   }
@@ -187,15 +187,15 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     (request: Parameters<HsmPort[Name]>[0]): ReturnType<HsmPort[Name]> =>
       perform(operation, request, limitMs) as ReturnType<HsmPort[Name]>;
 
-  function make(
+  function createOnce(
     operation: OperationName,
     request: { readonly id?: string },
     limitMs?: number,
   ): Promise<unknown> {
-    const what = `${operation} ${request.id}`;
+    const key = `${operation} ${request.id}`;
     const running =
-      generating.get(what) ?? perform(operation, request, limitMs).finally(() => generating.delete(what));
-    generating.set(what, running);
+      generating.get(key) ?? perform(operation, request, limitMs).finally(() => generating.delete(key));
+    generating.set(key, running);
     return running;
   }
 
@@ -217,18 +217,18 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
       );
       return lastSeen();
     },
-    wrappingKey: () => make('wrappingKey', {}, GENERATE_TIMEOUT_MS) as Promise<Uint8Array>,
+    wrappingKey: () => createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS) as Promise<Uint8Array>,
     isTrusted: forward('isTrusted'),
     ignoredGuard: forward('ignoredGuard'),
     trustedKeys: (request) => perform('trustedKeys', request) as Promise<Uint8Array[]>,
-    makeSealingKey: (request) => make('makeSealingKey', request) as Promise<void>,
+    makeSealingKey: (request) => createOnce('makeSealingKey', request) as Promise<void>,
     sealingKeys: forward('sealingKeys'),
     seal: forward('seal'),
     open: forward('open'),
     wrapSealingKey: forward('wrapSealingKey'),
-    takeSealingKey: (request) => make('takeSealingKey', request) as Promise<void>,
+    takeSealingKey: (request) => createOnce('takeSealingKey', request) as Promise<void>,
     removeSealingKey: forward('removeSealingKey'),
-    generate: (request) => make('generate', request, GENERATE_TIMEOUT_MS) as Promise<HsmKey>,
+    generate: (request) => createOnce('generate', request, GENERATE_TIMEOUT_MS) as Promise<HsmKey>,
     findKey: forward('findKey'),
     sign: forward('sign'),
     async unwrapRsa(request) {

@@ -99,16 +99,16 @@ function keyByModule(
   random: Buffer,
 ): Buffer {
   const wasLoggedIn = isLoggedIn(session); // Some modules never report being logged in.
-  let found = random;
+  let result = random;
   try {
-    const opened = decrypted(session, key, mechanismOf(transport), ciphertext);
-    if (opened.length === random.length) found = Buffer.from(opened);
+    const plaintext = decrypted(session, key, mechanismOf(transport), ciphertext);
+    if (plaintext.length === random.length) result = Buffer.from(plaintext);
   } catch (error) {
     if (!WRONG_PADDING.includes(rvOf(error) ?? -1)) throw error;
   }
   // Always checked: modules return the same errors if the token has disappeared, and the message must then be deferred.
   if (!isLoggedIn(session) && wasLoggedIn) throw new NotLoggedIn();
-  return found;
+  return result;
 }
 
 export function deriveSharedSecret(

@@ -10,8 +10,8 @@ import { attributesOf, findObjects, type PrivateKey, rvOf, type TokenSession } f
 
 const LABEL = 'Sealgate key';
 
-const half = (side: number, id: Buffer): Template => [
-  { type: pkcs11.CKA_CLASS, value: side },
+const half = (keyClass: number, id: Buffer): Template => [
+  { type: pkcs11.CKA_CLASS, value: keyClass },
   { type: pkcs11.CKA_ID, value: id },
   { type: pkcs11.CKA_LABEL, value: LABEL },
 ];
@@ -63,7 +63,7 @@ export function generate(
   const id = Buffer.from(name);
   const recipes = templatesFor(algorithm);
   const privateHalf = [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }];
-  const existing = findWhole(session, half(pkcs11.CKO_PUBLIC_KEY, id), privateHalf);
+  const existing = findCompletePair(session, half(pkcs11.CKO_PUBLIC_KEY, id), privateHalf);
   // With two private keys under one id, either might be used to sign.
   if (!existing && findObjects(session, privateHalf).length > 0)
     throw new HsmError(
@@ -83,7 +83,11 @@ export function findKey(session: TokenSession, { id: name }: { id: string }): st
 }
 
 /** Returns the public key of a complete pair. An orphaned one, left by an interrupted module, is deleted. */
-export function findWhole(session: TokenSession, publicHalf: Template, privateHalf: Template): Handle | null {
+export function findCompletePair(
+  session: TokenSession,
+  publicHalf: Template,
+  privateHalf: Template,
+): Handle | null {
   const found = findObjects(session, publicHalf);
   if (found.length === 0 || findObjects(session, privateHalf).length > 0) return found[0] ?? null;
   for (const object of found) session.p11.C_DestroyObject(session.handle, object);
@@ -172,7 +176,11 @@ export function remove(session: TokenSession, { uri }: { uri: string }): void {
   const { p11, handle } = session;
   const template = templateOf(uri);
   const ours = { type: pkcs11.CKA_LABEL, value: LABEL }; // Never remove keys that others created.
-  for (const side of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY])
-    for (const object of findObjects(session, [{ type: pkcs11.CKA_CLASS, value: side }, ...template, ours]))
+  for (const keyClass of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY])
+    for (const object of findObjects(session, [
+      { type: pkcs11.CKA_CLASS, value: keyClass },
+      ...template,
+      ours,
+    ]))
       p11.C_DestroyObject(handle, object);
 }

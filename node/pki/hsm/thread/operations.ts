@@ -58,7 +58,7 @@ export type OperationName = keyof typeof OPERATIONS;
 
 export type LoginResult = 'done' | 'refused' | 'locked' | 'last-try';
 
-const WRONG = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE];
+const WRONG_PIN_ERRORS = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE];
 
 /** `byHand`: the PIN was just entered by a person. Only then is the token's final attempt used. */
 export function logIn(session: TokenSession, { pin, byHand }: { pin: string; byHand: boolean }): LoginResult {
@@ -77,7 +77,7 @@ export function logIn(session: TokenSession, { pin, byHand }: { pin: string; byH
     const rv = rvOf(error) ?? -1;
     if (rv === pkcs11.CKR_USER_ALREADY_LOGGED_IN) return 'done';
     if (rv === pkcs11.CKR_PIN_LOCKED) return 'locked';
-    if (WRONG.includes(rv)) return 'refused';
+    if (WRONG_PIN_ERRORS.includes(rv)) return 'refused';
     throw error;
   }
 }

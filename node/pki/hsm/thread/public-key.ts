@@ -31,13 +31,16 @@ export function publicKeyOf(session: TokenSession, object: Handle): Buffer {
     const [n, e] = attributesOf(session, object, [pkcs11.CKA_MODULUS, pkcs11.CKA_PUBLIC_EXPONENT]);
     return spkiFrom({ kty: 'RSA', n: n!.toString('base64url'), e: e!.toString('base64url') });
   }
-  const [parameters, written] = attributesOf(session, object, [pkcs11.CKA_EC_PARAMS, pkcs11.CKA_EC_POINT]);
+  const [parameters, encodedPoint] = attributesOf(session, object, [
+    pkcs11.CKA_EC_PARAMS,
+    pkcs11.CKA_EC_POINT,
+  ]);
   if (ED25519_PARAMETERS.some((known) => known.equals(parameters!)))
-    return spkiFrom({ kty: 'OKP', crv: 'Ed25519', x: written!.subarray(-32).toString('base64url') });
+    return spkiFrom({ kty: 'OKP', crv: 'Ed25519', x: encodedPoint!.subarray(-32).toString('base64url') });
   const [crv, curve] = Object.entries(CURVES).find(([, known]) => known.parameters.equals(parameters!)) ?? [];
   if (!curve) throw new HsmError('wrong-key-type', 'a key on a curve that Sealgate does not use');
-  const point = written!.subarray(-(2 * curve.bytes + 1)); // Wrapped in an OCTET STRING as specified, or bare.
-  const isPoint = point[0] === UNCOMPRESSED && [UNCOMPRESSED, DER_OCTET_STRING].includes(written![0]!);
+  const point = encodedPoint!.subarray(-(2 * curve.bytes + 1)); // Wrapped in an OCTET STRING as specified, or bare.
+  const isPoint = point[0] === UNCOMPRESSED && [UNCOMPRESSED, DER_OCTET_STRING].includes(encodedPoint![0]!);
   if (!isPoint) throw new HsmError('wrong-key-type', 'the module returned an EC point in an unknown format');
   const x = point.subarray(1, 1 + curve.bytes);
   const y = point.subarray(1 + curve.bytes);

@@ -10,7 +10,7 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { CKZ_DATA_SPECIFIED } from './constants.ts';
-import { findWhole } from './key-pairs.ts';
+import { findCompletePair } from './key-pairs.ts';
 import { publicKeyOf, thumbprint } from './public-key.ts';
 import {
   attributesOf,
@@ -22,7 +22,7 @@ import {
 } from './token-session.ts';
 
 const FORMAT = 1;
-const VECTOR_BYTES = 16;
+const IV_BYTES = 16;
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
 /** A fixed nonce is safe, because each derived key is used only once. */
@@ -90,10 +90,10 @@ export function removeSealingKey(session: TokenSession, { id }: { id: string }):
 }
 
 /** Derives a key from the IV. The CBC output is pseudorandom to anyone without the sealing key. */
-function keyOfVector(session: TokenSession, id: string, vector: Buffer): Buffer {
+function deriveKey(session: TokenSession, id: string, iv: Buffer): Buffer {
   const { p11, handle } = session;
   const key = findObject(session, sealingKey(id), `sealing key ${id}`);
-  p11.C_EncryptInit(handle, { mechanism: pkcs11.CKM_AES_CBC, parameter: vector }, key);
+  p11.C_EncryptInit(handle, { mechanism: pkcs11.CKM_AES_CBC, parameter: iv }, key);
   // Some modules require a larger output buffer than they use.
   return Buffer.from(p11.C_Encrypt(handle, Buffer.alloc(KEY_BYTES), Buffer.alloc(2 * KEY_BYTES)));
 }
@@ -101,21 +101,21 @@ function keyOfVector(session: TokenSession, id: string, vector: Buffer): Buffer 
 type Sealing = { id: string; name: string };
 
 export function seal(session: TokenSession, { id, name, secret }: Sealing & { secret: Uint8Array }): Buffer {
-  const vector = randomBytes(VECTOR_BYTES);
-  const key = keyOfVector(session, id, vector);
+  const iv = randomBytes(IV_BYTES);
+  const key = deriveKey(session, id, iv);
   const cipher = createCipheriv('aes-256-gcm', key, NONCE).setAAD(Buffer.from(name));
   const ciphertext = Buffer.concat([cipher.update(secret), cipher.final()]);
   key.fill(0);
-  return Buffer.concat([Buffer.of(FORMAT), vector, cipher.getAuthTag(), ciphertext]);
+  return Buffer.concat([Buffer.of(FORMAT), iv, cipher.getAuthTag(), ciphertext]);
 }
 
 export function open(session: TokenSession, { id, name, sealed }: Sealing & { sealed: Uint8Array }): Buffer {
   const all = Buffer.from(sealed);
-  const wrong = (): HsmError => new HsmError('malformed', `not sealed with key ${id} under this name`);
-  const tagStart = 1 + VECTOR_BYTES;
+  const malformed = (): HsmError => new HsmError('malformed', `not sealed with key ${id} under this name`);
+  const tagStart = 1 + IV_BYTES;
   const textStart = tagStart + TAG_BYTES;
-  if (all[0] !== FORMAT || all.length < textStart) throw wrong();
-  const key = keyOfVector(session, id, all.subarray(1, tagStart));
+  if (all[0] !== FORMAT || all.length < textStart) throw malformed();
+  const key = deriveKey(session, id, all.subarray(1, tagStart));
   const decipher = createDecipheriv('aes-256-gcm', key, NONCE, { authTagLength: TAG_BYTES });
   decipher.setAAD(Buffer.from(name)).setAuthTag(all.subarray(tagStart, textStart));
   key.fill(0);
@@ -125,12 +125,12 @@ export function open(session: TokenSession, { id, name, sealed }: Sealing & { se
     return secret;
   } catch {
     secret.fill(0);
-    throw wrong();
+    throw malformed();
   }
 }
 
-export const wrappingHalf = (side: number): Template => [
-  { type: pkcs11.CKA_CLASS, value: side },
+export const wrappingHalf = (keyClass: number): Template => [
+  { type: pkcs11.CKA_CLASS, value: keyClass },
   { type: pkcs11.CKA_LABEL, value: WRAPPING_LABEL },
   { type: pkcs11.CKA_ID, value: WRAPPING_ID },
 ];
@@ -140,7 +140,7 @@ export function wrappingKey(session: TokenSession): Buffer {
   const publicHalf = wrappingHalf(pkcs11.CKO_PUBLIC_KEY);
   // Without a login, the private key is invisible, so its presence cannot be checked.
   const existing = isLoggedIn(session)
-    ? findWhole(session, publicHalf, wrappingHalf(pkcs11.CKO_PRIVATE_KEY))
+    ? findCompletePair(session, publicHalf, wrappingHalf(pkcs11.CKO_PRIVATE_KEY))
     : findObjects(session, publicHalf)[0];
   if (existing) return publicKeyOf(session, existing);
   const created = p11.C_GenerateKeyPair(

@@ -115,7 +115,7 @@ function open(): TokenSession {
   }
 }
 
-function forget(): void {
+function dropSession(): void {
   const lost = session;
   session = null;
   try {
@@ -185,7 +185,7 @@ function runJob(job: ThreadJob): ThreadResult {
         };
       // NSS returns CKR_HOST_MEMORY for a key whose login has ended.
       const lacksLogin = job.operation !== 'logIn' && job.operation !== 'tokenInfo' && isSurelyPublic();
-      forget();
+      dropSession();
       if (attempt === 1 && SESSION_LOST_ERRORS.includes(rv)) continue;
       if (lacksLogin && !TOKEN_ABSENT_ERRORS.includes(rv)) return { kind: 'log-in', threadId };
       return TOKEN_ABSENT_ERRORS.includes(rv)

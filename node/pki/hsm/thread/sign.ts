@@ -18,10 +18,11 @@ export function sign(
 ): Buffer {
   const key = privateKeyOf(session, uri, scheme.scheme.startsWith('rsa') ? 'rsa' : 'curve');
   const digest = (hash: HashName): Buffer => createHash(hash).update(tbs).digest();
-  const by = (mechanism: Mechanism, data: Buffer): Buffer => signature(session, key.handle, mechanism, data);
+  const signWith = (mechanism: Mechanism, data: Buffer): Buffer =>
+    signature(session, key.handle, mechanism, data);
   switch (scheme.scheme) {
     case 'rsa-pkcs1':
-      return by(
+      return signWith(
         { mechanism: pkcs11.CKM_RSA_PKCS },
         Buffer.concat([DIGEST_INFO[scheme.hash], digest(scheme.hash)]),
       );
@@ -31,12 +32,12 @@ export function sign(
         ...HASH_PARAMETERS[scheme.hash],
         saltLen: scheme.saltBytes,
       };
-      return by({ mechanism: pkcs11.CKM_RSA_PKCS_PSS, parameter }, digest(scheme.hash));
+      return signWith({ mechanism: pkcs11.CKM_RSA_PKCS_PSS, parameter }, digest(scheme.hash));
     }
     case 'ecdsa':
-      return ecdsa(by({ mechanism: pkcs11.CKM_ECDSA }, leftmost(digest(scheme.hash), key)));
+      return ecdsa(signWith({ mechanism: pkcs11.CKM_ECDSA }, leftmost(digest(scheme.hash), key)));
     case 'ed25519':
-      return by({ mechanism: CKM_EDDSA }, Buffer.from(tbs));
+      return signWith({ mechanism: CKM_EDDSA }, Buffer.from(tbs));
     case 'ml-dsa':
       throw new HsmError('not-supported', 'ML-DSA is not supported in tokens');
   }

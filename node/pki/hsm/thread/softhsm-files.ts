@@ -39,15 +39,15 @@ export function syncSoftHsm({ manufacturer }: Pick<TokenFacts, 'manufacturer'>):
 
 function syncRecent(path: string, sinceMs: number): void {
   try {
-    const found = statSync(path);
-    if (found.isDirectory()) for (const name of readdirSync(path)) syncRecent(join(path, name), sinceMs);
-    if (found.ctimeMs < sinceMs) synced.delete(path);
-    if (found.ctimeMs < sinceMs || synced.get(path) === found.ctimeMs) return;
-    const isSettled = Date.now() - found.ctimeMs > TICK_MS;
+    const stats = statSync(path);
+    if (stats.isDirectory()) for (const name of readdirSync(path)) syncRecent(join(path, name), sinceMs);
+    if (stats.ctimeMs < sinceMs) synced.delete(path);
+    if (stats.ctimeMs < sinceMs || synced.get(path) === stats.ctimeMs) return;
+    const isSettled = Date.now() - stats.ctimeMs > TICK_MS;
     const file = openSync(path, 'r');
     try {
       fsyncSync(file);
-      if (isSettled) synced.set(path, found.ctimeMs);
+      if (isSettled) synced.set(path, stats.ctimeMs);
     } finally {
       closeSync(file);
     }

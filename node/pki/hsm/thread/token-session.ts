@@ -100,10 +100,10 @@ function initialize(p11: PKCS11): void {
 }
 
 /** `ü` may be composed or decomposed, depending on how it was typed. */
-const asCompared = (text: string): string => text.normalize('NFC');
+const normalise = (text: string): string => text.normalize('NFC');
 
 function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: TokenFacts } {
-  const requested = asCompared(token.trimEnd());
+  const requested = normalise(token.trimEnd());
   const all = p11.C_GetSlotList(true).flatMap((slot) => {
     const token = factsOf(p11, slot);
     return token === null ? [] : [{ slot, token }];
@@ -130,7 +130,7 @@ function factsOf(p11: PKCS11, slot: Handle): TokenFacts | null {
   try {
     const info = p11.C_GetTokenInfo(slot);
     if ((info.flags & pkcs11.CKF_TOKEN_INITIALIZED) === 0) return null;
-    const text = (padded: string): string => asCompared(padded.replace(/[\0 ]+$/, ''));
+    const text = (padded: string): string => normalise(padded.replace(/[\0 ]+$/, ''));
     return {
       label: text(info.label),
       serial: text(info.serialNumber),

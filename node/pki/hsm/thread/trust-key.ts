@@ -64,13 +64,13 @@ export function distrustKey(choice: TokenChoice, soPin: string, sha256: string):
   });
 }
 
-function asOfficer<T>(choice: TokenChoice, soPin: string, act: (session: TokenSession) => T): T {
+function asOfficer<T>(choice: TokenChoice, soPin: string, action: (session: TokenSession) => T): T {
   try {
     const session = openSession(loadModule(choice.module), choice);
     const { p11, handle } = session;
     p11.C_Login(handle, pkcs11.CKU_SO, soPin);
     try {
-      return act(session);
+      return action(session);
     } finally {
       p11.C_Logout(handle);
       p11.C_Finalize();

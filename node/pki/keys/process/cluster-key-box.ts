@@ -24,30 +24,30 @@ export type AnyClusterKey = SoftwareClusterKey | TokenKey;
 export async function sealClusterKeys(
   holder: ClusterKeyHolder,
   keys: readonly AnyClusterKey[],
-  giver: string,
+  sender: string,
 ): Promise<Buffer> {
   if (keys.length === 0 || keys.length > CLUSTER_KEYS_MAX)
     throw new RangeError(`${keys.length} cluster keys`);
-  const plain = keys.every((key) => key instanceof SoftwareClusterKey);
-  const parts: Uint8Array[] = [Buffer.from([plain ? SOFTWARE_ONLY : MIXED, keys.length])];
+  const isSoftwareOnly = keys.every((key) => key instanceof SoftwareClusterKey);
+  const parts: Uint8Array[] = [Buffer.from([isSoftwareOnly ? SOFTWARE_ONLY : MIXED, keys.length])];
   for (const key of keys) {
     if (key instanceof SoftwareClusterKey)
-      parts.push(...(plain ? [] : [Buffer.from([ENTRY.octets])]), key.octets);
-    else parts.push(await tokenEntry(holder, key, giver));
+      parts.push(...(isSoftwareOnly ? [] : [Buffer.from([ENTRY.octets])]), key.octets);
+    else parts.push(await tokenEntry(holder, key, sender));
   }
-  const inside = Buffer.concat(parts);
-  const box = sealToPublicKey(holder.nodeKey, inside);
-  inside.fill(0);
+  const plaintext = Buffer.concat(parts);
+  const box = sealToPublicKey(holder.nodeKey, plaintext);
+  plaintext.fill(0);
   return box;
 }
 
 async function tokenEntry(
   { node, tokenKey }: ClusterKeyHolder,
   key: TokenKey,
-  giver: string,
+  sender: string,
 ): Promise<Buffer> {
   if (!tokenKey) throw new KeysError('unavailable', `${node} has no HSM for the cluster key`);
-  const wrapped = await key.wrappedFor(tokenKey, node === giver);
+  const wrapped = await key.wrappedFor(tokenKey, node === sender);
   const length = Buffer.alloc(2);
   length.writeUInt16BE(wrapped.length);
   return Buffer.concat([Buffer.from([ENTRY.token]), Buffer.from(key.id, 'hex'), length, wrapped]);
@@ -60,15 +60,15 @@ export function openClusterKeys(
   tokens: TokenKeys | null,
   sealed: Uint8Array,
 ): AnyClusterKey[] {
-  let inside: Buffer;
+  let plaintext: Buffer;
   try {
-    inside = openWithPrivateKey(nodeKey, sealed);
+    plaintext = openWithPrivateKey(nodeKey, sealed);
   } catch {
     throw new KeysError('unavailable', `the cluster key of ${node} is not sealed to this gateway's node key`);
   }
-  if (inside.length === CLUSTER_KEY_BYTES) return [new SoftwareClusterKey(inside)];
-  const [form, count = 0] = inside;
-  const reader = new BoxReader(node, inside.subarray(2));
+  if (plaintext.length === CLUSTER_KEY_BYTES) return [new SoftwareClusterKey(plaintext)];
+  const [form, count = 0] = plaintext;
+  const reader = new BoxReader(node, plaintext.subarray(2));
   const keys = Array.from({ length: count }, () => {
     if (form === SOFTWARE_ONLY) return new SoftwareClusterKey(reader.take(CLUSTER_KEY_BYTES));
     if (form === MIXED) return readEntry(reader, node, tokens);
@@ -92,21 +92,21 @@ function readEntry(reader: BoxReader, node: string, tokens: TokenKeys | null): A
 
 class BoxReader {
   readonly #node: string;
-  #left: Buffer;
+  #remaining: Buffer;
 
   constructor(node: string, octets: Buffer) {
     this.#node = node;
-    this.#left = octets;
+    this.#remaining = octets;
   }
 
   get isAtEnd(): boolean {
-    return this.#left.length === 0;
+    return this.#remaining.length === 0;
   }
 
   take(length: number): Buffer {
-    if (this.#left.length < length) this.fail();
-    const taken = this.#left.subarray(0, length);
-    this.#left = this.#left.subarray(length);
+    if (this.#remaining.length < length) this.fail();
+    const taken = this.#remaining.subarray(0, length);
+    this.#remaining = this.#remaining.subarray(length);
     return taken;
   }
 

@@ -34,7 +34,7 @@ export class ClusterKey {
   /** The last box found to contain no key that still has to be imported into the token. */
   #settled: Buffer | null = null;
   /** The last key created by `make`. */
-  #made: { readonly purpose: string; readonly key: AnyClusterKey } | null = null;
+  #lastCreated: { readonly purpose: string; readonly key: AnyClusterKey } | null = null;
 
   private constructor(holder: ClusterKeyDeps, keys: readonly AnyClusterKey[]) {
     this.#deps = holder;
@@ -76,17 +76,17 @@ export class ClusterKey {
    * of the boxes.
    */
   async make(home: KeyStoreKind, purpose: string): Promise<AnyClusterKey> {
-    const key = (await this.#madeFor(purpose)) ?? (await this.#makeNew(home));
-    this.#made = { purpose, key };
+    const key = (await this.#createdFor(purpose)) ?? (await this.#makeNew(home));
+    this.#lastCreated = { purpose, key };
     await selfTest(key);
     return key;
   }
 
-  async #madeFor(purpose: string): Promise<AnyClusterKey | null> {
-    if (!this.#made || this.#made.purpose !== purpose) return null;
-    const { key } = this.#made;
+  async #createdFor(purpose: string): Promise<AnyClusterKey | null> {
+    if (!this.#lastCreated || this.#lastCreated.purpose !== purpose) return null;
+    const { key } = this.#lastCreated;
     if (key.id === this.#wrapping.id) return null;
-    return key instanceof SoftwareClusterKey || (await key.isHere()) ? key : null;
+    return key instanceof SoftwareClusterKey || (await key.ensureInToken()) ? key : null;
   }
 
   async #makeNew(home: KeyStoreKind): Promise<AnyClusterKey> {
@@ -117,7 +117,7 @@ export class ClusterKey {
     if (!sealed || !tokens || this.#settled?.equals(sealed)) return true;
     const keys = openClusterKeys(node, nodeKey, tokens, sealed);
     const inToken = keys.filter((key) => key instanceof TokenKey);
-    for (const key of inToken) if (!(await key.isHere())) return false;
+    for (const key of inToken) if (!(await key.ensureInToken())) return false;
     if (inToken.some((key) => key.isWrapped)) {
       const tokenKey = await tokens.call((hsm) => hsm.wrappingKey({}));
       const own = { node, nodeKey: rawPublicKey(createPublicKey(nodeKey)), tokenKey };
@@ -154,8 +154,8 @@ export class ClusterKey {
     const opened = await this.#tryAll(name, wrapped);
     if (opened) return opened;
     await this.refresh();
-    const again = await this.#tryAll(name, wrapped);
-    if (again) return again;
+    const retried = await this.#tryAll(name, wrapped);
+    if (retried) return retried;
     throw new KeysError('unavailable', `vault value ${name} cannot be unwrapped with this cluster key`);
   }
 

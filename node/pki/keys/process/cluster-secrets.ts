@@ -75,9 +75,10 @@ export class SealingKeys {
     const found = this.#tryAll(box);
     if (found) return found;
     await this.refresh(this.#newest()); // It may have been sealed by a gateway that learnt of a new series first.
-    const again = this.#tryAll(box);
-    if (!again) throw new KeysError('malformed', `the box is not sealed to a ${this.#name} of this cluster`);
-    return again;
+    const retried = this.#tryAll(box);
+    if (!retried)
+      throw new KeysError('malformed', `the box is not sealed to a ${this.#name} of this cluster`);
+    return retried;
   }
 
   /**
@@ -198,5 +199,5 @@ export function readStatusKey(path: string): Buffer {
   return createHash('sha256').update(`sealgate status key\n${text}`).digest();
 }
 
-export const macBy = (key: Buffer, data: Uint8Array): Buffer =>
+export const macWithKey = (key: Buffer, data: Uint8Array): Buffer =>
   createHmac('sha256', createSecretKey(key)).update(data).digest();

@@ -32,7 +32,7 @@ export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSoc
     async ask(gateways, operation) {
       if (!existsSync(layout.clusterFile))
         throw new KeysError('unavailable', 'no HSM is set up on this gateway, and there is no other gateway');
-      const { promise: late, reject } = Promise.withResolvers<never>();
+      const { promise: timeout, reject } = Promise.withResolvers<never>();
       const message = 'no other gateway completed the HSM operation in time';
       const timer = setTimeout(
         () => reject(new KeysError('unavailable', message)),
@@ -40,7 +40,7 @@ export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSoc
       );
       const pending = { gateways, operation } satisfies ForwardRequest;
       try {
-        return await Promise.race([ipc.call<HsmResult>('residentKey', pending), late]);
+        return await Promise.race([ipc.call<HsmResult>('residentKey', pending), timeout]);
       } catch (error) {
         const { code, message } = error as Error & { readonly code?: string };
         if (code === 'malformed' || code === 'wrong-key-type') throw error;
@@ -94,7 +94,7 @@ export class HsmKeys {
 
   /** Generates the key in this gateway's HSM, or in another gateway's if it has none. */
   async generate(keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
-    if (this.#deps.hsm) return this.#generateHere(this.#deps.hsm, keyId, algorithm);
+    if (this.#deps.hsm) return this.#generateLocally(this.#deps.hsm, keyId, algorithm);
     return (await this.#forward(null, { do: 'generate', keyId, algorithm })) as MadeInHsm;
   }
 
@@ -105,7 +105,7 @@ export class HsmKeys {
     const others = Object.keys(residence).filter((gateway) => gateway !== node);
     if (uri !== undefined && hsm) {
       try {
-        return checked(key, operation, await useHere(hsm, uri, operation));
+        return verifyResult(key, operation, await useLocally(hsm, uri, operation));
       } catch (error) {
         // A handle only proves that the module can sign. Another gateway's may have a mechanism that this one lacks.
         const { code } = error as KeysError;
@@ -114,14 +114,18 @@ export class HsmKeys {
     }
     try {
       if (others.length === 0) throw new KeysError('unavailable', unreachableMessage(keyId, hsm));
-      return checked(key, operation, (await this.#forward(others, operation)) as Uint8Array);
+      return verifyResult(key, operation, (await this.#forward(others, operation)) as Uint8Array);
     } catch (error) {
       if ((error as KeysError).code !== 'unavailable' || uri !== undefined || !hsm) throw error;
       // The key's token may have been moved here. Verify it first, since a different key of that name would decrypt
       // every message to random bytes.
       const found = await proveIn(hsm, key).catch(() => null);
       if (!found || found.kind === 'lacking') throw error;
-      return checked(key, operation, await useHere(hsm, `pkcs11:id=${keyId};type=private`, operation));
+      return verifyResult(
+        key,
+        operation,
+        await useLocally(hsm, `pkcs11:id=${keyId};type=private`, operation),
+      );
     }
   }
 
@@ -168,13 +172,13 @@ export class HsmKeys {
   ): Promise<HsmResult> {
     const { node, hsm } = this.#deps;
     if (!hsm) throw new KeysError('no-such-key', `${node} has no HSM`);
-    if (operation.do === 'generate') return this.#generateHere(hsm, operation.keyId, operation.algorithm);
+    if (operation.do === 'generate') return this.#generateLocally(hsm, operation.keyId, operation.algorithm);
     const uri = (await residenceOf(operation.keyId))[node];
     if (uri === undefined) throw new KeysError('no-such-key', `the HSM of ${node} does not have this key`);
-    return useHere(hsm, uri, operation);
+    return useLocally(hsm, uri, operation);
   }
 
-  async #generateHere(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
+  async #generateLocally(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
     const { publicKey, uri } = await hsm.generate({ id: keyId, algorithm }).catch(rethrowAsKeysError);
     return { keyId, publicKey, gateway: this.#deps.node, uri };
   }
@@ -208,7 +212,7 @@ async function proveIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<Handl
   if (!scheme) return { kind: 'unproved' };
   const tbs = Buffer.concat([Buffer.from('Sealgate looks for a key\0'), randomBytes(CHALLENGE_BYTES)]);
   try {
-    const signature = await useHere(hsm, uri, { do: 'sign', keyId, scheme, tbs });
+    const signature = await useLocally(hsm, uri, { do: 'sign', keyId, scheme, tbs });
     return verifySignature({ scheme }, publicKey, tbs, signature)
       ? { kind: 'proved', uri }
       : { kind: 'lacking' };
@@ -219,13 +223,17 @@ async function proveIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<Handl
 }
 
 /** Verifies signatures, because a module may hold a different key under this name, for example after a restore. */
-function checked({ keyId, publicKey }: HsmKeyRef, operation: KeyOperation, response: Uint8Array): Uint8Array {
+function verifyResult(
+  { keyId, publicKey }: HsmKeyRef,
+  operation: KeyOperation,
+  response: Uint8Array,
+): Uint8Array {
   if (operation.do !== 'sign' || verifySignature(operation, publicKey, operation.tbs, response))
     return response;
   throw new KeysError('unavailable', `the HSM signed with a key other than ${keyId}`);
 }
 
-async function useHere(hsm: Hsm, uri: string, operation: KeyOperation): Promise<Uint8Array> {
+async function useLocally(hsm: Hsm, uri: string, operation: KeyOperation): Promise<Uint8Array> {
   switch (operation.do) {
     case 'sign':
       return hsm.sign({ uri, scheme: operation.scheme, tbs: operation.tbs }).catch(rethrowAsKeysError);

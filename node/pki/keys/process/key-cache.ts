@@ -74,9 +74,9 @@ export class KeyCache {
     const lent = this.#lent.get(keyId);
     if (lent && this.#now() < lent.untilMs) return lent.key;
     this.#lent.delete(keyId);
-    const held = this.#open.get(keyId);
-    if (held && this.#now() < held.untilMs) return held.key;
-    const entry = this.#hold(keyId, this.#openFromLog(keyId));
+    const cached = this.#open.get(keyId);
+    if (cached && this.#now() < cached.untilMs) return cached.key;
+    const entry = this.#cache(keyId, this.#openFromLog(keyId));
     const key = await entry.key;
     if (key.form === 'resident') entry.untilMs = this.#now() + HSM_KEY_CACHE_MS;
     return key;
@@ -92,7 +92,7 @@ export class KeyCache {
       await this.refuseKnown(keyId);
       const key = await openForm(form, Buffer.from(secret));
       const sealed = await this.#vaultKeys.seal(subject, place, form, secret);
-      this.#hold(keyId, Promise.resolve(key));
+      this.#cache(keyId, Promise.resolve(key));
       return sealed;
     } finally {
       secret.fill(0);
@@ -136,7 +136,7 @@ export class KeyCache {
     return Buffer.from(recorded.data.publicKey, 'base64url');
   }
 
-  #hold(keyId: string, key: Promise<OpenedKey>): { key: Promise<OpenedKey>; untilMs: number } {
+  #cache(keyId: string, key: Promise<OpenedKey>): { key: Promise<OpenedKey>; untilMs: number } {
     const entry = { key, untilMs: this.#now() + OPEN_MS_MAX };
     this.#open.set(keyId, entry);
     key.catch(() => {

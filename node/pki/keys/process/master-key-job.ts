@@ -62,7 +62,7 @@ export class MasterKeyJob {
   #running: Promise<void> = Promise.resolve();
   #closed = false;
   /** The number of completed moves that this process has applied. */
-  #movesTaken = 0;
+  #movesApplied = 0;
   #problem = '';
 
   constructor(ports: MasterKeyJobPorts) {
@@ -94,8 +94,8 @@ export class MasterKeyJob {
       const state = await this.#ports.token.publish();
       if (state.home === 'token' || state.move) await this.#settle();
       if (state.move) await this.#move(state, state.move);
-      else if (state.moves > this.#movesTaken) await this.#take(state);
-      if (!state.move && state.home === 'token') await this.#give(state);
+      else if (state.moves > this.#movesApplied) await this.#applyMove(state);
+      if (!state.move && state.home === 'token') await this.#distribute(state);
       this.#report('');
     } catch (error) {
       if (typeof (error as { code?: unknown }).code !== 'string') throw error;
@@ -116,14 +116,14 @@ export class MasterKeyJob {
     if (!(await leads(JOB))) return;
     const { holders, removals } = await this.#gateways(state);
     // A token may have been swapped since the move was started.
-    const unfit = state.tokens.find(
+    const unsuitable = state.tokens.find(
       (published) =>
         published.lacks?.to === 'seal' && holders.some((holder) => holder.node === published.node),
     );
-    if (to === 'token' && unfit)
+    if (to === 'token' && unsuitable)
       throw new KeysError(
         'unavailable',
-        `a token lacks ${unfit.lacks?.mechanism}, and cannot hold the cluster key: sealgate hsm move-in --dry-run`,
+        `a token lacks ${unsuitable.lacks?.mechanism}, and cannot hold the cluster key: sealgate hsm move-in --dry-run`,
       );
     const series = secretSeries(state, removals);
     const wrapped = await replacing.run({ replacement: `move-${number}`, series, holders, moveTo: to });
@@ -142,20 +142,20 @@ export class MasterKeyJob {
   }
 
   /** After a move: seals messages to the new keys, and purges the old ones from the database. */
-  async #take(state: KeyStoreState): Promise<void> {
+  async #applyMove(state: KeyStoreState): Promise<void> {
     const { node, ledger, clusterKey, takeSecrets } = this.#ports;
     const { removals } = await this.#gateways(state);
     await clusterKey.refresh();
     await takeSecrets(secretSeries(state, removals));
     await forgetReplaced(ledger.vault, node);
-    this.#movesTaken = state.moves;
+    this.#movesApplied = state.moves;
   }
 
   async #settle(): Promise<void> {
     const { node, ledger, clusterKey, token } = this.#ports;
-    const isThere = await clusterKey.settle();
-    token.noteClusterKey(isThere);
-    if (isThere) return;
+    const hasKey = await clusterKey.settle();
+    token.noteClusterKey(hasKey);
+    if (hasKey) return;
     await ledger.vault.put(wantedName(node), randomBytes(MARKER_BYTES), { onlyIfAbsent: true });
     throw new KeysError(
       'unavailable',
@@ -164,7 +164,7 @@ export class MasterKeyJob {
   }
 
   /** Sends the key to gateways that joined later, or whose token was replaced. */
-  async #give(state: KeyStoreState): Promise<void> {
+  async #distribute(state: KeyStoreState): Promise<void> {
     const { node, ledger, clusterKey, log } = this.#ports;
     const { holders } = await this.#gateways(state);
     const own = state.tokens.find((published) => published.node === node);
@@ -215,8 +215,8 @@ export class OwnToken {
    * A copy can have the same serial number as its original, as with SoftHSM, and is recognisable only by lacking a key
    * that the original generated. It is then published as a separate token, which shows which trust is missing.
    */
-  noteClusterKey(isThere: boolean): void {
-    this.#lacksClusterKey = !isThere;
+  noteClusterKey(hasKey: boolean): void {
+    this.#lacksClusterKey = !hasKey;
   }
 
   /** Returns the resulting state. Rejects with errors from the log or the HSM. */

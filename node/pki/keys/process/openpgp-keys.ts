@@ -53,25 +53,25 @@ const isPadded = (error: Error, { algorithm }: SecretPacket): boolean =>
 
 /** Decrypts a packet with a padded scalar. Rejects like `decrypt`. */
 async function openPadded(packet: LockedPacket, passphrase: string): Promise<void> {
-  const shown = packet as unknown as { publicParams: EcParams; privateParams: { d: Uint8Array } };
-  const { publicParams } = shown;
+  const internals = packet as unknown as { publicParams: EcParams; privateParams: { d: Uint8Array } };
+  const { publicParams } = internals;
   const octets = (publicParams.Q.length - 1) / 2; // An uncompressed point: 04, x, y.
   // The library takes the scalar's length from the curve and pads it with zeros.
-  shown.publicParams = { ...publicParams, oid: WIDEST_CURVE as never };
+  internals.publicParams = { ...publicParams, oid: WIDEST_CURVE as never };
   try {
     await packet.decrypt(passphrase);
   } finally {
-    shown.publicParams = publicParams;
+    internals.publicParams = publicParams;
   }
-  const { d } = shown.privateParams;
+  const { d } = internals.privateParams;
   if (d.subarray(0, -octets).some((octet) => octet !== 0)) throw new Error('Error reading MPIs');
-  shown.privateParams = { d: d.slice(-octets) };
+  internals.privateParams = { d: d.slice(-octets) };
 }
 
 const SECRET_KEY_BYTES_MAX = 1024 * 1024; // Enough for a key with many certifications, but not a flooded one.
 const RSA_BITS_MIN = 1024; // Shorter keys are rejected, even for decryption.
 
-export interface MadeOpenPgpKey {
+export interface NewOpenPgpKey {
   readonly secretKey: Uint8Array;
   readonly publicKey: Uint8Array;
   readonly fingerprint: string;
@@ -88,7 +88,7 @@ export async function makeOpenPgpKey(request: {
   algorithm: 'curve25519' | 'rsa3072' | 'rsa4096';
   certifiesOnly?: boolean;
   expiresInSeconds: number;
-}): Promise<MadeOpenPgpKey> {
+}): Promise<NewOpenPgpKey> {
   const kind =
     request.algorithm === 'curve25519'
       ? ({ type: 'ecc', curve: 'ed25519Legacy' } as const)
@@ -107,22 +107,22 @@ export async function makeOpenPgpKey(request: {
   } catch (error) {
     throw new KeysError('malformed', `no key for this user id: ${(error as Error).message}`);
   }
-  return madeOf(privateKey);
+  return toNewKey(privateKey);
 }
 
 /** Rejects with `wrong-password` unless the passphrase decrypts every secret packet. */
-export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string): Promise<MadeOpenPgpKey> {
+export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string): Promise<NewOpenPgpKey> {
   if (secretKey.length > SECRET_KEY_BYTES_MAX) throw new KeysError('malformed', 'the key is too large');
   const key = await readImported(isArmoured(secretKey) ? unarmoured(secretKey) : secretKey);
-  for (const packet of openPacketsAfter(key)) {
+  for (const packet of lockedPackets(key)) {
     try {
       await packet.decrypt(passphrase).catch((error: Error) => {
         if (!isPadded(error, packet)) throw error;
         return openPadded(packet, passphrase);
       });
     } catch (error) {
-      const wrong = /passphrase/i.test((error as Error).message);
-      throw new KeysError(wrong ? 'wrong-password' : 'malformed', (error as Error).message);
+      const isWrongPassword = /passphrase/i.test((error as Error).message);
+      throw new KeysError(isWrongPassword ? 'wrong-password' : 'malformed', (error as Error).message);
     }
   }
   const packets = openPackets(key);
@@ -135,7 +135,7 @@ export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string
       throw new KeysError('malformed', 'the private and public parts of the key do not match');
     });
   }
-  return madeOf(key);
+  return toNewKey(key);
 }
 
 async function readImported(secretKey: Uint8Array): Promise<PrivateKey> {
@@ -168,13 +168,13 @@ export async function readOpenPgpSecret(secretKey: Uint8Array): Promise<PrivateK
   }
 }
 
-function openPacketsAfter(key: PrivateKey): LockedPacket[] {
+function lockedPackets(key: PrivateKey): LockedPacket[] {
   return [key.keyPacket, ...key.subkeys.map((subkey) => subkey.keyPacket)].filter(
     (packet) => 'decrypt' in packet && !packet.isDecrypted() && !packet.isMissingSecretKeyMaterial(),
   ) as unknown as LockedPacket[];
 }
 
-function madeOf(key: PrivateKey): MadeOpenPgpKey {
+function toNewKey(key: PrivateKey): NewOpenPgpKey {
   return {
     secretKey: key.write(),
     publicKey: key.toPublic().write(),
@@ -199,10 +199,10 @@ export async function lockedOpenPgpKey(
   const secrets = new Map<string, Uint8Array>();
   const octets = locked.write();
   const parts = [locked.keyPacket, ...locked.subkeys.map(({ keyPacket }) => keyPacket)];
-  const places = [...packetsOf(octets)].filter(
+  const secretPackets = [...packetsOf(octets)].filter(
     ({ tag }) => tag === TAG.secretKey || tag === TAG.secretSubkey,
   );
-  for (const [index, { start, end }] of places.entries()) {
+  for (const [index, { start, end }] of secretPackets.entries()) {
     secrets.set(parts[index]!.getFingerprint(), octets.subarray(start, end));
   }
   const whole = [...packetsOf(publicKey)].map(({ tag, start, body, end }) => {

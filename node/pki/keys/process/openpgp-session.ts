@@ -66,9 +66,9 @@ const packetsNamed = (key: PrivateKey, packet: Pkesk): SecretPacket[] =>
 
 /** For an anonymous recipient: the subkeys with its algorithm, or the primary key if there are none. */
 function packetsToTry(key: PrivateKey, packet: Pkesk): SecretPacket[] {
-  const fitting = openPackets(key).filter((secret) => secret.algorithm === packet.publicKeyAlgorithm);
-  const subkeys = fitting.filter((secret) => secret !== key.keyPacket);
-  return subkeys.length > 0 ? subkeys : fitting;
+  const matching = openPackets(key).filter((secret) => secret.algorithm === packet.publicKeyAlgorithm);
+  const subkeys = matching.filter((secret) => secret !== key.keyPacket);
+  return subkeys.length > 0 ? subkeys : matching;
 }
 
 /** An unreadable packet is assumed to be for someone else. */
@@ -193,6 +193,6 @@ function checksumFits(block: Uint8Array, keyStart: number): number {
   const sumAt = block.length - 2;
   let sum = 0;
   for (let i = keyStart; i < sumAt; i++) sum = (sum + (block[i] as number)) & 0xffff;
-  const given = ((block[sumAt] as number) << 8) | (block[sumAt + 1] as number);
-  return zeroMask(sum ^ given);
+  const expected = ((block[sumAt] as number) << 8) | (block[sumAt + 1] as number);
+  return zeroMask(sum ^ expected);
 }

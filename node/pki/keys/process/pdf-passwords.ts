@@ -79,9 +79,12 @@ export class PdfPasswords {
   }
 
   /** Whether `candidate` is the password. Generated passwords are compared ignoring case and separators. */
-  async check(stream: string, version: number, given: string): Promise<boolean> {
-    const { password, made: created } = await this.open(stream, version);
-    return timingSafeEqual(digestOf(comparable(given, created)), digestOf(comparable(password, created)));
+  async check(stream: string, version: number, candidate: string): Promise<boolean> {
+    const { password, made: isGenerated } = await this.open(stream, version);
+    return timingSafeEqual(
+      digestOf(comparable(candidate, isGenerated)),
+      digestOf(comparable(password, isGenerated)),
+    );
   }
 
   /** Reveals a password to an operator. `showing` is the version of the just-recorded event that says who and why. */
@@ -111,7 +114,7 @@ const digestOf = (text: string): Buffer => createHash('sha256').update(text, 'ut
 
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex'); // RFC 8410 §7: X25519
 const NAME_DIGITS = 32; // The same length as an account's name.
-const KNOWN_MAX = 1000; // Locking a key takes a third of a second.
+const CACHE_MAX = 1000; // Locking a key takes a third of a second.
 
 export async function pdfMailboxName(
   webmail: Pick<WebmailKeys, 'nameKey'>,
@@ -129,7 +132,7 @@ export class PdfMailboxes {
   readonly #vaultKeys: Pick<VaultKeys, 'existingDataKey'>;
   readonly #webmail: Pick<WebmailKeys, 'nameKey'>;
   /** Keyed by stream and version. Contains nothing secret. */
-  readonly #known = new LRUCache<string, PdfMailbox>({ max: KNOWN_MAX });
+  readonly #cache = new LRUCache<string, PdfMailbox>({ max: CACHE_MAX });
 
   constructor(
     passwords: Pick<PdfPasswords, 'open'>,
@@ -144,13 +147,13 @@ export class PdfMailboxes {
   /** The mailbox for the password in event `version` of the pair's stream. Rejects like `PdfPasswords.open`. */
   async mailbox(stream: string, version: number): Promise<PdfMailbox> {
     const place = `${stream}#${version}`;
-    const found = this.#known.get(place) ?? (await this.#make(stream, version, place));
-    this.#known.set(place, found);
+    const found = this.#cache.get(place) ?? (await this.#make(stream, version, place));
+    this.#cache.set(place, found);
     return found;
   }
 
   async #make(stream: string, version: number, place: string): Promise<PdfMailbox> {
-    const { password, made: created, subject } = await this.#passwords.open(stream, version);
+    const { password, made: isGenerated, subject } = await this.#passwords.open(stream, version);
     const name = await pdfMailboxName(this.#webmail, stream, version);
     const dataKey = await this.#vaultKeys.existingDataKey(subject);
     const seed = createHmac('sha256', dataKey).update(`pdf mailbox 1\n${place}`).digest();
@@ -159,7 +162,7 @@ export class PdfMailboxes {
       return {
         name,
         publicKey: rawPublicKey(boxPrivateKey(privateKey)),
-        lock: await lockWithPassword(password, privateKey, created),
+        lock: await lockWithPassword(password, privateKey, isGenerated),
       };
     } finally {
       for (const secret of [dataKey, seed, privateKey]) secret.fill(0);

@@ -58,7 +58,7 @@ function publicPart(privateKey: KeyObject): Buffer {
 export function checkedPrivateKey(octets: Uint8Array, password = ''): { pkcs8: Buffer; publicKey: Buffer } {
   const key =
     octets[0] === SEQUENCE ? keyOfDer(Buffer.from(octets)) : keyOfPem(Buffer.from(octets), password);
-  const unusable = whyUnusable(key);
+  const unusable = unusableReason(key);
   if (unusable) throw new KeysError('malformed', unusable);
   return { pkcs8: key.export({ format: 'der', type: 'pkcs8' }), publicKey: publicPart(key) };
 }
@@ -91,27 +91,27 @@ function keyOfPem(key: Buffer, password: string): KeyObject {
     : new KeysError('malformed', 'not a readable private key');
 }
 
-function whyUnusable(key: KeyObject): string | null {
+function unusableReason(key: KeyObject): string | null {
   const details = key.asymmetricKeyDetails ?? {};
   switch (key.asymmetricKeyType) {
     case 'rsa':
     case 'rsa-pss': {
       const bits = details.modulusLength ?? 0;
       if (bits < RSA_BITS_MIN || bits > RSA_BITS_MAX) return `RSA with ${bits} bits is not supported`;
-      return signsForItself(key, 'sha256');
+      return checkSignRoundTrip(key, 'sha256');
     }
     case 'ec':
       if (!CURVES.includes(details.namedCurve ?? '')) return `curve ${details.namedCurve} is not supported`;
-      return signsForItself(key, 'sha256');
+      return checkSignRoundTrip(key, 'sha256');
     case 'ed25519':
     case 'ml-dsa-44':
     case 'ml-dsa-65':
     case 'ml-dsa-87':
-      return signsForItself(key, null);
+      return checkSignRoundTrip(key, null);
     case 'ml-kem-512':
     case 'ml-kem-768':
     case 'ml-kem-1024':
-      return opensForItself(key);
+      return checkKemRoundTrip(key);
     case 'x25519':
       diffieHellman({ privateKey: key, publicKey: createPublicKey(key) });
       return null;
@@ -120,7 +120,7 @@ function whyUnusable(key: KeyObject): string | null {
   }
 }
 
-function opensForItself(key: KeyObject): string | null {
+function checkKemRoundTrip(key: KeyObject): string | null {
   const { sharedKey, ciphertext } = encapsulate(createPublicKey(key));
   return decapsulate(key, ciphertext).equals(sharedKey)
     ? null
@@ -128,7 +128,7 @@ function opensForItself(key: KeyObject): string | null {
 }
 
 /** A faulty key must be detected before a bad signature leaks its secret (RSA with CRT). */
-function signsForItself(key: KeyObject, hash: string | null): string | null {
+function checkSignRoundTrip(key: KeyObject, hash: string | null): string | null {
   const probe = Buffer.from('sealgate import check');
   try {
     return verify(hash, probe, createPublicKey(key), sign(hash, probe, key))

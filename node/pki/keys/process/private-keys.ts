@@ -8,7 +8,7 @@ import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import type { ClusterSecrets } from './cluster-secrets.ts';
-import { macBy } from './cluster-secrets.ts';
+import { macWithKey } from './cluster-secrets.ts';
 import { type HsmKeys, hsmKeyRef } from './hsm-keys.ts';
 import { type KeyCache, keyIdOf, type OpenedKey } from './key-cache.ts';
 import {
@@ -21,7 +21,7 @@ import {
 } from './lazy-openpgp.ts';
 import type { NodeAuthorities } from './node-authorities.ts';
 import { extendedOpenPgpKey } from './openpgp-extend.ts';
-import type { MadeOpenPgpKey } from './openpgp-keys.ts';
+import type { NewOpenPgpKey } from './openpgp-keys.ts';
 import { openPackets } from './openpgp-packet.ts';
 import type { PdfPasswords } from './pdf-passwords.ts';
 import { pdfMailboxName } from './pdf-passwords.ts';
@@ -80,7 +80,7 @@ export function privateKeys(deps: KeysDeps): KeysPort {
   }
 
   async function sealOpenPgp(
-    { secretKey, ...created }: MadeOpenPgpKey,
+    { secretKey, ...created }: NewOpenPgpKey,
     { subject, place }: Destination,
   ): Promise<GeneratedOpenPgpKey> {
     const secret = await keys.seal('openpgp', secretKey, subject, place);
@@ -161,7 +161,7 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     },
     openSealedKey: ({ box }) => cluster.spool.openBox(box),
     sealedKeySecret: ({ box }) => cluster.spool.secretOf(box),
-    mac: async ({ data }) => (statusKey ? macBy(statusKey, data) : cluster.statusMac(data)),
+    mac: async ({ data }) => (statusKey ? macWithKey(statusKey, data) : cluster.statusMac(data)),
     nodeKey: async () => rawPublicKey(membership.nodeKey),
     async giveClusterKey(holder) {
       await clusterKey.refresh();

@@ -41,7 +41,7 @@ export interface ReplacementPorts {
   /** Starts a new series of the cluster secrets. Idempotent. */
   beginSecrets(): Promise<void>;
   /** Called after each value is rewrapped. */
-  onProgress(done: number, of: number): void;
+  onProgress(done: number, total: number): void;
 }
 
 /**
@@ -95,7 +95,7 @@ async function spread(
   const fresh = await ports.clusterKey.make(home, purpose);
   const [wrapping, ...older] = ports.clusterKey.keys.filter(({ id }) => id !== fresh.id);
   const keys = [wrapping!, fresh, ...older].slice(0, CLUSTER_KEYS_MAX);
-  await giveAll(ports, keys, holders);
+  await distribute(ports, keys, holders);
   return writeState(ports, { v: 1, replacement, phase: 'switch', keyId: fresh.id });
 }
 
@@ -107,11 +107,11 @@ async function switchTo(
   const { keys } = ports.clusterKey;
   const fresh = keys.find(({ id }) => id === state.keyId);
   if (!fresh) throw new KeysError('unavailable', 'the new cluster key has not reached this gateway yet');
-  await giveAll(ports, [fresh, ...keys.filter((key) => key !== fresh)], holders);
+  await distribute(ports, [fresh, ...keys.filter((key) => key !== fresh)], holders);
   return writeState(ports, { ...state, phase: 'wrap' });
 }
 
-async function giveAll(
+async function distribute(
   { clusterKey }: ReplacementPorts,
   keys: readonly AnyClusterKey[],
   holders: readonly ClusterKeyHolder[],
@@ -181,16 +181,16 @@ export class KeyReplacer {
   }
 
   /** Returns the number of values rewrapped. */
-  run(requested: ReplacementRequest): Promise<number> {
-    const running = this.#last.then(() => this.#runNow(requested));
+  run(request: ReplacementRequest): Promise<number> {
+    const running = this.#last.then(() => this.#runNow(request));
     this.#last = running.catch(() => {});
     return running;
   }
 
   async #runNow({ replacement, series, holders, moveTo }: ReplacementRequest): Promise<number> {
     const { vault, clusterKey, cluster } = this.#deps;
-    const onProgress = (done: number, of: number): void => {
-      this.#progress = { done, of };
+    const onProgress = (done: number, total: number): void => {
+      this.#progress = { done, of: total };
     };
     try {
       const ports = { vault, clusterKey, onProgress, beginSecrets: () => cluster.begin(series) };

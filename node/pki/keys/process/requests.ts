@@ -48,7 +48,7 @@ const LIFETIME_SECONDS_MAX = 100 * 366 * 86_400;
 
 const OWNERS_MAX = 1000; // The number of our addresses in one key.
 
-const LENT_MS_MAX = 3_600_000; // Long enough to create a CA and sign CRLs.
+const LOAN_MS_MAX = 3_600_000; // Long enough to create a CA and sign CRLs.
 
 const nodeId = z.string().regex(/^[a-z0-9-]{3,80}$/);
 const nodeKey = octets.refine((key) => key.length === 32);
@@ -108,7 +108,7 @@ export const REQUESTS = {
     keyId,
     p12: octets,
     password: z.string(),
-    forMs: z.number().int().positive().max(LENT_MS_MAX),
+    forMs: z.number().int().positive().max(LOAN_MS_MAX),
   }),
   eraseAuthorityKeys: z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), keyId }),
   eraseDataKey: z.strictObject({

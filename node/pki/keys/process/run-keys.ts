@@ -135,12 +135,12 @@ function retryUntilDone(attempt: () => Promise<void>): () => Promise<void> {
   let stopped = false;
   let timer: NodeJS.Timeout | null = null;
   let running = Promise.resolve();
-  const turn = (): void => {
+  const run = (): void => {
     running = attempt().catch(() => {
-      if (!stopped) timer = setTimeout(turn, DECISIONS_RETRY_MS);
+      if (!stopped) timer = setTimeout(run, DECISIONS_RETRY_MS);
     });
   };
-  turn();
+  run();
   return async () => {
     stopped = true;
     await running;

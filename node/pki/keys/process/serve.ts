@@ -33,12 +33,12 @@ export function serveKeys<Port extends { readonly [Method in keyof Port]: Calls[
     calls,
     // The error's message may quote secrets, so only its name and location are logged.
     onFault: (error, method) =>
-      log.error({ method, fault: (error as Error).name, at: placeOf(error) }, 'fault'),
+      log.error({ method, fault: (error as Error).name, at: stackFrames(error) }, 'fault'),
   });
 }
 
 /** The first lines of the stack without the message. */
-function placeOf(error: unknown): string[] {
+function stackFrames(error: unknown): string[] {
   const lines = ((error as Error).stack ?? '').split('\n').map((line) => line.trim());
   return lines.filter((line) => line.startsWith('at ')).slice(0, 3);
 }

@@ -12,8 +12,8 @@ import type { WrappingKey } from './wrapping.ts';
 
 const VERSION = 2;
 export const TOKEN_KEY_ID_BYTES = 16;
-const KEPT_MS_MAX = 10 * 60_000;
-const KEPT_MAX = 5_000;
+const CACHE_MS_MAX = 10 * 60_000;
+const CACHE_ENTRIES_MAX = 5_000;
 
 export type TokenPort = Pick<
   HsmPort,
@@ -27,7 +27,7 @@ export type TokenPort = Pick<
   | 'takeSealingKey'
 >;
 
-interface Kept {
+interface CacheEntry {
   readonly secret: Promise<Buffer | null>;
   readonly sinceMs: number;
 }
@@ -36,7 +36,7 @@ export class TokenKeys {
   readonly #hsm: TokenPort;
   readonly #now: () => number;
   /** In insertion order. */
-  readonly #opened = new Map<string, Kept>();
+  readonly #opened = new Map<string, CacheEntry>();
 
   constructor(hsm: TokenPort, now: () => number = () => performance.now()) {
     this.#hsm = hsm;
@@ -65,18 +65,22 @@ export class TokenKeys {
   }
 
   /** Returns a copy of the cached result of `open` for this value. */
-  async kept(name: string, wrapped: Uint8Array, open: () => Promise<Buffer | null>): Promise<Buffer | null> {
-    const place = `${name}\n${Buffer.from(wrapped).toString('base64')}`;
-    let found = this.#opened.get(place);
-    if (!found || this.#now() - found.sinceMs >= KEPT_MS_MAX) {
-      this.#opened.delete(place);
+  async cached(
+    name: string,
+    wrapped: Uint8Array,
+    open: () => Promise<Buffer | null>,
+  ): Promise<Buffer | null> {
+    const cacheKey = `${name}\n${Buffer.from(wrapped).toString('base64')}`;
+    let found = this.#opened.get(cacheKey);
+    if (!found || this.#now() - found.sinceMs >= CACHE_MS_MAX) {
+      this.#opened.delete(cacheKey);
       const fresh = { secret: open(), sinceMs: this.#now() };
-      this.#opened.set(place, fresh);
+      this.#opened.set(cacheKey, fresh);
       fresh.secret.catch(() => {
-        if (this.#opened.get(place) === fresh) this.#opened.delete(place);
+        if (this.#opened.get(cacheKey) === fresh) this.#opened.delete(cacheKey);
       });
       for (const [oldest, { sinceMs }] of this.#opened) {
-        if (this.#opened.size <= KEPT_MAX && this.#now() - sinceMs < KEPT_MS_MAX) break;
+        if (this.#opened.size <= CACHE_ENTRIES_MAX && this.#now() - sinceMs < CACHE_MS_MAX) break;
         this.#opened.delete(oldest);
       }
       found = fresh;
@@ -108,7 +112,7 @@ export class TokenKey implements WrappingKey {
 
   async unwrap(name: string, wrapped: Uint8Array): Promise<Buffer | null> {
     if (!this.hasWrapped(name, wrapped)) return null;
-    return this.#keys.kept(name, wrapped, async () => {
+    return this.#keys.cached(name, wrapped, async () => {
       const sealed = wrapped.subarray(1 + TOKEN_KEY_ID_BYTES);
       try {
         return Buffer.from(await this.#use((hsm) => hsm.open({ id: this.id, name, sealed }), ['malformed']));
@@ -134,9 +138,9 @@ export class TokenKey implements WrappingKey {
   }
 
   /** Imports the key into the token if it arrived wrapped. Returns false if the token lacks it and it must be sent again. */
-  async isHere(): Promise<boolean> {
-    const there = await this.#keys.call((hsm) => hsm.sealingKeys({}));
-    if (there.includes(this.id)) return true;
+  async ensureInToken(): Promise<boolean> {
+    const ids = await this.#keys.call((hsm) => hsm.sealingKeys({}));
+    if (ids.includes(this.id)) return true;
     if (!this.isWrapped) return false;
     try {
       await this.#keys.call(
@@ -159,7 +163,7 @@ export class TokenKey implements WrappingKey {
     const own = await this.#keys.call((hsm) => hsm.wrappingKey({}));
     const isCopy = async () => !isOwn && (await this.#keys.call((hsm) => hsm.isTrusted({ publicKey: own })));
     if (Buffer.compare(own, tokenKey) === 0 && !(await isCopy())) {
-      if (await this.isHere()) return new Uint8Array();
+      if (await this.ensureInToken()) return new Uint8Array();
       throw new KeysError('unavailable', 'the HSM does not have the cluster key');
     }
     return this.#use((hsm) => hsm.wrapSealingKey({ id: this.id, forKey: tokenKey }));
@@ -167,11 +171,11 @@ export class TokenKey implements WrappingKey {
 
   /** A key from another token is imported on first use. */
   async #use<T>(call: (hsm: TokenPort) => Promise<T>, expected: readonly string[] = []): Promise<T> {
-    const isGiven = this.isWrapped;
+    const canImport = this.isWrapped;
     try {
-      return await this.#keys.call(call, isGiven ? [...expected, 'no-such-key'] : expected);
+      return await this.#keys.call(call, canImport ? [...expected, 'no-such-key'] : expected);
     } catch (error) {
-      if (!isGiven || (error as { code?: string }).code !== 'no-such-key') throw error;
+      if (!canImport || (error as { code?: string }).code !== 'no-such-key') throw error;
       await this.#keys.call((hsm) => hsm.takeSealingKey({ id: this.id, wrapped: this.#wrapped }));
       return this.#keys.call(call, expected);
     }

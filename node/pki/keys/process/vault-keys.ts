@@ -16,13 +16,13 @@ import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
 
 const KEY_BYTES = 32;
 
-type VaultOfKeys = Pick<VaultPort, 'get' | 'put' | 'replace' | 'names'>;
+type KeyVault = Pick<VaultPort, 'get' | 'put' | 'replace' | 'names'>;
 
 export class VaultKeys {
-  readonly #vault: VaultOfKeys;
+  readonly #vault: KeyVault;
   readonly #clusterKey: ClusterKey;
 
-  constructor(vault: VaultOfKeys, clusterKey: ClusterKey) {
+  constructor(vault: KeyVault, clusterKey: ClusterKey) {
     this.#vault = vault;
     this.#clusterKey = clusterKey;
   }
@@ -87,10 +87,10 @@ export class VaultKeys {
     // Use the newest key, which a gateway that was removed meanwhile does not know.
     await clusterKey.refresh();
     const fresh = make();
-    const own = await clusterKey.wrap(name, fresh);
+    const candidate = await clusterKey.wrap(name, fresh);
     fresh.fill(0);
     // Another gateway may be doing the same, so use whichever value was stored.
-    const wrapped = await this.#vault.put(name, own, { onlyIfAbsent: true });
+    const wrapped = await this.#vault.put(name, candidate, { onlyIfAbsent: true });
     const secret = await clusterKey.unwrap(name, wrapped);
     // The cluster key may have been moved meanwhile, in which case the one that wrapped this value is about to be gone.
     await clusterKey.refresh();

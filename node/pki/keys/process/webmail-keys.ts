@@ -26,14 +26,14 @@ import type { VaultKeys } from './vault-keys.ts';
 
 const NAME_BYTES = 16;
 const SHOWN_WITHIN_MS = 120_000; // An operator views it immediately.
-const LOCKS_AT_ONCE = 2; // Each takes 64 MiB, and two use half of the threads that signatures also need.
+const CONCURRENT_LOCKS_MAX = 2; // Each takes 64 MiB, and two use half of the threads that signatures also need.
 
 const recorded = z.object({ password: recordedSecretSchema, key: recordedSecretSchema.optional() });
 
 export class WebmailKeys {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
   readonly #vaultKeys: VaultKeys;
-  readonly #limit = concurrencyLimit(LOCKS_AT_ONCE);
+  readonly #limit = concurrencyLimit(CONCURRENT_LOCKS_MAX);
 
   constructor(ledger: Pick<LedgerPort, 'readStream'>, vaultKeys: VaultKeys) {
     this.#ledger = ledger;
@@ -83,8 +83,8 @@ export class WebmailKeys {
   /** Like `password`, for an operator. Requires that the reset event was just recorded, with a reason. */
   async show(stream: string, version: number): Promise<string> {
     const event = (await this.#ledger.readStream(stream)).find((item) => item.version === version);
-    const isNow = event && Math.abs(Date.now() - event.atMs) <= SHOWN_WITHIN_MS;
-    if (!isNow || event.kind !== PASSWORD_RESET || event.reason === '')
+    const isRecent = event && Math.abs(Date.now() - event.atMs) <= SHOWN_WITHIN_MS;
+    if (!isRecent || event.kind !== PASSWORD_RESET || event.reason === '')
       throw new KeysError('malformed', 'no reason was recorded for this request');
     return this.password(stream, version);
   }

@@ -60,8 +60,8 @@ function formatNeeded(batch: readonly Draft[]): number {
  * announces, writes and refuses as that version would.
  */
 export function readsFormat(): number {
-  const played = Number(process.env.SEALGATE_TEST_READS_FORMAT ?? LOG_FORMAT);
-  return Math.min(LOG_FORMAT, Math.max(1, Math.trunc(played) || 1));
+  const simulated = Number(process.env.SEALGATE_TEST_READS_FORMAT ?? LOG_FORMAT);
+  return Math.min(LOG_FORMAT, Math.max(1, Math.trunc(simulated) || 1));
 }
 
 /** A log's current format, from the events in LOG_FORMAT_STREAM. */

@@ -69,10 +69,10 @@ export function writeIdentity(
   { clusterId, node, signingKey }: { clusterId: string; node: string; signingKey: string },
 ): LedgerIdentity {
   writeDurable(join(folder, KEY_FILE), signingKey);
-  const made = identityOf(clusterId, node, createPrivateKey(signingKey));
-  const known = { format: 1, clusterId, node, publicKey: made.publicKey.toString('base64url') };
+  const identity = identityOf(clusterId, node, createPrivateKey(signingKey));
+  const known = { format: 1, clusterId, node, publicKey: identity.publicKey.toString('base64url') };
   writeDurable(join(folder, IDENTITY_FILE), `${JSON.stringify(known, null, 2)}\n`);
-  return made;
+  return identity;
 }
 
 function identityOf(clusterId: string, node: string, privateKey: KeyObject): LedgerIdentity {

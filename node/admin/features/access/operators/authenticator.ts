@@ -2,24 +2,19 @@
  * How operators prove who they are: password, code, passkey, each behind a lock-out. The same answer, in the same time, for an
  * account that does not exist, is disabled, or has another password.
  */
-import {
-  type CredentialsCommand,
-  credentialsDecider,
-  credentialsStream,
-  hasFactor,
-} from '#domain/admin/operators/credentials.ts';
-import type { SignInMethod } from '#domain/admin/operators/session.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
-import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
-import { claimOfPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
-import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
-import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';
-import type { OperatorsService } from './operators-service.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
+import { attempt, isWritable, selfActor, type SignInDeps, withTimeout } from './sign-in-deps.ts';
+import { claimOfPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
+import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
+import { credentialsDecider, credentialsStream, hasFactor, type CredentialsCommand } from '#domain/admin/operators/credentials.ts';
+import { digestOf, type Account } from './sessions.ts';
+import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';
 import { openSecret, openTicket } from './sealed-values.ts';
-import { type Account, digestOf } from './sessions.ts';
-import { attempt, isWritable, type SignInDeps, selfActor, withTimeout } from './sign-in-deps.ts';
+import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
+import { type OperatorsService } from './operators-service.ts';
+import { type SignInMethod } from '#domain/admin/operators/session.ts';
+import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 
 const USED_KEPT = 1_000; // Challenges and codes; far more than operators use in the minutes for which one is good.
 
@@ -160,7 +155,9 @@ export class Authenticator {
   ): Promise<Authenticated | AuthenticationFailure> {
     const { signIn } = this.#deps.models;
     const claim = passkey && claimOfPasskey(passkey.told); // legacy name
-    const id = claim?.isVerified ? signIn.whoHas((has) => has.passkeys.some((p) => p.id === claim.id)) : null;
+    const id = claim?.isVerified
+      ? signIn.findOperator((has) => has.passkeys.some((p) => p.id === claim.id))
+      : null;
     const account = id !== null && (name ?? id) === id ? await this.#operators.credential(id) : null;
     if (!passkey || !account?.enabled || !(await this.#hasSigned(account.id, passkey))) {
       return this.#wrong('wrong', address);

@@ -20,7 +20,7 @@ export type Found =
   | { readonly kind: 'no-role' };
 
 const boundTo = ({ models }: SignInDeps, { issuer, subject }: Identity): string | null =>
-  models.signIn.whoHas(({ identity }) => identity?.issuer === issuer && identity.subject === subject);
+  models.signIn.findOperator(({ identity }) => identity?.issuer === issuer && identity.subject === subject);
 
 export async function bind(
   deps: SignInDeps,

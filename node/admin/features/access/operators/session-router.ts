@@ -55,7 +55,7 @@ export const sessionRouter = router({
   ways: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     ({ ctx }) => {
       const { signIn } = ctx.signIn.parts.models;
-      const passkeys = signIn.whoHas((has) => has.passkeys.length > 0) !== null;
+      const passkeys = signIn.findOperator((has) => has.passkeys.length > 0) !== null;
       return { provider: signIn.settings.provider?.name ?? null, passkeys };
     },
   ),

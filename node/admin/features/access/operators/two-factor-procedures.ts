@@ -112,7 +112,9 @@ export const twoFactorProcedures = {
         throw new AdminRefusal('malformed', 'This passkey was not created for this site.');
       }
       // Web Authentication §7.1: an id that somebody has already is refused.
-      if (deps.models.signIn.whoHas(({ passkeys }) => passkeys.some(({ id }) => id === made.id)) !== null) {
+      if (
+        deps.models.signIn.findOperator(({ passkeys }) => passkeys.some(({ id }) => id === made.id)) !== null
+      ) {
         throw new AdminRefusal('already-known', 'This passkey is already registered.');
       }
       const passkey = { id: made.id, publicKey: made.publicKey, name, origin: page };

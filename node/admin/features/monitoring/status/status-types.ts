@@ -8,7 +8,7 @@ import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import type { PipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
-import type { EndingRow } from '#node/pki/ca/expiries.ts';
+import type { ExpiryRow } from '#node/pki/ca/expiries.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
 import type { IgnoredSetting } from '#node/platform/config/settings.ts';
 import type { AuthorityConcern } from '#projections/authorities.ts';
@@ -65,7 +65,7 @@ export interface GatewayStatus {
   /** What ends soon unless an operator does something: how many, and the first of them. */
   readonly ending: { readonly count: number; readonly name: string; readonly endsAtMs: number } | null;
   /** When the first of each kind ends, or has ended; not of partners. */
-  readonly firstEndsMs: Readonly<Partial<Record<EndingRow['what'], number>>>;
+  readonly firstEndsMs: Readonly<Partial<Record<ExpiryRow['what'], number>>>;
   /** When this gateway began its newest backup that passed the restore test; null: there is none. */
   readonly backupAtMs: number | null;
   /** Without one, all mail from outside is refused. */

@@ -22,7 +22,7 @@ import {
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type EndingRow, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
+import { type ExpiryRow, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -111,7 +111,7 @@ export function certificatesService(deps: CertificatesDeps) {
       search,
       ...request
     }: PageRequest & { days: number; whose: 'all' | 'ours' | 'partners'; routine: boolean }): Promise<
-      Page<EndingRow>
+      Page<ExpiryRow>
     > {
       const nowMs = clockOf(deps);
       const untilMs = nowMs + days * DAY_MS;

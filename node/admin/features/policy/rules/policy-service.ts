@@ -18,7 +18,7 @@ import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts'
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { SavedRuleBook } from '#projections/policy.ts';
+import type { SavedRuleSet } from '#projections/policy.ts';
 import type { DryRuns } from './dry-runs.ts';
 import type { DryRunDecision, DryRunFile, DryRunMail, RuleBookState, Whose } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
@@ -112,7 +112,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
 /** What the approver is shown. Null if the command publishes nothing or will be rejected anyway. */
 function consentAbout(
   command: RuleSetCommand,
-  { draft, before, version }: SavedRuleBook,
+  { draft, before, version }: SavedRuleSet,
 ): Record<string, string> | null {
   if (command.type === 'UndoRuleBook')
     return before === null || draft?.schedule ? null : { rulesBefore: String(before) };

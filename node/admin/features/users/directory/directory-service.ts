@@ -46,7 +46,7 @@ export function directoryService(
       const lists = directory.lists().map(({ name, state, entries, atMs, by }) => {
         return { name, kind: state.kind ?? 'people', size: entries.size, atMs, by };
       });
-      return { lists, circles: directory.circles() };
+      return { lists, circles: directory.cycles() };
     },
     names: async (): Promise<DirectoryNames> => directory.names(),
     /** As the rules see it. */

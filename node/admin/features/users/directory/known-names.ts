@@ -1,6 +1,6 @@
 /** Whom a list of groups means by a member. Each kind of name is looked for among its own kind alone. Pure. */
 
-import { accountKey, distinguishedKey, shownKey } from '#domain/users/aliases.ts';
+import { accountKey, displayNameKey, distinguishedKey } from '#domain/users/aliases.ts';
 import { commonName, isDistinguishedName } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { foreignId } from '#node/platform/fetch/security-id.ts';
@@ -88,7 +88,8 @@ export function findGroupByName(name: string, own: OwnGroups, known: KnownNames)
 
 /** A bare name: a group goes before an account, and that before a name that somebody may have chosen. */
 export function findByName(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
-  const person = findByAccount(accountKey(name), known) ?? oneOf(name, known.peopleNamed(shownKey(name)));
+  const person =
+    findByAccount(accountKey(name), known) ?? oneOf(name, known.peopleNamed(displayNameKey(name)));
   const group = own.byName.get(entryKey(name)) ?? (known.isGroup(name) ? name : null);
   if (group === null) return person;
   return {

@@ -167,7 +167,7 @@ function importOutcome(
   // What nobody met before is no news.
   const before = new Set(doubtsAbout(policy, directory.names()));
   const idleRules = doubtsAbout(policy, later.names()).filter((doubt) => !before.has(doubt));
-  return { idleRules, circles: later.circles() };
+  return { idleRules, circles: later.cycles() };
 }
 
 /** `entries`: those of the list, instead of what it has. */

@@ -4,8 +4,8 @@ import { accountKey, distinguishedKey, groupAddressKey } from '#domain/users/ali
 import {
   addressesIn,
   commonName,
+  isDirectoryName,
   isDistinguishedName,
-  isOfDirectory,
   namesIn,
   oneLine,
 } from '#domain/users/cell-values.ts';
@@ -103,7 +103,7 @@ function ownGroups(named: readonly GroupRow[]): OwnGroups {
       ...row.cells('group'),
       ...row.cells('known-as').filter(({ title }) => isPlaceTitle(title)),
     ];
-    for (const place of places.map(({ text }) => oneLine(text)).filter(isOfDirectory)) {
+    for (const place of places.map(({ text }) => oneLine(text)).filter(isDirectoryName)) {
       own.byPlace.set(distinguishedKey(place), group);
       own.placed.add(entryKey(group));
     }
@@ -143,7 +143,7 @@ function membersIn(cell: string, own: OwnGroups, known: KnownNames): Resolved[] 
 function resolveMember(name: string, own: OwnGroups, known: KnownNames): Resolved | Resolved[] {
   if (/^uid=[^,]*$/i.test(name))
     return findByAccount(accountKey(name.slice('uid='.length)), known) ?? unknownMember(name);
-  if (isOfDirectory(name))
+  if (isDirectoryName(name))
     return (
       findByAddress(name, own, known) ?? findGroupByName(name, own, known) ?? unknownMember(commonName(name))
     );

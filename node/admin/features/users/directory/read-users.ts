@@ -1,6 +1,6 @@
 /** A list of people: one line each, or one for each of their groups. */
 
-import { accountKey, distinguishedKey, isAddress, shownKey } from '#domain/users/aliases.ts';
+import { accountKey, displayNameKey, distinguishedKey, isAddress } from '#domain/users/aliases.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { addressesIn, oneLine, valuesIn } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
@@ -76,7 +76,7 @@ function keysOf(title: string, name: string): string[] {
   if (kind === 'uid') return valuesIn(name).map(accountKey);
   if (kind === 'objectsid') return /^S-[\d-]+$/i.test(name) ? [entryKey(name)] : [];
   if (kind === 'samaccountname') return /[@=:]|^S-1-/i.test(name) ? [] : [entryKey(name)];
-  return name.includes('@') ? [] : [shownKey(name)];
+  return name.includes('@') ? [] : [displayNameKey(name)];
 }
 
 /** The name to sign in with is one only where nothing else is: it may look like an address, and be none. */

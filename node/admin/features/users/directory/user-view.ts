@@ -2,7 +2,7 @@
 
 import type { PersonFacts } from '#domain/policy/facts.ts';
 import { type UserCondition, userConditions } from '#domain/policy/user-conditions.ts';
-import type { GroupWay } from '#domain/users/nested-groups.ts';
+import type { GroupPath } from '#domain/users/nested-groups.ts';
 import type { DirectoryFacts } from '#node/mail/protect/directory/directory-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -21,7 +21,7 @@ export interface PersonSource {
 
 export interface PersonView extends PersonFacts {
   /** `through` is null also where a directory has said that the person is in it. */
-  readonly ways: readonly GroupWay[];
+  readonly ways: readonly GroupPath[];
   readonly sources: readonly PersonSource[];
   /** Of the rules in force that ask about groups and attributes. */
   readonly rules: readonly UserCondition[];

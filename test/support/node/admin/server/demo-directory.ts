@@ -77,7 +77,7 @@ export function demoDirectory(done: (name: string, by: Actor) => void): Director
         atMs,
         by,
       })),
-      circles: directory.circles(),
+      circles: directory.cycles(),
     }),
     names: async () => directory.names(),
     about: async ({ address }) => directory.about([address]),

@@ -1,7 +1,7 @@
 /** Keys of somebody who was here for years, for the management's own tests. */
 
 import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { EndingRow } from '#node/pki/ca/expiries.ts';
+import type { ExpiryRow } from '#node/pki/ca/expiries.ts';
 
 const DAY = 86_400_000;
 
@@ -32,7 +32,7 @@ export function demoRecoverable(nowMs: number, address: string): RecoverableKey[
   ];
 }
 
-export function demoEndings(nowMs: number): EndingRow[] {
+export function demoEndings(nowMs: number): ExpiryRow[] {
   const id = `smime/${'1a'.repeat(32)}`;
   return [
     { what: 'partner-certificate', id, name: 'otto@old.example', endsAtMs: nowMs - 3 * DAY },

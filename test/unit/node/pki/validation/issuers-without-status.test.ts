@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { CertificateStatus } from '#node/pki/revocation/port.ts';
-import { silentIssuers } from '#node/pki/validation/issuers-without-status.ts';
+import { issuersWithoutStatus } from '#node/pki/validation/issuers-without-status.ts';
 import {
   DAY,
   type Made,
@@ -22,7 +22,7 @@ it('an issuer that publishes no list is asked about once a minute', async () => 
   let nowMs = at;
   let asked = 0;
   const validate = validationHere(() => nowMs);
-  const issuers = silentIssuers(() => nowMs);
+  const issuers = issuersWithoutStatus(() => nowMs);
   const statusOf = async ({ certificate }: Made): Promise<CertificateStatus | undefined> => {
     const path = [certificate, issuer.certificate];
     const statuses = await issuers.statusOf(path, () => {

@@ -72,7 +72,7 @@ describe('a file of long texts', () => {
 
   it('keeps them in memory when nothing can be written', { skip: process.platform !== 'linux' }, () => {
     const full = (): number => openSync('/dev/full', 'r+'); // Each write says that the disk is full.
-    const file = textsIn({ made: full, kept: full, keeps: true });
+    const file = textsIn({ create: full, openExisting: full, keeps: true });
     const texts = Array.from({ length: 200 }, () => text(1500)).map((one) => ({
       text: one,
       place: file.put(one),
@@ -89,7 +89,7 @@ it('texts that a full disk did not take are written and saved when there is room
     if (isFull) throw new Error('no space left');
     return openSync(path, 'wx+');
   };
-  const file = textsIn({ made, kept: () => openSync(path, 'r+'), keeps: true });
+  const file = textsIn({ create: made, openExisting: () => openSync(path, 'r+'), keeps: true });
   const texts = putAll(file);
   assert.throws(() => file.save(), /could not write/);
   isFull = false;
