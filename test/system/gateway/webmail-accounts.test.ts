@@ -17,7 +17,8 @@ import { type Cli, cli, good, json } from '../../support/node/admin/cli/cli-run.
 
 const mia = 'mia@client.example';
 const ida = 'ida@client.example';
-const noah = 'noah@client.example';
+/** Long enough for its invitation token to exceed Fastify's default limit for a route parameter. */
+const noah = 'noah.alexander.van-der-westhuizen.outpatient-clinic@client.example';
 const CHOSEN = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 

@@ -31,7 +31,11 @@ import {
   welcomePage,
 } from '#node/partners/webmail/pages/sign-in-pages.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
-import { INVITATION_ROUTE, readInvitation } from '#node/partners/webmail/protocol/invitation-link.ts';
+import {
+  INVITATION_ROUTE,
+  INVITATION_TOKEN_CHARS_MAX,
+  readInvitation,
+} from '#node/partners/webmail/protocol/invitation-link.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import type { FrontEndCalls, FrontEndConfig, SessionHandle } from './front-end-calls.ts';
@@ -91,7 +95,11 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     isTls,
     proxy: start,
     connections: BROWSER_CONNECTIONS,
-    limits: { bodyLimit: FORM_BYTES_MAX, requestTimeout: UPLOAD_TIMEOUT_MS },
+    limits: {
+      bodyLimit: FORM_BYTES_MAX,
+      requestTimeout: UPLOAD_TIMEOUT_MS,
+      routerOptions: { maxParamLength: INVITATION_TOKEN_CHARS_MAX },
+    },
   });
   const { browserOf, mailboxOfPdf, setBrowser, forget, languageOf, setLanguage } = visitors(isTls);
   const sessionOf = async (request: FastifyRequest): Promise<SessionHandle | null> => {

@@ -6,6 +6,7 @@ const PLACE = 'welcome';
 const TOKEN = /^([\w-]{4,430})\.([\w-]{8,200})$/;
 
 export const INVITATION_ROUTE = `/${PLACE}/:token`;
+export const INVITATION_TOKEN_CHARS_MAX = 430 + 1 + 200;
 
 export function invitationLink(url: string, address: string, password: string): string {
   const [name, secret] = [address, password].map((text) => Buffer.from(text, 'utf8').toString('base64url'));
