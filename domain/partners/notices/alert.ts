@@ -1,4 +1,4 @@
-/** What somebody reads whom a rule alerts: people, rules, time and trace id of a mail; never a word of the mail itself. Pure. */
+/** The text of a rule alert: a message's addresses, rules, time and trace id, never any of its content. Pure. */
 import type { Language } from '#domain/kernel/language.ts';
 import { applyCustomText, type NoticeText } from './notice-template.ts';
 import { noticeTexts } from './notice-texts.ts';
@@ -10,9 +10,9 @@ export interface AlertFacts {
   readonly recipients: readonly { readonly address: string; readonly rule: string }[];
   readonly receivedAtMs: number;
   readonly traceId: string;
-  /** Of the mail domain that it goes to. */
+  /** The custom text of the mail domain that receives the alert. */
   readonly own?: NoticeText | undefined;
-  /** The last one of these rules until then; null: it is not. */
+  /** Set if this is the last alert for these rules until `untilMs`. */
   readonly pause?: { readonly count: number; readonly untilMs: number } | null;
 }
 

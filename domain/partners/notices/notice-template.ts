@@ -1,23 +1,20 @@
 /**
- * The words in which the gateway writes to people, where a mail domain has its own: subject and text of each notice, by
- * language. Data only; what is empty here is built in.
+ * A mail domain's custom subject and text for each notice, by language. Empty fields fall back to the built-in text.
  *
- * Stream `notice-template/<domain>`, `notice-template/*` for all domains without one of their own.
+ * Stream `notice-template/<domain>`, or `notice-template/*` for domains without their own template.
  */
 import { z } from 'zod';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { fillPlaceholders, placeholdersIn, prose } from '#domain/kernel/text/custom-texts.ts';
 
-/** The template of domains that have none. */
 export const ALL_DOMAINS = '*';
 
 export const noticeTemplateStream = (domain: string): string => `notice-template/${domain}`;
 
 /**
- * Words in braces that each notice knows. The first must stand in its text: without it the notice says nothing.
- * `returned`: the gateway itself sends the mail back; `failed`, `delayed`, `relayed`: delivery reports; `body`: the report
- * about a mail's protection, within its text.
+ * The placeholders of each notice; the first is required in its text. `returned` is the gateway's own bounce; `failed`,
+ * `delayed` and `relayed` are delivery reports; `body` is the security status inserted into a message's text.
  */
 export const NOTICE_PLACEHOLDERS = {
   acknowledge: ['recipients', 'subject', 'date'],
@@ -51,7 +48,7 @@ export const noticeTemplateSchema = z.strictObject({
   fr: textsSchema.prefault({}),
 });
 
-/** Empty: the built-in one. */
+/** An empty field means the built-in text. */
 export type NoticeText = z.infer<typeof noticeSchema>;
 export type NoticeTexts = z.infer<typeof textsSchema>;
 export type NoticeTemplate = z.infer<typeof noticeTemplateSchema>;
@@ -60,12 +57,12 @@ export interface NoticeProblem {
   readonly language: Language;
   readonly kind: NoticeKind;
   readonly field: 'subject' | 'text';
-  /** `unknown`: the notice has no such word. `missing`: it says nothing without this one. */
+  /** `unknown`: the notice has no such placeholder. `missing`: the required placeholder is absent. */
   readonly problem: 'unknown' | 'missing';
   readonly word: string;
 }
 
-/** What the schema cannot refuse. */
+/** Placeholder errors, which the schema cannot detect. */
 export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
   const languages = Object.keys(template) as Language[];
   return languages.flatMap((language) =>
@@ -75,7 +72,7 @@ export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
       const { subject, text } = template[language][kind];
       const unknown = (['subject', 'text'] as const).flatMap((field) =>
         placeholdersIn(field === 'subject' ? subject : text)
-          // Lines of recipients are no subject.
+          // The required placeholder spans several lines, so it cannot go into a subject.
           .filter((word) => !known.includes(word) || (field === 'subject' && word === needed))
           .map((word) => ({ language, kind, field, problem: 'unknown' as const, word })),
       );
@@ -87,7 +84,7 @@ export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
   );
 }
 
-/** `own` over what is built in; values stand in it as they are. */
+/** Uses the custom text where there is one. Values are inserted verbatim. */
 export function applyCustomText(
   own: NoticeText | undefined,
   builtIn: NoticeText,

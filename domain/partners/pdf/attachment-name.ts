@@ -1,22 +1,22 @@
 /**
- * Names of attachments as they stand in a PDF: harmless to save under on any system, and each only once.
+ * Makes the names of a PDF's attachments unique and safe to save on any system.
  *
- * What could lead elsewhere (slashes, colons, `..`), hide the ending (marks of direction) or is no character is replaced;
- * the rest, whatever its script, stays.
+ * Path syntax (slashes, colons, `..`), bidirectional controls that could hide the extension, and non-characters are
+ * replaced or removed. Everything else is kept, in any script.
  */
 
-/** File systems take 255 octets; a character of UTF-8 has up to four. A reader adds a folder and a number. */
+/** File systems allow 255 bytes, and a PDF reader may add a folder and a number. */
 const NAME_BYTES_MAX = 180;
-/** Longer endings are no endings. */
+/** A longer suffix is not treated as an extension. */
 const EXTENSION_CHARS_MAX = 12;
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\ufffe\uffff]|\p{Cs}/gu;
-/** Marks of direction turn `gpj.exe` into `exe.jpg` to the eye; the others are not seen at all. */
+/** Bidirectional controls make `gpj.exe` look like `exe.jpg`; the other characters are invisible. */
 const HIDDEN = /[\u00ad\u061c\u200b-\u200f\u202a-\u202e\u2060-\u206f\ufeff\u{e0000}-\u{e0fff}]/gu;
 const PATHS = /[/\\:*?"<>|\u2044\u2215\u29f8\ufe68\uff0f\uff3c]/g;
-/** Windows knows these as devices, whatever ending they have. */
+/** Windows treats these names as devices, with any extension. */
 const DEVICES = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
 
-/** `fallback` where nothing is left. */
+/** Returns `fallback` if nothing is left of the name. */
 export function safeName(given: string, fallback: string): string {
   const clean = given
     .toWellFormed()
@@ -29,7 +29,7 @@ export function safeName(given: string, fallback: string): string {
   return truncate(DEVICES.test(clean) ? `_${clean}` : clean);
 }
 
-/** Each name once; the second `a.pdf` becomes `a (2).pdf`. Upper and lower case are the same to some systems. */
+/** Renames a second `a.pdf` to `a (2).pdf`. Ignores case, as some file systems do. */
 export function distinctNames(names: readonly string[]): string[] {
   const taken = new Set<string>();
   const counts = new Map<string, number>();

@@ -1,7 +1,7 @@
 /**
- * The mail that carries a PDF: who writes to whom, a general text, the PDF; nothing of the content.
+ * The message that carries a PDF: the addresses, a generic text and the PDF, but none of the original content.
  *
- * Of the header only what is named here stands outside: Outlook's Thread-Topic and the like are the subject once more.
+ * Header fields are copied from an allowlist, because fields such as Outlook's Thread-Topic repeat the subject.
  */
 import { Buffer } from 'node:buffer';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
@@ -15,7 +15,7 @@ import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 
-/** Trace, people, threads, and how urgent it is. */
+/** Trace, address, threading and priority fields. */
 const OUTER_FIELDS = new Set([
   'received',
   'date',
@@ -35,29 +35,28 @@ const OUTER_FIELDS = new Set([
   'sensitivity',
 ]);
 
-/** Who a mail is from and to. */
 const ADDRESS_FIELDS = ['from', 'sender', 'reply-to', 'to', 'cc'];
 
 export interface CarrierFacts {
-  /** Of the mail, without Bcc and commands. */
+  /** The original header, without Bcc and subject commands. */
   readonly header: Header;
-  /** Names, in lower case, of fields that a rule added: they are meant for the outside. */
+  /** Lower-case names of the fields that a rule added; these are meant to be visible. */
   readonly added: readonly string[];
-  /** Null: a general one. */
+  /** Null for a generic subject. */
   readonly subject: string | null;
   readonly sender: string;
-  /** A partner's own copy: we write to the partner, and not in the partner's name as the mail itself does. */
+  /** Set for a partner's copy of their own reply, which is addressed to the partner rather than sent in their name. */
   readonly ownCopyFor: string | null;
   readonly language: Language;
-  /** Of the template; before the general text. */
+  /** The template's text, placed before the generic one. */
   readonly mailText: string;
-  /** What the button in the PDF is for; null: there is none. */
+  /** The purpose of the button in the PDF, or null if it has no button. */
   readonly button: 'answer' | 'letter' | null;
   readonly boundary: string;
   readonly pdf: Iterable<Uint8Array>;
 }
 
-/** The whole mail in pieces, 7bit; the PDF is asked for once. */
+/** Yields the whole message as 7-bit chunks. Iterates over the PDF once. */
 export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
   const t = noticeTexts(facts.language);
   const outside = new Set([...OUTER_FIELDS, ...facts.added]);
@@ -80,7 +79,7 @@ export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
   return multipart(outer, 'multipart/mixed', facts.boundary, parts);
 }
 
-/** What stands in the mail beside the PDF. */
+/** The text part of the message. */
 export function carrierText({
   language,
   sender,

@@ -1,12 +1,10 @@
-/**
- * A mail's Date field in the reader's words, on the sender's clock.
- */
+/** Formats dates in the reader's language and the sender's time zone. */
 
 import type { Language } from '#domain/kernel/language.ts';
 import { localeOf } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
-/** Date and time with the offset from UTC; the field as it stands when it is none (RFC 5322 §3.3). */
+/** Date and time with the UTC offset. Returns the field unchanged if it is not a valid date (RFC 5322 §3.3). */
 export function formatDateField(field: string, language: Language): string {
   const read = parseDateField(field);
   if (read === null) return field;
@@ -14,7 +12,7 @@ export function formatDateField(field: string, language: Language): string {
   return read.offset === '' ? `${words} UTC` : `${words} (UTC${read.offset})`;
 }
 
-/** For the writer, whose clock it is; null for a field that is no date. */
+/** The sender's local time without an offset, or null if the field is not a valid date. */
 export function formatSenderTime(field: string, language: Language): string | null {
   const read = parseDateField(field);
   return read === null ? null : formatDateTime(read.localMs, language);
@@ -24,7 +22,7 @@ export function formatSenderTime(field: string, language: Language): string | nu
 function parseDateField(field: string): { localMs: number; offset: string } | null {
   const bare = field.replace(/\([^()]*\)/g, '').trim();
   const offset = /(?<=[\s\d])([+-])(\d\d)(\d\d)$/.exec(bare);
-  // Without a zone it would be read on the clock of this machine.
+  // Without a zone, the date would be parsed in this machine's time zone.
   const ms = Date.parse(offset === null && /\d$/.test(bare) ? `${bare}Z` : bare);
   if (Number.isNaN(ms)) return null;
   const minutes =
@@ -35,10 +33,10 @@ function parseDateField(field: string): { localMs: number; offset: string } | nu
   };
 }
 
-/** Making one takes as long as laying out a page. */
+/** Cached, because creating a formatter takes as long as laying out a page. */
 const formats = new Map<Language, Intl.DateTimeFormat>();
 
-/** Date and time of UTC. */
+/** In UTC. */
 export function formatDateTime(ms: number, language: Language): string {
   let format = formats.get(language);
   if (format === undefined) {
@@ -49,14 +47,14 @@ export function formatDateTime(ms: number, language: Language): string {
   return format.format(new Date(ms));
 }
 
-/** A day of UTC. */
+/** In UTC. */
 export const formatDay = (ms: number, language: Language): string =>
   new Intl.DateTimeFormat(localeOf(language), {
     dateStyle: 'long',
     timeZone: 'UTC',
   }).format(ms);
 
-/** From when to when, on the clock that it was written by; `end` null: not known. Whole days end before `end`. */
+/** Formats a range of local times. `endMs` is null if unknown, and exclusive for whole days. */
 export function formatDateRange(
   startMs: number,
   endMs: number | null,
@@ -68,14 +66,13 @@ export function formatDateRange(
     ...(isWholeDays ? {} : { hour: '2-digit', minute: '2-digit' }),
   });
   const lastMs = endMs === null ? startMs : isWholeDays ? endMs - DAY_MS : endMs;
-  // Older readers have no glyph for the thin spaces that the platform puts between.
+  // Older PDF readers have no glyph for the thin spaces that Intl inserts.
   return (lastMs > startMs ? format.formatRange(startMs, lastMs) : format.format(startMs)).replace(
     /[\u2009\u202f]/g,
     ' ',
   );
 }
 
-/** A size in octets as people write it. */
 export function formatSize(sizeBytes: number, language: Language): string {
   const [unit, digits, divisor] =
     sizeBytes < 1_000_000 ? (['kB', 0, 1_000] as const) : (['MB', 1, 1_000_000] as const);

@@ -1,11 +1,11 @@
-/** The template of one PDF: what is recorded for the sender's mail domain, over the built-in one. Pure. */
+/** Merges the stored template of the sender's mail domain over the built-in one. Pure. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { standardTemplate } from './standard-texts.ts';
 import type { PdfTemplate } from './template.ts';
 import type { TemplateRecord } from './template-record.ts';
 
-/** `fallbackName` stands for the organisation where the record names none. */
+/** `fallbackName` is used if the record has no organisation name. */
 export function effectiveTemplate(
   record: TemplateRecord,
   language: Language,
@@ -16,7 +16,7 @@ export function effectiveTemplate(
   const { mailText: _, ...texts } = record.texts[language];
   return {
     ...standard,
-    logo: logo ? fromBase64Url(logo.base64) : standard.logo, // Buffer reads both alphabets of base64.
+    logo: logo ? fromBase64Url(logo.base64) : standard.logo, // Buffer accepts both base64 alphabets.
     accent: accent ?? standard.accent,
     page: page ?? standard.page,
     texts: {

@@ -1,6 +1,4 @@
-/**
- * A mail as a reader sees it: heading, texts to show, pictures that belong to them, attachments.
- */
+/** Splits a message into what a reader sees: heading, texts, inline images and attachments. */
 
 import { Buffer } from 'node:buffer';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
@@ -14,7 +12,7 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isolated } from '#domain/kernel/text/bidi.ts';
 
-/** A long thread has a hundred kilobytes; the markup of a newsletter one megabyte. */
+/** A long thread is about 100 kB, and the markup of a newsletter about 1 MB. */
 const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 
 export function textOf(bytes: Octets, entity: MimeEntity): { text: string; isCut: boolean } {
@@ -24,7 +22,7 @@ export function textOf(bytes: Octets, entity: MimeEntity): { text: string; isCut
   for (const piece of decodedBody(bytes, entity)) {
     const room = TEXT_BYTES_MAX - sizeBytes;
     isCut = piece.length > room;
-    const kept = Uint8Array.from(isCut ? piece.subarray(0, room) : piece); // A piece is only lent.
+    const kept = Uint8Array.from(isCut ? piece.subarray(0, room) : piece); // The source may reuse the chunk.
     pieces.push(kept);
     sizeBytes += kept.length;
     if (isCut) break;
@@ -38,20 +36,20 @@ export interface MailHeading {
   readonly to: string;
   readonly cc: string;
   readonly subject: string;
-  /** As it stands in the mail; empty without one. */
+  /** The raw Date field, or empty. */
   readonly date: string;
 }
 
-/** A picture is one that the mail program shows between or below the texts; a mail is one that was forwarded. */
+/** `picture`: an image that a mail client shows between or below the texts. `mail`: a forwarded message. */
 export type ShownPart =
   | { readonly kind: 'text' | 'picture' | 'invitation'; readonly entity: MimeEntity }
   | { readonly kind: 'mail'; readonly content: MailContent };
 
 export interface MailContent {
   readonly heading: MailHeading;
-  /** What a reader sees, in its order. */
+  /** The visible parts, in display order. */
   readonly shown: readonly ShownPart[];
-  /** Those of its parts that are texts. */
+  /** The text parts among `shown`. */
   readonly texts: readonly MimeEntity[];
   /** By Content-ID without its brackets. */
   readonly pictures: ReadonlyMap<string, MimeEntity>;
@@ -59,18 +57,18 @@ export interface MailContent {
 }
 
 export interface MailAttachment {
-  /** As the sender gave it; may be empty. */
+  /** The sender's file name; may be empty. */
   readonly name: string;
   readonly type: string;
   readonly entity: MimeEntity;
 }
 
-/** Lists of thousands of recipients are cut: the original message has them all. */
+/** Very long recipient lists are truncated; the original message has them in full. */
 const ADDRESSES_CHARS_MAX = 2_000;
-/** Mails within mails, and how many of them, are shown; all are attached. */
+/** Limits on the nesting and number of forwarded messages that are displayed. All of them are still attached. */
 const FORWARDED_DEPTH_MAX = 3;
 const FORWARDED_MAX = 20;
-/** What a page can show. */
+/** Image types that can be rendered on a page. */
 const PICTURE = /^image\/(?:jpe?g|pjpeg|png|gif)$/;
 const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
 
@@ -98,27 +96,27 @@ export function mailContent(root: MimeEntity, depth = 0): MailContent {
       invite(entity);
     } else if (type.startsWith('text/')) attach(entity, '');
   };
-  /** Calendars get the same invitation as a part and as a file; people read it once, before the text. */
+  /** An invitation often comes both as a part and as a file. Show it once, before the text. */
   const invite = (entity: MimeEntity): void => {
     if (!shown.some(({ kind }) => kind === 'invitation')) shown.unshift({ kind: 'invitation', entity });
   };
-  /** What is attached may be seen as well, in its place. */
+  /** Some attachments are also displayed inline. */
   const showAttached = (entity: MimeEntity): void => {
     const type = entity.contentType.value;
     const [inner] = entity.children;
     if (CALENDAR.test(type)) invite(entity);
-    // RFC 2183 §2.10: without a word about it, a picture is shown.
+    // RFC 2183 §2.10: an image without a disposition is displayed.
     else if (PICTURE.test(type) && dispositionOf(entity) !== 'attachment')
       shown.push({ kind: 'picture', entity });
     else if (type.startsWith('message/') && inner !== undefined && depth < FORWARDED_DEPTH_MAX) {
       if (shown.filter(({ kind }) => kind === 'mail').length >= FORWARDED_MAX) return;
       const content = mailContent(inner, depth + 1);
       shown.push({ kind: 'mail', content });
-      // Few people can open a mail that is a file.
+      // Lift its attachments out, since few recipients can open an attached message.
       attachments.push(...content.attachments);
     }
   };
-  /** RFC 2046 §5.1.4: the last is the best; HTML is the best that can be shown. */
+  /** RFC 2046 §5.1.4: the last alternative is preferred. HTML is the richest one that can be rendered. */
   const collectBest = (children: readonly MimeEntity[]): void => {
     const best =
       children.findLast((child) => holds(child, 'text/html')) ??
@@ -139,7 +137,7 @@ export function mailContent(root: MimeEntity, depth = 0): MailContent {
     if (entity.children.length > 0) for (const child of entity.children) keepPicture(child);
     else pictures.set(contentIdOf(entity) || `${entity.start}`, entity);
   };
-  // Pictures of the text may also be sent as attachments that it names.
+  // Images that the text references may also be sent as attachments.
   for (const { entity } of attachments) {
     const id = contentIdOf(entity);
     if (id !== '' && entity.contentType.value.startsWith('image/')) pictures.set(id, entity);
@@ -167,7 +165,7 @@ function headingOf(header: Header): MailHeading {
   };
 }
 
-/** Each name ordered by itself: a right-to-left one would take the addresses beside it along. */
+/** Isolates each name, since a right-to-left name would reorder the adjacent addresses. */
 function formatAddresses(value: string): string {
   const list = parseAddressList(value);
   if (!list.ok || list.mailboxes.length === 0) {
@@ -195,7 +193,7 @@ export function namedPart(source: string, byId: ReadonlyMap<string, MimeEntity>)
   return byId.get(id) ?? byId.get(decoded(id));
 }
 
-/** RFC 2392 §2: the identifier is written as a URL. */
+/** RFC 2392 §2: the identifier is URL-encoded. */
 function decoded(id: string): string {
   try {
     return decodeURIComponent(id);

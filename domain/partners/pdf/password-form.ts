@@ -1,6 +1,6 @@
 /**
- * How a PDF password looks: made of random octets so that it can be read out on the telephone, and what one that a
- * person chose must be. Pure: the octets come from outside.
+ * Generates PDF passwords that can be read out over the phone, and validates user-chosen ones. Pure: the caller
+ * supplies the random bytes.
  */
 
 import { saslPrep } from './saslprep.ts';
@@ -8,38 +8,41 @@ import { saslPrep } from './saslprep.ts';
 export const PASSWORD_FORMS = ['digits', 'groups', 'words'] as const;
 export type PasswordForm = (typeof PASSWORD_FORMS)[number];
 
-/** No password that we make is weaker. */
+/** The minimum strength of a generated password. */
 export const PASSWORD_BITS_MIN = 80;
 export const PASSWORD_BITS_MAX = 256;
 
-/** ISO 32000-2 §7.6.4.3.3, ISO 32000-1 §7.6.3.3: a reader looks at no more octets of a password. */
+/** PDF readers ignore any further bytes of a password (ISO 32000-2 §7.6.4.3.3, ISO 32000-1 §7.6.3.3). */
 export const passwordBytesMax = (encryption: 'aes-256' | 'aes-128'): number =>
   encryption === 'aes-256' ? 127 : 32;
 
 /**
- * Digits have no capitals, no hyphens to forget, and one name each in every language: what a PDF wants exactly comes
- * through a telephone. Two octets a digit make them as likely as each other, but for one part in ten thousand.
+ * A PDF needs the exact password. Digits survive a phone call, since they have no case or hyphens and one name in every
+ * language. Using two bytes per digit limits the bias to one part in 10,000.
  */
 const BITS_PER_DIGIT = 3.32;
 const SPOKEN_DIGITS = 5;
 
-/** Crockford's alphabet: no letter that looks or sounds like a digit; five bits a character. */
+/** Crockford's alphabet: five bits per character, and no letter that can be mistaken for a digit. */
 const GROUP_LETTERS = '0123456789abcdefghjkmnpqrstvwxyz';
 const GROUP_LENGTH = 4;
 
-/** Proquints (Wilkerson 2009, arXiv:0901.4016): two octets a word of five letters that every European can say. */
+/** Proquints (Wilkerson 2009, arXiv:0901.4016): two bytes per pronounceable five-letter word. */
 const CONSONANTS = 'bdfghjklmnprstvz';
 const VOWELS = 'aiou';
 const WORD_BYTES = 2;
 
-/** How many random octets a password of this form and at least so many bits takes. */
+/** The number of random bytes needed for a password of at least `bits` bits. */
 export function randomBytesNeeded(form: PasswordForm, bits: number): number {
   if (form === 'digits') return 2 * SPOKEN_DIGITS * Math.ceil(bits / BITS_PER_DIGIT / SPOKEN_DIGITS);
   if (form === 'words') return Math.ceil(bits / 8 / WORD_BYTES) * WORD_BYTES;
-  return Math.ceil(bits / 5 / GROUP_LENGTH) * GROUP_LENGTH; // One octet a character, of which five bits are used.
+  return Math.ceil(bits / 5 / GROUP_LENGTH) * GROUP_LENGTH; // Five bits of each byte are used.
 }
 
-/** `random` has `octetsFor` octets. Digits: `4821390577120064598831706`; groups: `k7qm-2xwd-9hta-0vbe`; words: `lusab-babad-gutih-tugad-hapol`. */
+/**
+ * `random` must have `randomBytesNeeded` bytes. Digits: `4821390577120064598831706`; groups: `k7qm-2xwd-9hta-0vbe`;
+ * words: `lusab-babad-gutih-tugad-hapol`.
+ */
 export function generatePassword(form: PasswordForm, random: Uint8Array): string {
   if (form === 'digits') {
     const pairs = Array.from({ length: random.length / 2 }, (_, i) => random.subarray(2 * i, 2 * i + 2));
@@ -64,13 +67,13 @@ function wordOf(high: number, low: number): string {
   return consonant(12) + vowel(10) + consonant(6) + vowel(4) + consonant(0);
 }
 
-/** A password of digits as it is read out, `48213 90577 12006`; null for one that is spelt as it stands. */
+/** Groups a numeric password for reading out (`48213 90577 12006`). Returns null for any other password. */
 export function spokenDigits(password: string): string | null {
   if (!/^\d+$/.test(password) || password.length % SPOKEN_DIGITS !== 0) return null;
   return (password.match(/\d{5}/g) ?? []).join(' ');
 }
 
-/** Characters of a made password, hyphens included. */
+/** The length of a generated password, including hyphens. */
 export function generatedLength(form: PasswordForm, bits: number): number {
   return generatePassword(form, new Uint8Array(randomBytesNeeded(form, bits))).length;
 }
@@ -83,8 +86,8 @@ interface ChosenRules {
 }
 
 /**
- * What is wrong with a password that a person chose; null when nothing is. It cannot be proven random, so it must be
- * long, of several characters, and hold neither party's name.
+ * Returns null if the password is acceptable. Its randomness cannot be verified, so it must be long, varied and free of
+ * either party's name.
  */
 export function validateChosenPassword(
   password: string,
@@ -92,7 +95,7 @@ export function validateChosenPassword(
   addresses: readonly string[],
 ): PasswordProblem | null {
   const prepared = saslPrep(password);
-  // Controls, marks of direction, lone surrogates: no PDF can be opened with them, or nobody can enter them.
+  // Control characters, bidirectional marks and lone surrogates either cannot be typed or cannot open a PDF.
   if ('refused' in prepared) return prepared.refused === 'empty' ? 'too-short' : 'odd-character';
   const { text } = prepared;
   if (encryption === 'aes-128' && /[^\x20-\x7e\xa1-\xff]/.test(text)) return 'odd-character';
@@ -106,9 +109,8 @@ export function validateChosenPassword(
 }
 
 /**
- * The form in which two spellings of one password are compared. What we made is compared without case and separators:
- * it comes by telephone. What a person chose counts as it is, in the one form that RFC 4013 gives it; empty when it has
- * none.
+ * Normalises a password for comparison. Generated passwords ignore case and separators, because they are passed on by
+ * phone. Chosen ones are only normalised by RFC 4013; the result is empty if that fails.
  */
 export function comparable(password: string, created: boolean): string {
   const prepared = saslPrep(password);

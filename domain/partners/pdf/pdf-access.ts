@@ -1,10 +1,10 @@
 /**
- * Lock-out of a partner's account: every wrong password makes the next attempt wait longer, up to a day. An attempt is
- * recorded before the password is looked at and counts as wrong until it has succeeded, so that a thousand attempts at
- * the same moment are not a thousand guesses.
+ * Account lockout for a partner: each wrong password increases the delay before the next attempt, up to a day. An
+ * attempt is recorded before the password is checked and counts as failed until it succeeds, so concurrent attempts do
+ * not yield extra guesses.
  *
- * Stream `pdf-access/<sender>/<recipient>`, named as the pair, so that a failure on one gateway counts on all. An
- * attempt before its time is refused and records nothing: an attacker cannot fill the log.
+ * Stream `pdf-access/<sender>/<recipient>`, so a failure on one gateway counts on all. An attempt during the lockout
+ * records nothing, so an attacker cannot fill the event log.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -13,9 +13,9 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 export const pdfAccessStream = (sender: string, recipient: string): string =>
   `pdf-access/${addressKey(sender)}/${addressKey(recipient)}`;
 
-const FREE_FAILURES = 3; // A person mistypes what came by telephone.
+const FREE_FAILURES = 3; // Passwords passed on by phone get mistyped.
 const FIRST_WAIT_MS = 5_000;
-const WAIT_MS_MAX = 86_400_000; // About 20 wrong passwords on the first day, one a day then.
+const WAIT_MS_MAX = 86_400_000; // Allows about 20 guesses on the first day, then one a day.
 
 export type PdfAccessCommand =
   | { readonly type: 'AttemptPdfLogin'; readonly at: Instant }
@@ -32,10 +32,10 @@ export type PdfAccessRefusal = 'locked';
 export interface PdfAccess {
   /** Attempts since the last success. */
   readonly failures: number;
-  /** Before this no attempt is judged. */
+  /** Attempts before this time are rejected unchecked. */
   readonly lockedUntil: Instant;
   readonly lastLogin: Instant | null;
-  /** By an operator, who knows who it is: what the network address did before does not count for this account either. */
+  /** When an operator last unlocked the account. Earlier failures of the network address then no longer apply to it either. */
   readonly unlockedAt?: Instant;
 }
 
@@ -54,7 +54,7 @@ function decide(command: PdfAccessCommand, access: PdfAccess): Decision<PdfAcces
     case 'CompletePdfLogin':
       return access.failures === 0 ? accept() : accept({ type: 'PdfLoginSucceeded', at });
     case 'UnlockPdfAccount':
-      return accept({ type: 'PdfAccountUnlocked', at }); // Also without failures here: the address may be locked.
+      return accept({ type: 'PdfAccountUnlocked', at }); // Even without failures: the address may be locked.
   }
 }
 
@@ -71,7 +71,7 @@ function evolve(access: PdfAccess, event: PdfAccessEvent): PdfAccess {
   }
 }
 
-/** Milliseconds to wait after the n-th failure in a row. */
+/** The delay in milliseconds after this many consecutive failures. */
 function waitAfter(failures: number): number {
   if (failures < FREE_FAILURES) return 0;
   return Math.min(FIRST_WAIT_MS * 2 ** (failures - FREE_FAILURES), WAIT_MS_MAX);

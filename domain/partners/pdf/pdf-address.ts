@@ -1,16 +1,16 @@
 /**
- * Lock-out of a network address that has entered wrong passwords, of whichever pairs, on whichever gateways: from some on
- * each further one makes the address wait longer. A right one, and a day, make it forgotten.
+ * Lockout of a network address after wrong passwords, across all pairs and gateways. Beyond a threshold, each failure
+ * increases the delay. A correct password, or a day without failures, resets the count.
  *
- * Stream `pdf-address/<digest>`: the address itself is not in the log. Only failures are recorded, and none while the
- * address has to wait: an attacker cannot fill the log.
+ * Stream `pdf-address/<digest>`, so the address itself is not in the event log. Only failures are recorded, and none
+ * during a lockout, so an attacker cannot fill the event log.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
-/** `digest`: of the address, or of the network it stands for. */
+/** `digest` is that of the address or its network. */
 export const pdfAddressStream = (digest: string): string => `pdf-address/${digest}`;
 
-const FREE_FAILURES = 10; // A company behind one address, some of whose people mistype.
+const FREE_FAILURES = 10; // A whole company may share one address.
 const FIRST_WAIT_MS = 5_000;
 const WAIT_MS_MAX = 30 * 60_000; // Longer would lock out a whole company.
 const FORGET_MS = 86_400_000;
@@ -26,7 +26,7 @@ export type PdfAddressEvent =
 export interface PdfAddress {
   readonly failures: number;
   readonly last: Instant;
-  /** Before this no attempt is judged. */
+  /** Attempts before this time are rejected unchecked. */
   readonly lockedUntil: Instant;
 }
 

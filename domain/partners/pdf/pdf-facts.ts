@@ -1,7 +1,8 @@
 /**
- * Whether a mail to one recipient can be protected as a PDF, for the rules. Pure.
+ * Tells the rules whether a message to one recipient can be protected as a PDF. Pure.
  *
- * A password is no condition: it is made at the first PDF, or the mail waits until the partner has chosen one.
+ * No existing password is required: one is generated for the first PDF, or the message waits until the partner has
+ * chosen one.
  */
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
@@ -11,7 +12,7 @@ import type { PdfInvitation } from './pdf-invitation.ts';
 import { currentPassword, type PdfPair } from './pdf-pair.ts';
 
 export interface PdfFacts {
-  /** A password of the pair is in force. */
+  /** The pair has a current password. */
   readonly hasPassword: boolean;
   /** Why no PDF can be made; empty when one can. */
   readonly whyNot: Reason;
@@ -23,7 +24,6 @@ export interface PdfFactsInput {
   readonly zone: Zone;
   readonly pair: PdfPair;
   readonly invitation: PdfInvitation;
-  /** When the mail came. */
   readonly receivedAt: Instant;
   readonly at: Instant;
 }

@@ -1,8 +1,8 @@
 /**
- * Self-registration of a partner: invited by a mail that waits, reminded, registered or expired.
+ * Self-registration of a partner: invited because a message is waiting, reminded, then registered or expired.
  *
- * Stream `pdf-invitation/<sender>/<recipient>`, named as the pair. What waits goes on when the partner has chosen a
- * password; after the end of the invitation it goes back to its sender, and a later mail invites anew.
+ * Stream `pdf-invitation/<sender>/<recipient>`. Waiting messages are delivered once the partner has chosen a password.
+ * If the invitation expires they bounce, and a later message starts a new invitation.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -16,7 +16,7 @@ export type PdfInvitationCommand =
       readonly type: 'InvitePdfPartner';
       readonly sender: string;
       readonly recipient: string;
-      /** The mail that waits, and whose sender invites. */
+      /** The waiting message and its sender. */
       readonly spoolId: string;
       readonly invitedBy: string;
       readonly expiresAt: Instant;
@@ -87,7 +87,7 @@ function decide(
   if (invitation.status === 'absent') return refuse('unknown');
   switch (command.type) {
     case 'RemindPdfPartner':
-      // The number makes two gateways that remind at the same time one reminder.
+      // The number deduplicates concurrent reminders from two gateways.
       if (invitation.status !== 'open' || command.number !== invitation.reminders + 1) return accept();
       return accept({ type: 'PdfPartnerReminded', number: command.number, at });
     case 'AcceptPdfInvitation':

@@ -1,7 +1,7 @@
 /**
- * The policy of PDF mails: how passwords are made and handed over, what stands outside the encryption.
+ * The PDF mail policy: how passwords are generated and passed on, and what is left unencrypted.
  *
- * Stream `pdf/policy`; changed as a whole. Until it is set, DEFAULT_PDF_POLICY holds.
+ * Stream `pdf/policy`, always replaced as a whole. DEFAULT_PDF_POLICY applies until it is set.
  */
 import { z } from 'zod';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -15,9 +15,9 @@ import {
 
 export const PDF_POLICY_STREAM = 'pdf/policy';
 
-/** In braces in a subject. */
+/** The name of a subject command, written in braces. */
 export const commandWord = z.string().regex(/^[a-z][a-z0-9-]{1,30}$/, 'a lower-case word');
-/** In clear only to this machine. */
+/** Plain HTTP is allowed only for loopback addresses. */
 const webAddress = z
   .string()
   .max(500)
@@ -27,19 +27,19 @@ const webAddress = z
   );
 
 export const pdfPolicySchema = z.strictObject({
-  /** One password for a pair of sender and recipient, or one for a recipient whoever writes. */
+  /** One password per sender and recipient pair, or one per recipient for all senders. */
   passwordPer: z.enum(['pair', 'recipient']).default('pair'),
   form: z.enum(PASSWORD_FORMS).default('digits'),
   bits: z.number().int().min(PASSWORD_BITS_MIN).max(PASSWORD_BITS_MAX).default(PASSWORD_BITS_MIN),
-  /** A password of a person's choice has at least so many characters. */
+  /** The minimum length of a user-chosen password. */
   chosenCharactersMin: z.number().int().min(10).max(64).default(12),
   /** Null = never. */
   expiresAfterDays: z.number().int().min(1).max(3650).nullable().default(null),
   /** How a generated password reaches the recipient: through the sender, or through an external messenger. */
   delivery: z.enum(['sender', 'messenger']).default('sender'),
-  /** Where the messenger takes its orders (docs/guides/pdfmail.md). */
+  /** The messenger's endpoint (docs/guides/pdfmail.md). */
   messengerUrl: webAddress.nullable().default(null),
-  /** The partner chooses the password before the first mail goes out: for PDFs in the portal, for webmail there. */
+  /** The partner chooses a password before the first message is sent: in the portal for PDFs, otherwise in webmail. */
   selfRegistration: z.boolean().default(false),
   registration: z
     .strictObject({
@@ -48,31 +48,31 @@ export const pdfPolicySchema = z.strictObject({
       remindAfterDays: z.array(z.number().int().min(1).max(60)).max(5).default([3, 10]),
     })
     .prefault({}),
-  /** Whether senders may give the password in the subject; the inside mail servers see it there. */
+  /** Whether senders may give the password in the subject, where internal mail servers can see it. */
   senderMayState: z.boolean().default(false),
   commands: z
     .strictObject({ password: commandWord.default('pdf-password'), reset: commandWord.default('pdf-reset') })
     .prefault({}),
   encryption: z.enum(['aes-256', 'aes-128']).default('aes-256'),
-  /** Of the carrier mail: a general text, or the mail's own. */
+  /** The subject of the carrier message: generic, or copied from the original. */
   subject: z.enum(['neutral', 'copied']).default('neutral'),
-  /** The mail as it was written goes into the PDF as an attachment. */
+  /** Attach the original message to the PDF. */
   attachOriginal: z.boolean().default(false),
-  /** Where partners answer; null = the PDF has no reply button. */
+  /** The URL of the reply portal, or null for PDFs without a reply button. */
   portalUrl: webAddress
     .regex(/^https:/)
     .nullable()
     .default(null),
-  /** What the portal asks for behind the password: `mail` = a code, mailed to the partner. */
+  /** The portal's second factor. `mail` is a code emailed to the partner. */
   secondFactor: z.enum(['none', 'mail']).default('none'),
   replyExpiresAfterDays: z.number().int().min(1).max(3650).default(180),
-  /** The letter is also kept on the webmail servers, and the button in the PDF leads there; absent: it is in the PDF only. */
+  /** Also store the message on the webmail servers, and link the PDF's button to it. */
   readOnline: z.boolean().optional(),
 });
 
 export type PdfPolicy = z.infer<typeof pdfPolicySchema>;
 
-/** Without a portal only partners of webmail register; the password of a PDF is made, as for all others. */
+/** Without a portal, only webmail users can register; PDF passwords are then generated as usual. */
 export const registersForPdf = ({ selfRegistration, portalUrl }: PdfPolicy): boolean =>
   selfRegistration && portalUrl !== null;
 
@@ -81,7 +81,7 @@ export const DEFAULT_PDF_POLICY: PdfPolicy = pdfPolicySchema.parse({});
 export type PdfPolicyCommand = {
   readonly type: 'SetPdfPolicy';
   readonly policy: PdfPolicy;
-  /** Partners can choose a password there, so no portal is needed. */
+  /** Partners can choose a password in webmail, so no portal is needed. */
   readonly hasWebmail?: boolean;
   readonly at: Instant;
 };
@@ -96,17 +96,17 @@ export type PdfPolicyRefusal =
   | 'messenger-needs-address'
   | 'too-many-bits-for-aes-128';
 
-/** Schemas: passwords of digits, and letters that are read online. */
+/** The schema versions that introduced numeric passwords and `readOnline`. */
 const DIGITS = 2;
 const READ_ONLINE = 3;
 
 export const pdfPolicyDecider: Decider<PdfPolicyCommand, PdfPolicyEvent, PdfPolicy, PdfPolicyRefusal> = {
   zero: DEFAULT_PDF_POLICY,
   decide,
-  // Read through the schema: a policy of an earlier version gets what was added since.
+  // Parsing fills in defaults for fields that were added after the event was written.
   evolve: (_before, event) => pdfPolicySchema.parse(event.policy),
   schemas: { PdfPolicySet: READ_ONLINE },
-  // A policy without the newest word can be set while a cluster is being upgraded.
+  // A policy without `readOnline` can still be set during a rolling upgrade.
   schemaOf: ({ policy }) => (policy.readOnline === undefined ? DIGITS : READ_ONLINE),
 };
 

@@ -1,9 +1,8 @@
 /**
- * What a partner has answered in the portal: that, when and how much, never what.
+ * Records the time and size of a partner's replies in the portal, never their content.
  *
- * Stream `pdf-replies/<sender>/<recipient>`, named as the pair. A submission has an id of its own, made with its form:
- * sent twice, on whichever gateway, it is recorded once, and so a partner who presses the button again, or whose gateway
- * died half-way, sends one answer.
+ * Stream `pdf-replies/<sender>/<recipient>`. Each form carries a unique submission id that is recorded only once across
+ * all gateways, so a double click or a retry after a gateway crash sends only one reply.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -14,7 +13,7 @@ export const pdfRepliesStream = (sender: string, recipient: string): string =>
 
 export interface PdfReply {
   readonly submission: string;
-  /** The answer's mail. */
+  /** The reply message. */
   readonly spoolId: string;
   readonly attachments: number;
   readonly sizeBytes: number;
@@ -24,7 +23,7 @@ export interface PdfReply {
 export type PdfReplyCommand = { readonly type: 'RecordPdfReply' } & PdfReply;
 export type PdfReplyEvent = { readonly type: 'PdfReplySent' } & PdfReply;
 
-/** State: what was answered so far, oldest first. */
+/** State: all replies, oldest first. */
 export const pdfRepliesDecider: Decider<PdfReplyCommand, PdfReplyEvent, readonly PdfReply[], never> = {
   zero: [],
   decide,

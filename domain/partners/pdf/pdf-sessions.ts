@@ -1,9 +1,8 @@
 /**
- * Sessions of a partner in the portal that were ended before their time, by signing out.
+ * Portal sessions that a partner ended early by signing out.
  *
- * A session itself is not in the log: it is sealed into the browser's cookie, so that any gateway goes on with it. So
- * its end is: whoever has copied the cookie gets no further with it, on no gateway. Stream
- * `pdf-session/<sender>/<recipient>`, named as the pair.
+ * Sessions are sealed into the browser's cookie so that any gateway can continue them. Only their end is recorded in
+ * the event log, which makes a copied cookie useless on every gateway. Stream `pdf-session/<sender>/<recipient>`.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -14,9 +13,9 @@ export const pdfSessionStream = (sender: string, recipient: string): string =>
 
 export interface EndPdfSession {
   readonly type: 'EndPdfSession';
-  /** Digest that names it. */
+  /** A digest that identifies the session. */
   readonly session: string;
-  /** When it would have ended by itself. */
+  /** When it would have expired. */
   readonly expiresAt: Instant;
   readonly at: Instant;
 }
@@ -28,7 +27,7 @@ export interface PdfSessionEnded {
   readonly at: Instant;
 }
 
-/** State: those that were ended and would still be good otherwise. */
+/** State: the ended sessions that have not yet expired. */
 export const pdfSessionsDecider: Decider<EndPdfSession, PdfSessionEnded, readonly PdfSessionEnded[], never> =
   {
     zero: [],

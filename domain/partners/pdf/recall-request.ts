@@ -17,7 +17,7 @@ const WORDS = new RegExp(
   'iu',
 );
 
-/** In any of the languages: the notice may be in another one than the answer. */
+/** Matches all languages, since the reply may not be in the language of the notice. */
 export function isRecallRequest(text: string, isHtml: boolean): boolean {
   const shown = isHtml
     ? text

@@ -1,9 +1,10 @@
 /**
- * Which passwords of a pair let a partner answer a letter: the one that opens its PDF, and the one in force now. Pure.
+ * Decides which of a pair's passwords let a partner reply to a message: the one that opens its PDF, and the current
+ * one. Pure.
  *
- * A partner who answers an old letter has just opened it with its own password and may not have the newer one at hand.
- * What the partner has chosen since ends all earlier ones: he knows the new one, and perhaps chose it because another
- * person knew the old one.
+ * A partner who replies to an old message has just opened it with the old password and may not have the newer one. A
+ * password that the partner chose invalidates all earlier ones, since they may have changed it because it was
+ * compromised.
  */
 import type { Instant } from '#domain/kernel/decider.ts';
 import { currentPassword, type PdfPair, type PdfPassword } from './pdf-pair.ts';
@@ -11,7 +12,7 @@ import { currentPassword, type PdfPair, type PdfPassword } from './pdf-pair.ts';
 const endOf = ({ until, expiresAt }: PdfPassword): Instant =>
   Math.min(until ?? Number.POSITIVE_INFINITY, expiresAt ?? Number.POSITIVE_INFINITY);
 
-/** Newest first. A letter may have waited for its PDF, so that whatever was in force since it was written counts. */
+/** Newest first. A message may have waited for its PDF, so every password that was valid since it was written counts. */
 export function replyPasswords(pair: PdfPair, writtenAt: Instant): readonly PdfPassword[] {
   const chosen = pair.passwords.findLastIndex(({ origin }) => origin === 'chosen');
   return pair.passwords
@@ -20,13 +21,13 @@ export function replyPasswords(pair: PdfPair, writtenAt: Instant): readonly PdfP
     .reverse();
 }
 
-/** When the partner chose the password that a letter of before is answered with; null for one that has its own. */
+/** When the partner chose the password that now applies to this older message, or null if its original password applies. */
 export function chosenSince(pair: PdfPair, writtenAt: Instant, at: Instant): Instant | null {
   const current = currentPassword(pair, at);
   return current?.origin === 'chosen' && current.since > writtenAt ? current.since : null;
 }
 
-/** Whether a session that began at `openedAt` with this password goes on: it ends when its password does. */
+/** A session ends when the password that opened it expires or is replaced. */
 export function isSessionValid(
   pair: PdfPair,
   session: { readonly password: number; readonly writtenAt: Instant; readonly openedAt: Instant },

@@ -1,18 +1,19 @@
 /**
- * SASLprep (RFC 4013, a profile of stringprep, RFC 3454): the one form of a password that every reader derives a key from.
+ * SASLprep (RFC 4013, a profile of stringprep, RFC 3454): the normal form of a password from which PDF readers derive
+ * the key.
  *
- * "ﬁ" and "fi", a no-break space and a space, composed and decomposed accents become the same octets. What no keyboard
- * makes (controls, unassigned use, hidden marks of direction) is refused, also CR and LF.
+ * "ﬁ" and "fi", a no-break space and a space, and composed and decomposed accents map to the same bytes. Characters
+ * that cannot be typed (controls including CR and LF, private use, bidirectional marks) are rejected.
  */
 type PasswordRefusal = 'empty' | 'prohibited' | 'mixed-direction';
 
 export type PreparedPassword = { readonly text: string } | { readonly refused: PasswordRefusal };
 
-/** RFC 3454 C.1.2: becomes a space. */
+/** RFC 3454 C.1.2: mapped to a space. */
 const SPACES = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u3000]/g;
-/** RFC 3454 B.1: becomes nothing. */
+/** RFC 3454 B.1: mapped to nothing. */
 const NOTHING = /\u00ad|\u034f|\u1806|[\u180b-\u180d]|[\u200c\u200d]|\u2060|[\ufe00-\ufe0f]|\ufeff/g;
-/** RFC 3454 C.2.1, C.2.2, C.3 to C.9; U+FFFD stands for octets that were no text. */
+/** RFC 3454 C.2.1, C.2.2, C.3 to C.9. U+FFFD indicates undecodable bytes. */
 const PROHIBITED = new RegExp(
   [
     '[\\u0000-\\u001f\\u007f-\\u009f\\u06dd\\u070f\\u180e\\u2028\\u2029\\u2061-\\u2063\\ufff9-\\ufffd]',
@@ -27,7 +28,6 @@ const RIGHT_TO_LEFT =
 const RIGHT = new RegExp(`(?=\\p{L})[${RIGHT_TO_LEFT}]`, 'u');
 const LEFT = new RegExp(`(?=\\p{L})[^${RIGHT_TO_LEFT}]`, 'u');
 
-/** The password in its one form, or why it cannot be one. */
 export function saslPrep(password: string): PreparedPassword {
   const text = password.replace(SPACES, ' ').replace(NOTHING, '').normalize('NFKC');
   if (text === '') return { refused: 'empty' };
@@ -35,7 +35,7 @@ export function saslPrep(password: string): PreparedPassword {
   return RIGHT.test(text) && !isConsistentlyRightToLeft(text) ? { refused: 'mixed-direction' } : { text };
 }
 
-/** RFC 3454 §6: nothing left-to-right beside right-to-left, which stands first and last. */
+/** RFC 3454 §6: right-to-left text must start and end with a right-to-left character and contain no left-to-right ones. */
 function isConsistentlyRightToLeft(text: string): boolean {
   const characters = [...text];
   return !LEFT.test(text) && RIGHT.test(characters[0]!) && RIGHT.test(characters.at(-1)!);

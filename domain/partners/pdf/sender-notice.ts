@@ -11,37 +11,37 @@ import { noticeTexts } from '../notices/notice-texts.ts';
 import { formatDay } from './date-format.ts';
 import { type PasswordProblem, spokenDigits } from './password-form.ts';
 
-/** `files`: the password for attachments that went by webmail, apart from the mail. */
+/** `files` is the password for attachments that were delivered separately through webmail. */
 export type RecipientOutcome = Outcome & { readonly files?: NoticePassword };
 
-/** How the mail left for one recipient, or why it did not. */
+/** How the message was sent to one recipient, or why it was not. */
 type Outcome =
   | { readonly kind: 'pdf' | 'webmail'; readonly password: NoticePassword }
   | { readonly kind: 'inside' | 'returned' | 'held' | 'deleted' }
   | { readonly kind: 'smime' | 'openpgp' | 'clear'; readonly isSigned: boolean }
   /** The partner was asked to choose a password; `until` in milliseconds since 1970. */
   | { readonly kind: 'registration'; readonly until: number }
-  /** The log takes no new password now, or the messenger does not answer. */
+  /** The event log cannot accept a new password right now, or the messenger is not responding. */
   | { readonly kind: 'waiting' };
 
 export type NoticePassword =
-  /** `isRenewed`: the pair had another one before. */
+  /** `isRenewed`: the password replaces an earlier one. */
   | { readonly kind: 'told'; readonly text: string; readonly isRenewed: boolean }
-  /** The partner has it already, or knows it in another way. */
+  /** The partner already has the password, or gets it another way. */
   | { readonly kind: 'known' | 'given' | 'messenger' | 'chosen' | 'stated' };
 
 export interface SenderNotice {
   readonly language: Language;
-  /** Of the mail, without commands; empty without one. */
+  /** The message's subject without commands; may be empty. */
   readonly subject: string;
-  /** When it was written, on the sender's clock. */
+  /** In the sender's local time. */
   readonly writtenAt: string;
   readonly recipients: readonly { readonly address: string; readonly outcome: RecipientOutcome }[];
-  /** What was wrong with the password that the subject stated. */
+  /** Why the password given in the subject was rejected. */
   readonly stated: PasswordProblem | null;
-  /** Of the sender's mail domain. */
+  /** The custom text of the sender's mail domain. */
   readonly own?: NoticeText | undefined;
-  /** By an answer to this notice. */
+  /** The sender can recall the message by replying to this notice. */
   readonly canRecall?: boolean;
 }
 
@@ -140,7 +140,7 @@ function passwordText(language: Language, password: NoticePassword): string {
   return spoken === null ? text : `${text}\n    ${t('sender.readOut', { spoken })}`;
 }
 
-/** Longer ones are found by their beginning. */
+/** The beginning of a longer subject is enough to identify the message. */
 const SUBJECT_CHARS_MAX = 100;
 
 const truncate = (subject: string): string =>

@@ -1,12 +1,12 @@
 /**
- * What a sender orders about a PDF password in the subject: `{pdf-password=…}` states one, `{pdf-reset}` asks for a new
- * one. The words are the policy's; obeyed from inside only, taken out for everybody.
+ * Subject commands for PDF passwords: `{pdf-password=…}` sets one and `{pdf-reset}` requests a new one. The policy
+ * defines their names. They are obeyed only for internal senders, but removed from every subject.
  */
 import { textsInBraces } from '#domain/formats/mime/subject.ts';
 import type { PdfPolicy } from './pdf-policy.ts';
 
 export interface PdfSubjectCommands {
-  /** As it was written; null = none was stated. */
+  /** Verbatim, or null if none was given. */
   readonly password: string | null;
   readonly reset: boolean;
 }
@@ -24,7 +24,7 @@ export function pdfCommandsOf(subject: string, words: PdfPolicy['commands']): Pd
   return { password: password === '' ? null : password, reset };
 }
 
-/** For taking them out: a command with `=` behind it takes what follows along. */
+/** The commands to strip from a subject. A trailing `=` also strips the argument. */
 export function pdfCommandWords(words: PdfPolicy['commands']): string[] {
   return [words.reset, `${words.password}=`];
 }

@@ -1,19 +1,19 @@
 /**
- * What one mail domain has of its own in its PDFs: logo, colour, texts per language. Data only; the renderer has the
- * layout, and texts of its own for whatever is empty here.
+ * A mail domain's PDF customisation: logo, colour and texts per language. The renderer supplies the layout, and
+ * defaults for empty fields.
  *
- * Stream `pdf-template/<domain>`, `pdf-template/*` for all domains without one of their own.
+ * Stream `pdf-template/<domain>`, or `pdf-template/*` for domains without their own template.
  */
 import { z } from 'zod';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import { prose } from '#domain/kernel/text/custom-texts.ts';
 
-/** The template of domains that have none. */
+/** Applies to domains without their own template. */
 export const DEFAULT_TEMPLATE = '*';
 
 export const templateStream = (domain: string): string => `pdf-template/${domain}`;
 
-/** Base64 characters; 256 KB of image: it stands in every PDF. */
+/** In base64 characters, about 256 KB. The logo is embedded in every PDF. */
 const LOGO_CHARS_MAX = 350_000;
 
 const colour = z.string().regex(/^#[0-9a-f]{6}$/, 'a colour such as #0b4f8a');
@@ -23,11 +23,11 @@ const textsSchema = z.strictObject({
   lastTitle: prose.default(''),
   last: prose.default(''),
   replyButton: prose.default(''),
-  /** Below the button; also says what to do without it. */
+  /** Shown below the button; also explains how to reply without it. */
   replyHint: prose.default(''),
-  /** At the foot of each page: imprint, address. */
+  /** Shown on every page: legal notice, address. */
   footer: prose.default(''),
-  /** In the mail that carries the PDF, before the explanation. */
+  /** Shown in the carrier message, before the explanation. */
   mailText: prose.default(''),
 });
 
@@ -44,9 +44,9 @@ export const templateSchema = z.strictObject({
     })
     .nullable()
     .default(null),
-  /** Of headings, lines, the button. */
+  /** The colour of headings, rules and the button. */
   accent: colour.nullable().default(null),
-  /** A small page that a telephone shows large, or one to print; null = the renderer's choice. */
+  /** A small page that is legible on a phone, or A4 for printing. Null leaves the choice to the renderer. */
   page: z.enum(['phone', 'a4']).nullable().default(null),
   texts: z
     .strictObject({
@@ -60,7 +60,6 @@ export const templateSchema = z.strictObject({
 
 export type TemplateRecord = z.infer<typeof templateSchema>;
 
-/** Nothing of its own. */
 export const EMPTY_TEMPLATE: TemplateRecord = templateSchema.parse({});
 
 export type TemplateCommand =

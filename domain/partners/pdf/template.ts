@@ -1,21 +1,20 @@
 /**
- * How a company's PDF looks: logo, colour, words of the cover and the last page, for each mail domain and language.
+ * The appearance of a PDF for one mail domain and language: logo, colour, and the texts of the cover and last page.
  *
- * Texts are filled in by replacing a few known words in braces, once; nothing in them is evaluated.
+ * Placeholders in braces are replaced in a single pass; nothing is evaluated.
  */
 import { isolated } from '#domain/kernel/text/bidi.ts';
 import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
 
-/** Paragraphs are parted by an empty line. */
+/** Paragraphs are separated by a blank line. */
 export interface PdfTexts {
   readonly coverTitle: string;
   readonly cover: string;
   readonly lastTitle: string;
   readonly last: string;
   readonly replyButton: string;
-  /** Below the button; also says what to do without it. */
+  /** Shown below the button; also explains how to reply without it. */
   readonly replyHint: string;
-  /** At the foot of each page. */
   readonly footer: string;
 }
 
@@ -25,25 +24,25 @@ export interface PdfTemplate {
   readonly logo: Uint8Array | null;
   /** `#rrggbb`: headings, lines, the button. */
   readonly accent: string;
-  /** `phone`: a small page that a telephone shows large; `a4` for those who print. */
+  /** `phone` is a small page that is legible on a phone; `a4` is for printing. */
   readonly page: 'phone' | 'a4';
   readonly texts: PdfTexts;
 }
 
-/** Words that texts may hold in braces. */
+/** The available placeholders. */
 export interface TextValues {
   readonly company: string;
   readonly sender: string;
   readonly recipient: string;
   readonly subject: string;
   readonly date: string;
-  /** Until when the button works; empty without one. */
+  /** When the button expires; empty if there is no button. */
   readonly until: string;
 }
 
 /**
- * The known words in braces replaced; others stay as they are, and what is put in is not looked at again. It is ordered
- * by itself, the names of `sender` already are.
+ * Replaces known placeholders in one pass and leaves unknown ones alone. Values get bidirectional isolation, which the
+ * names in `sender` already have.
  */
 export const fillText = (text: string, { sender, ...values }: TextValues): string =>
   fillPlaceholders(text, {

@@ -11,9 +11,9 @@ export const mailboxNotificationsStream = (address: string): string => `webmail-
 
 interface Notification {
   readonly what: 'letters' | 'ending';
-  /** The letter that it is about, or the first of them. */
+  /** The message concerned, or the first of several. */
   readonly item: string;
-  /** The gateway that tells it. */
+  /** The gateway that sends the notification. */
   readonly node: string;
   readonly at: Instant;
 }

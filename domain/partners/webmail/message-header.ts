@@ -1,6 +1,6 @@
 /**
- * What stands in front of a mail in a mailbox, sealed with it: enough for the list, so that nobody has to read the whole mail. A
- * storage format: a field is only ever added.
+ * The summary that precedes a message in a mailbox and is sealed with it, so that listing does not read whole messages.
+ * This is a storage format: fields may only be added.
  */
 export interface MessageHeader {
   readonly v: 1;
@@ -11,13 +11,13 @@ export interface MessageHeader {
   /** When it was sent, by the gateway's clock. */
   readonly atMs: number;
   readonly sizeBytes: number;
-  /** Attachments. */
+  /** The number of attachments. */
   readonly files: number;
-  /** Their names, as far as there is room; to be searched. */
+  /** As many attachment names as fit, for searching. */
   readonly fileNames?: readonly string[];
-  /** Who wrote it: an answer goes there. */
+  /** The author, who receives replies. */
   readonly writer: string;
-  /** Of one that also went out as PDF: where it is answered; absent: here. */
+  /** For a message that was also sent as a PDF, where to reply. If absent, replies are written in webmail. */
   readonly answerAt?: string;
   /** With angle brackets, or empty. */
   readonly messageId: string;

@@ -9,17 +9,17 @@ import { accept, type Decider, type Decision, type Instant } from '#domain/kerne
 
 export const messageStatusStream = (item: string): string => `webmail-letter/${item}`;
 
-/** `unread`: nobody sees it any more; `gone`: it had ended unread, or its reader has deleted it. */
+/** `unread`: withdrawn before it was read. `gone`: it had already expired unread, or the recipient deleted it. */
 export type RecallFinding = 'unread' | 'read' | 'gone';
 
-/** `ended`: its time was over, or its reader closed the mailbox, and it was never read. */
+/** `ended`: the message was never read before it expired or the recipient closed the mailbox. */
 export type SenderNotification = 'read' | 'ended';
 
 interface RecallFacts {
   readonly recipient: string;
   /** Who is notified of the result. */
   readonly sender: string;
-  /** Webmail servers that have to answer. */
+  /** The webmail servers that must confirm. */
   readonly servers: readonly string[];
   readonly by: 'operator' | 'sender';
 }
@@ -58,15 +58,15 @@ export type MessageStatusEvent =
 
 export interface Recall extends RecallFacts {
   readonly found: Readonly<Record<string, RecallFinding>>;
-  /** Null: a server has not answered yet. */
+  /** Null until the servers have responded. */
   readonly end: RecallFinding | null;
-  /** The gateway that tells the sender. */
+  /** The gateway that notifies the sender. */
   readonly node: string;
 }
 
 export interface MessageStatus {
   readonly recall: Recall | null;
-  /** Which gateway tells it. */
+  /** The gateway that sends each notification. */
   readonly notifiedBy: Readonly<Partial<Record<SenderNotification, string>>>;
 }
 
@@ -122,7 +122,7 @@ function evolve(before: MessageStatus, event: MessageStatusEvent): MessageStatus
   }
 }
 
-/** Read on one server is read. */
+/** A message that was read on any server counts as read. */
 function endOf(
   servers: readonly string[],
   found: Readonly<Record<string, RecallFinding>>,

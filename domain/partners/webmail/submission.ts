@@ -1,6 +1,6 @@
 /**
- * What a partner has written in webmail, on its way to the gateways: a sealed file with this header in front of the mail. Its name
- * says whose mailbox it was written in. That name is given by the webmail server, not by the session, which can speak for nobody else.
+ * What a partner submits in webmail for the gateways to collect: a sealed file with this header before the message. The
+ * file name identifies the mailbox. The webmail server assigns it, so a session cannot impersonate another user.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -14,11 +14,11 @@ export interface SubmissionHeader {
   readonly v: 1;
   /** Internal addresses. For a key upload, the uploader's contacts, who are named in the confirmation. */
   readonly recipients: readonly string[];
-  /** Where the browser was, for the trace. */
+  /** The browser's IP address, for the message trace. */
   readonly peerAddress: string;
 }
 
-/** Whether its readers see this address as its author: whoever has taken over the webmail server could write another one. */
+/** Checks that the From field is this address. A compromised webmail server could forge another. */
 export function isWrittenBy(bytes: Octets, address: string): boolean {
   const head = Buffer.from(bytes.slice(0, Math.min(bytes.sizeBytes, HEAD_BYTES_MAX)));
   const end = head.indexOf('\r\n\r\n');
@@ -27,10 +27,10 @@ export function isWrittenBy(bytes: Octets, address: string): boolean {
   return from?.ok === true && addressKey(from.address.text) === addressKey(address);
 }
 
-/** Of the partner's own key: one with the signatures of many friends. */
+/** Allows for an uploaded key with many third-party signatures. */
 export const KEY_FILE_BYTES_MAX = 512 * 1024;
 
-/** `a`: a mail; `k`: the partner's own certificates or OpenPGP key, as a file without anything private. */
+/** `a`: a message. `k`: a file with the partner's certificates or OpenPGP key, without private keys. */
 export type SubmissionKind = 'a' | 'k';
 
 export interface SubmissionName {
@@ -44,7 +44,6 @@ const NAME = /^([ak])\.([0-9A-HJKMNP-TV-Z]{26})\.([0-9a-f]{32})$/;
 export const formatSubmissionName = ({ kind, id, mailbox }: SubmissionName): string =>
   `${kind}.${id}.${mailbox}`;
 
-/** Null: it is something else. */
 export function parseSubmissionName(name: string): SubmissionName | null {
   const [, kind, id, mailbox] = NAME.exec(name) ?? [];
   return id === undefined || mailbox === undefined ? null : { kind: kind as SubmissionKind, id, mailbox };

@@ -1,10 +1,10 @@
 /**
- * The webmail account of a partner: opened at the first mail, with the key that its mails are sealed to and a first password; the
- * password set anew from inside, the second step of signing in removed; closed, and opened again.
+ * A partner's webmail account. The first message opens it, with an initial password and the key that its messages are
+ * sealed to. It can later have its password reset or 2FA removed, and be closed and reopened.
  *
- * Stream `webmail-account/<address>`, one for a partner whoever writes. The private key is in the log, sealed, so that a forgotten
- * password costs no mail. What the partner chooses is never here. Secrets are sealed for their event, so the caller says which
- * version it sealed for.
+ * Stream `webmail-account/<address>`, shared by all senders. The private key is stored sealed in the event log, so a
+ * forgotten password loses no mail. A password that the partner chooses is never stored here. Secrets are sealed to
+ * their event, so the caller passes the version it sealed for.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
@@ -15,16 +15,16 @@ import type { PasswordLock } from './password-lock.ts';
 
 export const webmailAccountStream = (address: string): string => `webmail-account/${addressKey(address)}`;
 
-/** Kinds of the events that carry secrets. */
+/** The types of the events that carry secrets. */
 export const ACCOUNT_OPENED = 'WebmailAccountOpened';
 export const PASSWORD_RESET = 'WebmailPasswordReset';
 
-/** `operator`: also through the command line; `gateway`: an invitation has ended. */
+/** `operator` includes the command line; `gateway` means that an invitation expired. */
 type ClosedBy = 'operator' | 'partner' | 'gateway';
 
 interface NewPassword {
   readonly password: RecordedSecret;
-  /** The private key under this password. */
+  /** The private key, encrypted with this password. */
   readonly lock: PasswordLock;
   /** The message that it was generated for, and that message's sender, who is notified; empty if there was none. */
   readonly spoolId: string;
@@ -33,7 +33,7 @@ interface NewPassword {
 
 interface OpenedAccount extends NewPassword {
   readonly address: string;
-  /** What the webmail servers know it by. */
+  /** The mailbox name on the webmail servers. */
   readonly name: string;
   /** Raw X25519. */
   readonly publicKey: Base64Url;
@@ -47,39 +47,42 @@ interface ResetPassword extends NewPassword {
 }
 
 export type WebmailAccountCommand =
-  /** Nothing happens when it is open. */
+  /** Does nothing if the account is already open. */
   | ({ readonly type: 'OpenWebmailAccount'; readonly at: Instant } & OpenedAccount)
   | ({ readonly type: 'ResetWebmailPassword'; readonly at: Instant } & ResetPassword)
-  /** The closed one, with its key: what lies in the mailbox can be read again. Sealed for the version behind the next. */
+  /**
+   * Reopens a closed account with its key, so its messages are readable again. The password is sealed for the version
+   * after next.
+   */
   | ({ readonly type: 'ReopenWebmailAccount'; readonly at: Instant } & ResetPassword)
-  /** `password`: the one from inside that it replaces. */
+  /** `password` is the version of the gateway-issued password that the partner replaced. */
   | { readonly type: 'NoteWebmailPassword'; readonly password: number; readonly at: Instant }
   | { readonly type: 'RecordWebmailHandOver'; readonly password: number; readonly at: Instant }
   | { readonly type: 'RemindWebmailPartner'; readonly number: number; readonly at: Instant }
   | { readonly type: 'SetWebmailLanguage'; readonly language: Language; readonly at: Instant }
-  /** Whatever the partner has set up: the gateways do not know it. */
+  /** Removes any second factor; the gateways do not know which one is set up. */
   | { readonly type: 'RemoveWebmailSecondStep'; readonly at: Instant }
   | { readonly type: 'CloseWebmailAccount'; readonly by: 'operator' | 'partner'; readonly at: Instant }
   | { readonly type: 'ExpireWebmailInvitation'; readonly at: Instant }
-  /** `publicKey`: one that nobody has the private key of. The servers drop what is sealed to another one. */
+  /** Nobody has the private key for `publicKey`. The servers discard everything sealed to any other key. */
   | { readonly type: 'EraseWebmailAccount'; readonly publicKey: Base64Url; readonly at: Instant }
   | { readonly type: 'RecordWebmailChangeTold'; readonly change: number; readonly at: Instant };
 
 export type WebmailAccountEvent =
   | ({ readonly type: typeof ACCOUNT_OPENED; readonly at: Instant } & OpenedAccount)
   | ({ readonly type: typeof PASSWORD_RESET; readonly at: Instant } & ResetPassword)
-  /** A reset follows. */
+  /** Always followed by a password reset. */
   | { readonly type: 'WebmailAccountReopened'; readonly at: Instant }
-  /** The partner has chosen one; nobody here knows it. */
+  /** The partner chose a password, which the gateways never see. */
   | { readonly type: 'WebmailPasswordChosen'; readonly at: Instant }
-  /** The messenger has it. */
+  /** The messenger accepted the password. */
   | { readonly type: 'WebmailPasswordHandedOver'; readonly password: number; readonly at: Instant }
   | { readonly type: 'WebmailPartnerReminded'; readonly number: number; readonly at: Instant }
   | { readonly type: 'WebmailLanguageSet'; readonly language: Language; readonly at: Instant }
   | { readonly type: 'WebmailSecondStepRemoved'; readonly at: Instant }
   | { readonly type: 'WebmailAccountClosed'; readonly by: ClosedBy; readonly at: Instant }
   | { readonly type: 'WebmailAccountErased'; readonly publicKey: Base64Url; readonly at: Instant }
-  /** The webmail servers know the change, and so does the partner. */
+  /** The webmail servers and the partner have been notified of the change. */
   | { readonly type: 'WebmailChangeTold'; readonly change: number; readonly at: Instant };
 
 export type WebmailAccountRefusal = 'unknown' | 'malformed-address' | 'already-open' | 'not-yet';
@@ -92,30 +95,30 @@ export interface WebmailAccount {
   /** Version of the event that carries the private key; 0: there is none, or it was erased. */
   readonly opened: number;
   readonly openedAt: Instant;
-  /** Version of the event that carries the last password from inside; a server takes the highest it has seen. */
+  /** The version of the event with the latest gateway-issued password. A server uses the highest one it has seen. */
   readonly password: number;
   readonly passwordAt: Instant;
-  /** The mail that it was made for, and who wrote it. */
+  /** The message that the password was generated for, and its sender. */
   readonly spoolId: string;
   readonly sender: string;
   readonly lock: PasswordLock | null;
   /** The partner has this password from a messenger or an operator. */
   readonly handedOver: boolean;
-  /** When the partner chose another one since; null: that password still counts. */
+  /** When the partner replaced that password, or null if it is still valid. */
   readonly chosenAt: Instant | null;
-  /** Until when the partner is asked to choose one before anything is sent; null: not asked, or done. */
+  /** The deadline for choosing a password, before which nothing is sent. Null if no invitation is open. */
   readonly invitedUntil: Instant | null;
   readonly reminders: number;
   readonly closed: { readonly by: ClosedBy; readonly at: Instant } | null;
   /** Version of the last change that must be pushed to the webmail servers separately; null if they are up to date. */
   readonly untold: number | null;
-  /** Version of the last change that the partner knows. */
+  /** The version of the last change that the partner was notified of. */
   readonly told: number; // legacy name
-  /** Version at which the second step was removed last: one that was set up before does not count. 0: never. */
+  /** The version at which 2FA was last removed, or 0. A second factor set up before then is void. */
   readonly secondRemoved: number;
-  /** The partner's choice; null = that of the sender's mail domain. */
+  /** The partner's choice, or null for the language of the sender's mail domain. */
   readonly language: Language | null;
-  /** Of the stream. */
+  /** The stream version. */
   readonly version: number;
 }
 
@@ -185,7 +188,7 @@ function decide(
     case 'EraseWebmailAccount':
       if (account.opened === 0) return accept();
       return accept({ type: 'WebmailAccountErased', publicKey: command.publicKey, at });
-    // What has been done is written down, whatever became of the account meanwhile.
+    // Record the notification regardless of the account's current status.
     case 'RecordWebmailChangeTold':
       if (account.untold !== command.change) return accept();
       return accept({ type: 'WebmailChangeTold', change: command.change, at });
@@ -220,14 +223,14 @@ function decideOpen(
       if (account.handedOver || account.password !== command.password) return accept();
       return accept({ type: 'WebmailPasswordHandedOver', password: command.password, at });
     case 'RemindWebmailPartner':
-      // The number makes two gateways that remind at the same time one reminder.
+      // The number deduplicates concurrent reminders from two gateways.
       if (account.invitedUntil === null || command.number !== account.reminders + 1) return accept();
       return accept({ type: 'WebmailPartnerReminded', number: command.number, at });
     case 'SetWebmailLanguage':
       if (account.language === command.language) return accept();
       return accept({ type: 'WebmailLanguageSet', language: command.language, at });
     case 'RemoveWebmailSecondStep':
-      // Whoever has not signed in yet has none.
+      // A partner who has never signed in has no second factor.
       if (account.invitedUntil !== null) return accept();
       return accept({ type: 'WebmailSecondStepRemoved', at });
     case 'CloseWebmailAccount':
@@ -244,7 +247,7 @@ function resetOf(command: ResetPassword & { readonly at: Instant }): WebmailAcco
   return { type: PASSWORD_RESET, password, lock, spoolId, sender, by, at };
 }
 
-/** Of a password that nobody has yet. */
+/** The state of a newly issued password. */
 const FRESH = { handedOver: false, chosenAt: null, reminders: 0 };
 
 function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAccount {
@@ -259,7 +262,7 @@ function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAcco
         ...{ status: 'open', address, name, publicKey, lock, spoolId, sender, invitedUntil },
         ...{ opened: version, openedAt: at, password: version, passwordAt: at },
         closed: null,
-        // An invitation leads to a mailbox that has to be there; else its first mail brings it.
+        // An invitation needs the mailbox to exist. Otherwise the first message creates it.
         untold: invitedUntil === null ? null : version,
         told: version, // legacy name
       };
@@ -270,7 +273,7 @@ function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAcco
       const { lock, spoolId, at } = event;
       const sender = event.sender === '' ? account.sender : event.sender;
       const password = { lock, spoolId, sender, password: version, passwordAt: at, invitedUntil: null };
-      // An operator has passed it on.
+      // An operator who resets a password passes it on personally.
       return {
         ...account,
         ...FRESH,

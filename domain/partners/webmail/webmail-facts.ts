@@ -1,4 +1,4 @@
-/** Whether a mail to one recipient can go into a mailbox of the webmail, for the rules. Pure. */
+/** Tells the rules whether a message to one recipient can be delivered to webmail. Pure. */
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
@@ -19,7 +19,6 @@ export function webmailFactsOf(input: {
   readonly account: WebmailAccount;
   readonly policy: WebmailPolicy;
   readonly servers: number;
-  /** When the mail came. */
   readonly receivedAt: Instant;
 }): WebmailFacts {
   return { hasAccount: input.account.status === 'open', whyNot: whyNot(input) };
@@ -37,9 +36,10 @@ function whyNot({
   if (servers === 0) return reason('cause.noWebmailServer');
   if (policy.url === null) return reason('cause.noWebmailUrl');
   if (sender === null) return reason('cause.noSenderForPassword');
-  // Inside is proven by the connection: only our own people make accounts.
+  // The connection proves that the sender is internal; only internal users can create accounts.
   if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');
-  // What waited for the partner goes back, or by another method; a later mail invites anew.
+  // Messages that waited for an expired invitation bounce or use another method. A later message starts a new
+  // invitation.
   const ended = closed?.by === 'gateway' ? closed.at : 0;
   return receivedAt <= ended ? reason('cause.notRegistered') : '';
 }

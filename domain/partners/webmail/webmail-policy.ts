@@ -1,6 +1,6 @@
 /**
- * The policy of webmail: where partners find it, how long mails stay, how they are announced. Passwords follow the policy of PDF
- * mails. Stream `webmail/policy`; changed as a whole.
+ * The webmail policy: URL, retention and notifications. Passwords follow the PDF mail policy. Stream `webmail/policy`,
+ * always replaced as a whole.
  */
 import { z } from 'zod';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -9,7 +9,7 @@ import { commandWord } from '#domain/partners/pdf/pdf-policy.ts';
 export const WEBMAIL_POLICY_STREAM = 'webmail/policy';
 
 export const webmailPolicySchema = z.strictObject({
-  /** Where partners sign in; null = no mail goes to webmail. Without TLS only on this machine, to try it. */
+  /** Where partners sign in; null disables webmail delivery. Plain HTTP is allowed only on loopback, for testing. */
   url: z
     .string()
     .max(500)
@@ -19,19 +19,19 @@ export const webmailPolicySchema = z.strictObject({
     )
     .nullable()
     .default(null),
-  /** The mail domain whose template the pages have; null = that of all domains. */
+  /** The mail domain whose template styles the pages, or null for the default template. */
   look: z.string().max(253).nullable().default(null),
-  /** How long a mail stays in the mailbox. */
+  /** How long a message stays in the mailbox. */
   keepDays: z.number().int().min(1).max(3650).default(90),
-  /** Further mails within this time are announced together; 0 = each one at once. */
+  /** Further messages within this interval are announced together; 0 announces each one immediately. */
   announceEveryMinutes: z.number().int().min(0).max(1440).default(0),
-  /** What is asked for behind the password of a partner who has set up nothing better: `mail` = a code, mailed to the partner. */
+  /** The second factor for partners who have not set up a stronger one. `mail` is a code emailed to the partner. */
   secondFactor: z.enum(['none', 'mail']).default('none'),
   /** Notify the sender when a message is read. */
   readReceipts: z.boolean().default(false),
-  /** The word in braces by which a sender has the partner's password set anew. */
+  /** The subject command with which a sender resets the partner's password. */
   resetCommand: commandWord.default('webmail-reset'),
-  /** Of one answer. */
+  /** Limits per reply. */
   filesMax: z.number().int().min(1).max(100).default(20),
   attachmentsMbMax: z.number().int().min(1).max(1000).default(25),
 });
@@ -64,7 +64,7 @@ export const webmailPolicyDecider: Decider<
     if (JSON.stringify(read.data) === JSON.stringify(before)) return accept();
     return accept({ type: 'WebmailPolicySet', policy: read.data, at: command.at });
   },
-  // Read through the schema: a policy of an earlier version gets what was added since.
+  // Parsing fills in defaults for fields that were added after the event was written.
   evolve: (_before, event) => webmailPolicySchema.parse(event.policy),
   schemas: { WebmailPolicySet: 1 },
 };

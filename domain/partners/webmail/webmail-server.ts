@@ -1,8 +1,9 @@
 /**
- * A webmail server, as the gateways know it: where it is, what proves it, and who they are there. Stream `webmail-server/<name>`.
+ * A webmail server's address, its certificate fingerprint and the gateways' credentials for it. Stream
+ * `webmail-server/<name>`.
  *
- * A server is added with the token that it has shown; the first gateway that reaches it uses the token up. All of them show the
- * same certificate.
+ * A server is added with its one-time token, which the first gateway to connect redeems. All gateways present the same
+ * client certificate.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
@@ -13,11 +14,11 @@ export interface WebmailServerFacts {
   readonly port: number;
   /** SHA-256 of its certificate, hex. */
   readonly fingerprint: string;
-  /** Used once; a token that only `keys` opens. */
+  /** The one-time secret, as a token that only `keys` can decrypt. */
   readonly secret: string;
   /** PEM. */
   readonly certificate: string;
-  /** Private key (PEM), a token that only `keys` opens. */
+  /** The private key (PEM), as a token that only `keys` can decrypt. */
   readonly key: string;
 }
 

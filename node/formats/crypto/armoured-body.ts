@@ -1,15 +1,16 @@
 /**
- * What stands between the lines BEGIN and END of armour and PEM: fields, an empty line, base64, and in OpenPGP a checksum.
+ * Decodes the text between the BEGIN and END lines of armour and PEM: header fields, a blank line, base64 and, in
+ * OpenPGP, a checksum.
  *
- * Read as leniently as nothing can be misread: the empty line may be missing or hold white space, fields are ignored
- * (RFC 9580 §6.2), and so is the checksum (§6.1). Everything else that is not base64 is damage, and named.
+ * Parsing is lenient where that is unambiguous: the blank line may be missing or contain white space, and the fields
+ * (RFC 9580 §6.2) and checksum (§6.1) are ignored. Anything else that is not base64 is reported as damage.
  */
 export type ArmouredBody =
   | { readonly ok: true; readonly octets: Buffer }
-  /** `damage`: what is wrong, for people. */
+  /** `damage` is a human-readable description. */
   | { readonly ok: false; readonly damage: string };
 
-/** Where a text was read octet by octet, a non-breaking space is two characters. */
+/** In UTF-8 that was decoded as Latin-1, a non-breaking space is two characters. */
 const SPACE = '(?:\\s|\\u00c2\\u00a0)';
 const FIELDS = new RegExp(
   `${SPACE}*(?:[A-Za-z][A-Za-z0-9-]*:(?:[ \\t][^\\n]*)?(?:\\r?\\n|$)${SPACE}*)*`,
@@ -36,6 +37,6 @@ export function decodeArmouredBody(body: string): ArmouredBody {
   return { ok: true, octets: Buffer.from(base64, 'base64') };
 }
 
-const CHECKSUM_PLACE = 64; // The checksum and white space behind it.
+const CHECKSUM_PLACE = 64; // The checksum and trailing white space.
 
 const damaged = (what: string): ArmouredBody => ({ ok: false, damage: `damaged: ${what}` });

@@ -1,4 +1,4 @@
-/** Boundaries of the multiparts that we make: 122 random bits, which no content holds by chance or on purpose. */
+/** Generates multipart boundaries from 122 random bits, so that content cannot contain one by chance or by design. */
 import { randomUUID } from 'node:crypto';
 
 export function newBoundary(): string {

@@ -1,4 +1,4 @@
-/** RFC 8017 §9.2 note 1: DigestInfo up to the digest, for RSA signatures that are made of a digest. */
+/** The DigestInfo prefixes for making an RSA signature from a precomputed digest (RFC 8017 §9.2 note 1). */
 import type { HashName } from './key-operations/port.ts';
 
 const hex = (text: string): Buffer => Buffer.from(text, 'hex');

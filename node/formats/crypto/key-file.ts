@@ -1,6 +1,6 @@
 /**
- * What a file of keys or certificates holds, found by its content: PEM, armour, DER, P7B, PKCS#12, OpenPGP packets, or the
- * bare base64 of one of them. Names and labels are not believed: a Windows CA labels its P7B as a certificate.
+ * Detects the format of a key or certificate file from its content: PEM, armour, DER, P7B, PKCS#12, OpenPGP packets, or
+ * bare base64 of one of these. File names and labels are not trusted; a Windows CA labels its P7B as a certificate.
  */
 
 import { decodeText } from '#domain/kernel/text/decode-text.ts';
@@ -8,25 +8,24 @@ import { decodeArmouredBody } from './armoured-body.ts';
 import { BerCursor } from './asn1/ber-reader.ts';
 import { TAG } from './asn1/tags.ts';
 
-// Keys and certificates in text, as people copy and save it: every block from `-----BEGIN …` to `-----END …`.
+// A block from `-----BEGIN …` to `-----END …` in pasted or saved text.
 //
-// Taken away is what mail programs, editors and terminals put around the lines: marks of quotation, indentation,
-// non-breaking spaces, the dash escape of a signed text. What stands between the blocks is never looked at.
+// Anything that mail clients, editors and terminals add around the lines is stripped: quote marks, indentation,
+// non-breaking spaces and dash escapes. Text between blocks is ignored.
 
 export interface KeyBlock {
   /** `CERTIFICATE`, `PGP PUBLIC KEY BLOCK` … */
   readonly label: string;
-  /** The whole block, clean, with LF. */
+  /** The whole cleaned block, with LF line endings. */
   readonly text: string;
-  /** False: the end line is missing, the file was cut off. */
+  /** False if the END line is missing. */
   readonly isWhole: boolean;
 }
 
 const AROUND_LINE = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|[\s\u200b\ufeff]+$/g;
-/** Word processors make dashes of two hyphens, and people miss the first or last one when they copy. */
+/** Word processors turn two hyphens into a dash, and users miss the first or last one when copying. */
 const MARK = /[-\u2010-\u2015]{2,8} ?(BEGIN|END) ([A-Z0-9][A-Z0-9 ,/]{0,60}?) ?[-\u2010-\u2015]{2,8}/g;
 
-/** Empty for octets that hold no such block, text or not. */
 function keyBlocks(octets: Uint8Array): KeyBlock[] {
   const text = textOf(octets)
     .split(/\r\n?|[\n\u2028\u2029]/)
@@ -47,14 +46,14 @@ function keyBlocks(octets: Uint8Array): KeyBlock[] {
   return blocks;
 }
 
-/** The blocks are ASCII: in a file of another code page they can be read although its letters cannot. */
+/** The blocks are ASCII, so they are readable even in a file with an unknown encoding. */
 function textOf(octets: Uint8Array): string {
   const decoded = decodeText(octets);
   if (decoded.kind === 'text') return decoded.text;
   return Buffer.from(octets).toString('latin1').replaceAll('\0', '');
 }
 
-// Files that programs keep their keys in, known by their first octets, and how to get the keys out of them.
+// An unsupported key store, recognised by its magic bytes, and how to export keys from it.
 
 interface ForeignStore {
   readonly name: string;
@@ -90,11 +89,11 @@ function foreignStore(octets: Uint8Array): { name: string; reason: string } | nu
 export type KeyFilePart =
   /** DER: a certificate, or a P7B with any number of them; `pkcs12` is a PFX. `openpgp`: packets. */
   | { readonly kind: 'certificates' | 'pkcs12' | 'openpgp'; readonly octets: Uint8Array }
-  /** DER, or the whole PEM block, which a password may protect. */
+  /** DER, or a whole PEM block that may be password-protected. */
   | { readonly kind: 'private-key'; readonly octets: Uint8Array }
   | { readonly kind: 'unreadable'; readonly name: string; readonly reason: string };
 
-/** Empty when there is nothing of that kind in it. */
+/** Returns an empty list if the file has no keys or certificates. */
 export function readKeyFile(octets: Uint8Array): KeyFilePart[] {
   const foreign = foreignStore(octets);
   if (foreign) return [{ kind: 'unreadable', ...foreign }];
@@ -110,7 +109,7 @@ export function readKeyFile(octets: Uint8Array): KeyFilePart[] {
   return isBase64 ? partsOfBinary(Buffer.from(text, 'base64')) : [];
 }
 
-/** Blocks that people take for a key or certificate, and what they are. */
+/** Blocks that users mistake for a key or certificate, with an explanation. */
 const OTHERS: readonly (readonly [RegExp, string])[] = [
   [/CERTIFICATE REQUEST$/, 'a certificate signing request: import the certificate that the CA issued for it'],
   [/^(OPENSSH PRIVATE KEY|SSH2 .*)$/, 'an SSH key, which cannot be used for email'],
@@ -129,26 +128,26 @@ function partOfBlock({ label, text, isWhole }: KeyBlock): KeyFilePart[] {
   const body = decodeArmouredBody(text.slice(text.indexOf('\n'), text.lastIndexOf('-----END')));
   if (!body.ok) return unreadable(body.damage);
   if (isOpenPgp) return [{ kind: 'openpgp', octets: body.octets }];
-  // OpenSSL's "TRUSTED CERTIFICATE" has its settings behind the certificate.
+  // OpenSSL's "TRUSTED CERTIFICATE" has trust settings after the certificate.
   const [part] = partsOfBinary(body.octets);
-  return [part ?? { kind: 'certificates', octets: body.octets }]; // Its reader says what is wrong.
+  return [part ?? { kind: 'certificates', octets: body.octets }]; // The certificate parser reports the error.
 }
 
-/** Empty for octets that begin like none of them. */
+/** Returns an empty list if the format is not recognised. */
 function partsOfBinary(octets: Uint8Array): KeyFilePart[] {
   // RFC 9580 §4.2: the first bit of every packet is set.
   if ((octets[0] ?? 0) >= 0x80) return isMarkedText(octets) ? [] : [{ kind: 'openpgp', octets }];
   if (octets[0] !== TAG.sequence) return [];
   const parts: KeyFilePart[] = [];
   try {
-    // One behind the other, as `cat` joins them; an empty line at the end belongs to none.
+    // Elements may be concatenated, as by `cat`. A trailing blank line is ignored.
     const elements = new BerCursor(octets);
     while (!elements.atEnd && elements.peek === TAG.sequence) {
       const element = elements.next();
       parts.push({ kind: kindOf(element.children()), octets: element.raw });
     }
   } catch {
-    if (parts.length === 0) return [{ kind: 'certificates', octets }]; // Its reader says what is wrong.
+    if (parts.length === 0) return [{ kind: 'certificates', octets }]; // The certificate parser reports the error.
   }
   return parts;
 }
@@ -159,6 +158,6 @@ function kindOf(inside: BerCursor): 'certificates' | 'pkcs12' | 'private-key' {
   return inside.next().content[0] === 3 ? 'pkcs12' : 'private-key';
 }
 
-/** Byte-order marks of UTF-16 and UTF-8: their first bits are set, too. */
+/** UTF-16 and UTF-8 byte order marks also have their first bit set. */
 const isMarkedText = ([a, b, c]: Uint8Array): boolean =>
   (a === 0xff && b === 0xfe) || (a === 0xfe && b === 0xff) || (a === 0xef && b === 0xbb && c === 0xbf);

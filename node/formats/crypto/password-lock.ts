@@ -1,8 +1,8 @@
 /**
- * A private key behind a password: AES-256-GCM under a key that Argon2id makes of the password (RFC 9106 §4, the second
- * recommended option: 64 MiB, three passes, four lanes).
+ * Encrypts a private key with a password: AES-256-GCM with an Argon2id key (RFC 9106 §4, second recommended option: 64
+ * MiB, three passes, four lanes).
  *
- * One lock takes a third of a second of a core and 64 MiB for that long; the caller sees to how many are opened at once.
+ * Each operation takes a third of a second of CPU time and 64 MiB, so the caller must limit concurrency.
  */
 import { type Argon2Parameters, argon2, createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -34,7 +34,7 @@ function keyOf(password: string, salt: Uint8Array, costs: Costs): Promise<Buffer
   });
 }
 
-/** `isMade`: by the gateway; then case and separators do not count when it is typed. */
+/** `isMade`: the gateway generated the password, so case and separators are ignored. */
 export async function lockWithPassword(
   password: string,
   secret: Uint8Array,
@@ -49,7 +49,7 @@ export async function lockWithPassword(
   return { v: 1, salt: toBase64Url(salt), ...COSTS, box: toBase64Url(box), isMade };
 }
 
-/** Null: it is another password. */
+/** Returns null for a wrong password. */
 export async function openWithPassword(password: string, lock: PasswordLock): Promise<Buffer | null> {
   const key = await keyOf(password, fromBase64Url(lock.salt), lock);
   const box = fromBase64Url(lock.box);

@@ -1,4 +1,4 @@
-/** node-forge, loaded when the first RC2 is met: five megabytes that hardly any gateway ever needs. */
+/** Loads node-forge on the first use of RC2. It takes 5 MB, and few gateways ever need it. */
 import { createRequire } from 'node:module';
 
 const load = createRequire(import.meta.url);

@@ -1,9 +1,9 @@
 /**
- * An RSA operation with a padding, at the price of the operation.
+ * Runs an RSA operation with a given padding, avoiding an overhead in Node.
  *
- * Given `{ key, padding }`, Node 24 finds out by two native exceptions that this is no key object; after a private key
- * operation, with cold caches, they take longer than an RSA-3072 encryption itself (130 of 210 µs). It reads `padding`
- * from whatever object it was given, so the key object carries it for the moment of the call.
+ * Given `{ key, padding }`, Node 24 throws and catches two native exceptions to find out that it is not a key object.
+ * With cold caches they take longer than an RSA-3072 encryption itself (130 of 210 µs). Node reads `padding` from
+ * whatever object it gets, so it is set on the key object for the duration of the call.
  */
 import type { KeyObject } from 'node:crypto';
 

@@ -1,9 +1,9 @@
 /**
- * RSA key transport, unwrapping side: always octets of the expected length, random ones when anything is wrong.
+ * Unwraps an RSA-transported key. The result always has the expected length, and is random if anything is wrong.
  *
- * Raw RSA and own unpadding, since every padding error must take the same way and time as success (Bleichenbacher,
- * Manger; RFC 3218). The content key's length is known beforehand, so each place of the block has one
- * expected meaning, and nothing is searched for.
+ * Uses raw RSA with custom unpadding, because a padding error must take the same code path and time as success
+ * (Bleichenbacher, Manger; RFC 3218). The key length is known in advance, so every position in the block has one
+ * expected meaning and nothing is searched for.
  */
 import { constants, createHash, type KeyObject, privateDecrypt, randomBytes } from 'node:crypto';
 import type { HashName, KeyTransport } from './key-operations/port.ts';
@@ -20,7 +20,7 @@ const HASH_BYTES: Readonly<Record<HashName, number>> = {
   sha512: 64,
 };
 
-/** Never throws for what a ciphertext may be; throws when `key` is no RSA private key: a fault of the caller. */
+/** Never throws because of the ciphertext. Throws if `key` is not an RSA private key, which is a programming error. */
 export function unwrapRsa(
   key: KeyObject,
   transport: KeyTransport,
@@ -34,7 +34,7 @@ export function unwrapRsa(
   return block === null ? random : unpadKey(block, transport, random);
 }
 
-/** Null for a ciphertext of another length than the modulus, or not below it: both are visible to everybody. */
+/** Returns null if the ciphertext is longer than the modulus or not below it. Both conditions are public. */
 function rawDecrypt(key: KeyObject, ciphertext: Uint8Array): Buffer | null {
   const modulusBytes = Math.ceil((key.asymmetricKeyDetails?.modulusLength ?? 0) / 8);
   if (ciphertext.length > modulusBytes) return null;
@@ -47,12 +47,12 @@ function rawDecrypt(key: KeyObject, ciphertext: Uint8Array): Buffer | null {
   }
 }
 
-/** The key in a decrypted block, or `otherwise`, whose length is the expected one; no branch depends on the block. */
+/** Returns the key in a decrypted block, or `fallback`, which has the expected length. No branch depends on the block. */
 export function unpadKey(block: Buffer, transport: KeyTransport, otherwise: Buffer): Buffer {
   const keyStart = block.length - otherwise.length;
   switch (transport.scheme) {
     case 'rsa-pkcs1':
-      if (keyStart < PADDING_BYTES_MIN + 3) return otherwise; // The modulus is too small: visible to everybody.
+      if (keyStart < PADDING_BYTES_MIN + 3) return otherwise; // The modulus is too small, which is public.
       return select(pkcs1Fits(block, keyStart), block.subarray(keyStart), otherwise);
     case 'rsa-oaep': {
       const hashBytes = HASH_BYTES[transport.hash];

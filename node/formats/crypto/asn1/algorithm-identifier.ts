@@ -6,7 +6,7 @@ import { type Der, type DerNode, nothing, oid, sequence } from './der-writer.ts'
 
 export interface AlgorithmIdentifier {
   readonly oid: string;
-  /** The encoded parameters as they stand; null when absent. An explicit NULL is its two octets. */
+  /** The raw encoded parameters, or null if absent. An explicit NULL is kept as its two octets. */
   readonly parameters: Uint8Array | null;
 }
 

@@ -1,8 +1,8 @@
 /**
- * The one error that reading ASN.1 may raise: the input is not what it claims to be.
+ * The only error that ASN.1 parsing throws.
  *
- * `code` says how: `truncated` (a length reaches beyond the end), `malformed` (the octets break BER or the expected
- * type), `too-deep` and `too-large` (a limit of ours), `unsupported` (valid, but not read here).
+ * Codes: `truncated` (a length exceeds the input), `malformed` (invalid BER or an unexpected type), `too-deep` and
+ * `too-large` (implementation limits), `unsupported` (valid, but not implemented).
  */
 export type Asn1Fault = 'truncated' | 'malformed' | 'too-deep' | 'too-large' | 'unsupported';
 

@@ -1,9 +1,9 @@
 /**
- * BER reader over one array, strict about bounds: a cursor walks over elements, an element knows its own range.
+ * A bounds-checked BER reader over one array.
  *
- * Reads definite and indefinite lengths and constructed strings (X.690 §8), which real mail contains. Nothing is copied
- * but constructed strings. Depth is limited, and no step costs more than the octets it covers times that depth.
- * Everything here throws Asn1Error on bad input, and nothing else.
+ * Supports definite and indefinite lengths and constructed strings (X.690 §8), all of which occur in real mail. Only
+ * constructed strings are copied. Depth is limited, and no step costs more than its size times that depth. Bad input
+ * only ever throws Asn1Error.
  */
 import { Asn1Error } from './asn1-error.ts';
 import { bitsOf, integerOf, numberOf, textOf, timeOf } from './ber-values.ts';
@@ -13,7 +13,7 @@ import { CONSTRUCTED, contextTag, TAG } from './tags.ts';
 /** Certificates and CMS need about 12 levels; constructed strings some more. */
 const DEPTH_MAX = 32;
 
-/** No element is larger than what offsets can count safely. */
+/** Keeps offsets within the safe integer range. */
 const LENGTH_BYTES_MAX = 6;
 
 export interface BitString {
@@ -70,7 +70,7 @@ export class BerElement {
     return new BerCursor(this.bytes, this.contentStart, this.contentEnd, this.depth + 1);
   }
 
-  /** Content as an OCTET STRING of whatever tag (IMPLICIT), segments of a constructed one joined. */
+  /** The content as an OCTET STRING with any tag (IMPLICIT). Segments of a constructed string are joined. */
   octets(): Uint8Array {
     if (!this.constructed) return this.content;
     const segments: Uint8Array[] = [];
@@ -109,7 +109,7 @@ export class BerElement {
     return timeOf(this.tag, this.primitive());
   }
 
-  /** A character string of any of the usual types. Not cleaned: control characters stay. */
+  /** A character string of any common type. Control characters are not removed. */
   text(tag: number = this.tag & ~CONSTRUCTED): string {
     return textOf(tag, this.octets());
   }
@@ -144,7 +144,7 @@ export class BerCursor {
     return this.atEnd ? null : (this.bytes[this.position] as number);
   }
 
-  /** The next element; with `tag`, it must have it (a string may be constructed). */
+  /** The next element, which must have `tag` if given (a string may be constructed). */
   next(tag?: number): BerElement {
     const found = this.peek;
     if (found === null) throw new Asn1Error('truncated', 'an element is missing');
@@ -199,13 +199,13 @@ export class BerCursor {
     return this.next(TAG.bitString).bits();
   }
 
-  /** Nothing may follow. */
+  /** Throws if any data remains. */
   finish(): void {
     if (!this.atEnd) throw new Asn1Error('malformed', 'octets after the last element');
   }
 }
 
-/** The one element that the array consists of. */
+/** Reads an array that contains exactly one element. */
 export function readBer(bytes: Uint8Array, tag?: number): BerElement {
   const cursor = new BerCursor(bytes);
   const element = cursor.next(tag);
@@ -261,7 +261,7 @@ function lengthOf(bytes: Uint8Array, start: number, end: number): number {
   return length;
 }
 
-/** Offset of the end-of-contents octets that close an indefinite length; a loop, so that nesting costs no stack. */
+/** The offset of the end-of-contents octets that close an indefinite length. Iterative, so nesting uses no stack. */
 function endOfIndefinite(bytes: Uint8Array, contentStart: number, end: number): number {
   let position = contentStart;
   let open = 1;

@@ -1,10 +1,8 @@
-/**
- * Content octets to values: integers, bit strings, times, text. Throws Asn1Error on octets that are none.
- */
+/** Decodes content octets into integers, bit strings, times and text. Throws Asn1Error on invalid input. */
 import { Asn1Error } from './asn1-error.ts';
 import { TAG } from './tags.ts';
 
-/** RSA moduli of 16,384 bits are the largest integers that anybody sends; more is an attack on bigint. */
+/** The largest legitimate integers are 16,384-bit RSA moduli. The limit prevents denial of service through bigint. */
 const INTEGER_BYTES_MAX = 4096;
 
 /** Two-digit years below 50 are in this century (RFC 5280 §4.1.2.5.1). */
@@ -33,7 +31,7 @@ export function bitsOf(content: Uint8Array): { unusedBits: number; bytes: Uint8A
   return { unusedBits, bytes: content.subarray(1) };
 }
 
-/** Also with the offsets and missing seconds that old software writes: year, then month to second, then the zone. */
+/** Also accepts the zone offsets and missing seconds that old software writes. */
 const UTC_TIME = /^(\d{2})(\d{2})(\d{2})(\d{2})(\d{2})(\d{2})?(?:Z|([+-])(\d{2})(\d{2}))$/;
 const GENERALIZED_TIME =
   /^(\d{4})(\d{2})(\d{2})(\d{2})(\d{2})(\d{2})?(?:[.,]\d{1,9})?(?:Z|([+-])(\d{2})(\d{2}))$/;

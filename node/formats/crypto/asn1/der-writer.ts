@@ -1,8 +1,8 @@
 /**
- * DER writer (X.690 §10, §11): values are described as a tree of known sizes and copied once, into one array.
+ * DER writer (X.690 §10, §11). Values are built as a tree of known sizes and copied once into a single array.
  *
- * A `Der` is either octets taken as they are (an encoded element, or content inside `tlv`) or a node. Sizes are known
- * when a node is made, so a header can be written before its content is there (`headerOf`): large content streams.
+ * A `Der` is either raw octets (an encoded element, or content inside `tlv`) or a node. Since sizes are known up front,
+ * `headerOf` can write a header before its content, which lets large content be streamed.
  */
 import { encodedOid } from './oid.ts';
 import { CONSTRUCTED, contextTag, TAG } from './tags.ts';
@@ -24,7 +24,7 @@ export function sizeOf(der: Der): number {
   return der instanceof Uint8Array ? der.length : der.sizeBytes;
 }
 
-/** An element of any tag around its content. */
+/** An element with the given tag and content. */
 export const tlv = (tag: number, ...parts: readonly Der[]): DerNode => nodeOf(tag, parts);
 
 function nodeOf(tag: number, parts: readonly Der[]): DerNode {
@@ -35,7 +35,7 @@ function nodeOf(tag: number, parts: readonly Der[]): DerNode {
 
 export const sequence = (...parts: readonly Der[]): DerNode => tlv(TAG.sequence, ...parts);
 
-/** SEQUENCE OF, of any length: a hundred thousand arguments of one call are too many. */
+/** SEQUENCE OF. Takes an array, because spreading 100,000 arguments would overflow the stack. */
 export const sequenceOf = (elements: readonly Der[]): DerNode => nodeOf(TAG.sequence, elements);
 
 /** SET of distinct types, in the order given. */
@@ -48,7 +48,7 @@ export function setOf(elements: readonly Der[], tag: number = TAG.set): DerNode 
 
 export const explicit = (number: number, der: Der): DerNode => tlv(contextTag(number, true), der);
 
-/** The node under another tag: [number] IMPLICIT; a constructed node stays constructed. */
+/** Retags a node as [number] IMPLICIT. A constructed node stays constructed. */
 export function implicit(number: number, node: DerNode): DerNode {
   return { ...node, tag: contextTag(number, (node.tag & CONSTRUCTED) !== 0) };
 }
@@ -90,7 +90,7 @@ export const printableString = (text: string): DerNode =>
 
 export const ia5String = (text: string): DerNode => tlv(TAG.ia5String, Buffer.from(text, 'latin1'));
 
-/** Time as RFC 5280 and RFC 5652 want it: UTCTime from 1950 to 2049, GeneralizedTime otherwise, whole seconds, `Z`. */
+/** Time as RFC 5280 and RFC 5652 require: UTCTime from 1950 to 2049, GeneralizedTime otherwise, whole seconds, `Z`. */
 export function time(atMs: number): DerNode {
   const year = new Date(atMs).getUTCFullYear();
   if (year < UTC_TIME_FROM_YEAR || year > UTC_TIME_TO_YEAR) return generalizedTime(atMs);
@@ -125,7 +125,7 @@ function writeDer(der: Der, target: Uint8Array, offset: number): number {
   return position;
 }
 
-/** Octets of the identifier and the length before content of this size. */
+/** The size of the identifier and length octets for content of this size. */
 function headerBytes(contentBytes: number): number {
   let size = 2;
   if (contentBytes >= 0x80) for (let rest = contentBytes; rest > 0; rest = Math.floor(rest / 256)) size += 1;

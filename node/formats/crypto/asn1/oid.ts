@@ -9,7 +9,7 @@ const OID_BYTES_MAX = 64;
 
 const known = new Map<string, Uint8Array>(Object.values(OID).map((dotted) => [dotted, encode(dotted)]));
 
-/** Content octets of an object identifier that we write ourselves: wrong text is a fault, not bad input. */
+/** Encodes one of our own object identifiers, so invalid text is a programming error. */
 export function encodedOid(dotted: string): Uint8Array {
   return known.get(dotted) ?? encode(dotted);
 }

@@ -1,9 +1,9 @@
 /**
- * Pull reader for BER that arrives in pieces: large strings flow through, everything else is read element by element.
+ * A pull parser for chunked BER. Large strings are streamed; everything else is read element by element.
  *
- * The caller walks: `enter` a constructed element, look at `peek`, read or skip what is inside, `leave` at its end.
- * Definite and indefinite lengths alike. Bounds of every container are kept; memory is what the caller allows.
- * Throws Asn1Error on bad input; what the source throws passes through.
+ * The caller uses `enter` on a constructed element, reads or skips its children with the help of `peek`, and calls
+ * `leave` at its end. Definite and indefinite lengths are supported, container bounds are enforced, and the caller
+ * limits memory use. Bad input throws Asn1Error; errors from the source propagate.
  */
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { CONSTRUCTED, TAG } from '#node/formats/crypto/asn1/tags.ts';
@@ -16,14 +16,14 @@ interface Header {
   readonly tag: number;
   /** Null = indefinite. */
   readonly length: number | null;
-  /** The identifier and length octets as they stand: they may be part of what was signed. */
+  /** The raw identifier and length octets, which may be covered by a signature. */
   readonly raw: Uint8Array;
 }
 
 interface Container {
   /** Offset of its end; null = indefinite. */
   readonly end: number | null;
-  /** Offset that nothing inside may pass. */
+  /** The offset that no child may exceed. */
   readonly limit: number;
 }
 
@@ -35,7 +35,7 @@ export class BerStream {
   readonly #containers: Container[] = [];
   #piece: Uint8Array = EMPTY;
   #at = 0;
-  #pieceOffset = 0; // Where the piece starts in the whole.
+  #pieceOffset = 0; // The offset of the current chunk in the input.
 
   constructor(source: Iterable<Uint8Array>) {
     this.#source = source[Symbol.iterator]();
@@ -63,7 +63,7 @@ export class BerStream {
     if (container?.end === null) this.#skip(2);
   }
 
-  /** One whole element in an array of its own; `too-large` when it has more octets than `bytesMax`. */
+  /** Copies one whole element. Throws `too-large` if it exceeds `bytesMax`. */
   element(bytesMax: number): Uint8Array {
     const parts: Uint8Array[] = [];
     let size = 0;
@@ -90,7 +90,7 @@ export class BerStream {
     return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
   }
 
-  /** The content of an OCTET STRING under a tag of its own, primitive or in segments. Walk it to its end. */
+  /** Yields the content of an OCTET STRING with the given tag, primitive or segmented. Must be consumed completely. */
   *octets(primitiveTag: number = TAG.octetString): Generator<Uint8Array> {
     const header = this.#header();
     if (header.tag === primitiveTag && header.length !== null) {
@@ -113,17 +113,17 @@ export class BerStream {
     }
   }
 
-  /** Goes past whole elements whose size is known from an earlier reading of the same octets. */
+  /** Skips whole elements whose size is known from an earlier pass. */
   pass(sizeBytes: number): void {
     for (const _ of this.#pieces(this.#inside(sizeBytes)));
   }
 
-  /** Lets the source close what it holds open. */
+  /** Lets the source release its resources. */
   close(): void {
     this.#source.return?.();
   }
 
-  /** Octets that were read. */
+  /** The number of octets consumed. */
   get offset(): number {
     return this.#pieceOffset + this.#at;
   }
@@ -183,7 +183,7 @@ export class BerStream {
     return this.#piece[this.#at + ahead] as number;
   }
 
-  /** True when so many octets (a few) stand together in the current piece; joins pieces for it. */
+  /** Makes a few octets contiguous in the current chunk, joining chunks if needed. Returns false at the end of the input. */
   #available(count: number): boolean {
     while (this.#piece.length - this.#at < count) {
       const next = this.#source.next();
@@ -200,7 +200,7 @@ export class BerStream {
     this.#at += count;
   }
 
-  /** So many octets as an array of their own. */
+  /** Copies the next `count` octets. */
   #take(count: number): Uint8Array {
     this.#inside(count);
     if (count <= this.#piece.length - this.#at) {
@@ -212,7 +212,7 @@ export class BerStream {
     return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
   }
 
-  /** So many octets as they come. */
+  /** Yields the next `count` octets without copying. */
   *#pieces(count: number): Generator<Uint8Array> {
     let missing = count;
     while (missing > 0) {

@@ -1,6 +1,4 @@
-/**
- * SMIMECapabilities (RFC 8551 §2.5.2): what a sender can read, in the order it likes; ours, and reading a partner's.
- */
+/** SMIMECapabilities (RFC 8551 §2.5.2): the algorithms that a sender supports, in order of preference. */
 import {
   type AlgorithmIdentifier,
   algorithm,
@@ -14,7 +12,7 @@ import { addedCiphers } from './extension-registry.ts';
 /** Real lists have about ten. */
 const CAPABILITIES_MAX = 64;
 
-/** What Sealgate reads without any switch; sent with every signature. */
+/** The algorithms that Sealgate accepts by default. Sent with every signature. */
 export const OUR_CAPABILITIES: Buffer = encodeDer(
   sequence(
     algorithm(OID.aes256Gcm, 'absent'),
@@ -32,7 +30,7 @@ export const OUR_CAPABILITIES: Buffer = encodeDer(
   ),
 );
 
-/** With what extensions have added. */
+/** Includes ciphers added by extensions. */
 export function capabilitiesToAnnounce(): Buffer {
   const added = addedCiphers();
   if (added.length === 0) return OUR_CAPABILITIES;
@@ -42,7 +40,7 @@ export function capabilitiesToAnnounce(): Buffer {
   return encodeDer(sequence(...own, ...added.map(({ oid }) => algorithm(oid, 'absent'))));
 }
 
-/** Throws Asn1Error. Of a list that is too long the rest is left out. */
+/** Throws Asn1Error. An overlong list is truncated. */
 export function readCapabilities(attributeValue: BerElement): AlgorithmIdentifier[] {
   const list = attributeValue.children();
   const capabilities: AlgorithmIdentifier[] = [];

@@ -12,7 +12,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 
 const CERTIFICATES = 0xa0; // [0] IMPLICIT
 
-/** `certificates`: DER. Their order stays: some programs take the first one for the owner's. */
+/** `certificates` are DER. Their order is preserved, because some programs assume that the first is the owner's. */
 export function certificatesOnly(certificates: readonly Uint8Array[]): Buffer {
   const content = sequence(
     integer(1),

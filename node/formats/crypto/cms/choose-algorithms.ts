@@ -1,8 +1,8 @@
 /**
- * Chooses what a message is encrypted with, from what its recipients announced (RFC 8551 §2.5.2, §2.7).
+ * Chooses a message's algorithms from the capabilities that its recipients announced (RFC 8551 §2.5.2, §2.7).
  *
- * Towards strangers RSA PKCS#1 v1.5 and AES-256-CBC, which everybody reads; better only when it was announced, weaker
- * never: a list that has nothing strong is answered with the default.
+ * The default is RSA PKCS#1 v1.5 with AES-256-CBC, which every client supports. Stronger algorithms are used only if
+ * announced. Weak ones are never used: a list without a strong algorithm gets the default.
  */
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
@@ -14,7 +14,7 @@ import { addedCiphers } from './extension-registry.ts';
 import { readTransport, type SendTransport } from './key-transport.ts';
 import type { EnvelopeRecipient } from './recipient-info.ts';
 
-/** What is known of a recipient's program: SMIMECapabilities it signed, or null. A partner's profile is such a list. */
+/** A recipient's signed SMIMECapabilities, or null if unknown. A partner profile is such a list too. */
 export interface Abilities {
   readonly certificate: X509Certificate;
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
@@ -44,12 +44,12 @@ const announces = (capabilities: Capabilities, oid: string): boolean =>
 
 const CBC = [OID.aes128Cbc, OID.aes192Cbc, OID.aes256Cbc];
 
-/** GCM when all announced it; AES-128-CBC when one announced that and no AES-256. */
+/** GCM if all recipients announced it; AES-128-CBC if one announced that but no AES-256. */
 function contentAlgorithm(all: readonly Capabilities[]): ContentAlgorithm {
   const everybody = (oid: string) => all.length > 0 && all.every((item) => announces(item, oid));
   if (everybody(OID.aes256Gcm)) return 'aes-256-gcm';
   if (everybody(OID.aes128Gcm)) return 'aes-128-gcm';
-  // Who reads what everybody reads gets that: an added cipher is for those who ask for nothing else.
+  // An extension's cipher is used only if no recipient accepts the standard ones.
   const isPlain = all.some((item) => item === null || CBC.some((oid) => announces(item, oid)));
   const added = isPlain ? undefined : addedCiphers().find(({ oid }) => everybody(oid));
   if (added) return `added:${added.oid}`;
@@ -75,7 +75,7 @@ function transportOf(
   return 'rsa-pkcs1';
 }
 
-/** What is sent to someone who announced this; null when it is not OAEP or has parameters that are never sent. */
+/** The key transport for this capability, or null if it is not OAEP or has parameters that we never send. */
 export function transportNamed(capability: AlgorithmIdentifier): SendTransport | null {
   try {
     const transport = readTransport(capability);
@@ -87,13 +87,13 @@ export function transportNamed(capability: AlgorithmIdentifier): SendTransport |
   }
 }
 
-/** Recipients of one class can share one mail: the same signature scheme and content algorithm suit all of them. */
+/** Recipients of the same class can share a message, since one signature scheme and content algorithm suit them all. */
 export function sendingClass(capabilities: Capabilities): string {
   const pss = announces(capabilities, OID.rsaPss);
   return `${contentAlgorithm([capabilities])} ${signatureKind(capabilities)} ${pss}`;
 }
 
-/** What a sender signs with who has it. */
+/** The preferred kind of signature for this recipient, if the sender has a suitable key. */
 export function signatureKind(capabilities: Capabilities): 'ml-dsa' | 'pss' | 'pkcs1' {
   if (readPostQuantum([capabilities])) return 'ml-dsa';
   return announces(capabilities, OID.rsaPss) ? 'pss' : 'pkcs1';
@@ -102,8 +102,8 @@ export function signatureKind(capabilities: Capabilities): 'ml-dsa' | 'pss' | 'p
 const POST_QUANTUM = [OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87];
 
 /**
- * A program announces each set that it reads (RFC 9936 §2.4, RFC 9882 appendix A). Both kinds, since what is signed with
- * ML-DSA names an ML-KEM certificate for the answer.
+ * A client announces each parameter set that it supports (RFC 9936 §2.4, RFC 9882 appendix A). Both kinds are required,
+ * since a message signed with ML-DSA names an ML-KEM certificate for replies.
  */
 export const readPostQuantum = (all: readonly Capabilities[]): boolean =>
   all.length > 0 && all.every((item) => POST_QUANTUM.every((type) => announces(item, type)));
@@ -118,7 +118,7 @@ const CURVE_HASHES: Readonly<Record<string, HashName>> = {
   brainpoolP512r1: 'sha512',
 };
 
-/** How a sender's certificate signs a mail; null when its key cannot. RSA-PSS when all recipients announced it. */
+/** The signature scheme for a certificate, or null if its key cannot sign. RSA-PSS requires that all recipients announced it. */
 export function chooseScheme(
   certificate: X509Certificate,
   all: readonly Capabilities[],

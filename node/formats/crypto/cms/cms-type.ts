@@ -1,6 +1,4 @@
-/**
- * What a CMS message is, by the object identifier in front of it: the name on the MIME part is only a hint.
- */
+/** Detects the type of a CMS message from its leading object identifier. The MIME type is only a hint. */
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -9,7 +7,6 @@ import { BerStream } from './ber-stream.ts';
 
 export type CmsType = 'signed' | 'enveloped' | 'auth-enveloped' | 'compressed' | 'other';
 
-/** Object identifiers in use have fewer octets. */
 const OID_ELEMENT_BYTES_MAX = 64;
 
 const TYPES: Readonly<Record<string, CmsType>> = {
@@ -19,7 +16,7 @@ const TYPES: Readonly<Record<string, CmsType>> = {
   [OID.compressedData]: 'compressed',
 };
 
-/** Reads no more than the first octets. `other` for what is no CMS, too. */
+/** Reads only the first few octets. Also returns `other` for data that is not CMS. */
 export function cmsTypeOf(cms: Iterable<Uint8Array>): CmsType {
   const stream = new BerStream(cms);
   try {
@@ -32,7 +29,7 @@ export function cmsTypeOf(cms: Iterable<Uint8Array>): CmsType {
   }
 }
 
-/** ContentInfo (RFC 5652 §3) up to its content; gives the content type. Throws Asn1Error. */
+/** Reads a ContentInfo (RFC 5652 §3) up to its content and returns the content type. Throws Asn1Error. */
 export function enterContentInfo(stream: BerStream): string {
   stream.enter(TAG.sequence);
   return readType(stream);

@@ -1,6 +1,4 @@
-/**
- * Reads CompressedData (RFC 3274) as a stream, within the budget that all layers of a mail share.
- */
+/** Streams CompressedData (RFC 3274) within the size budget that all layers of a message share. */
 import { Readable } from 'node:stream';
 import { createInflate } from 'node:zlib';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -15,9 +13,9 @@ const SMALL_ELEMENT_BYTES_MAX = 4096;
 
 export interface CompressedSource {
   readonly cms: Iterable<Uint8Array>;
-  /** Gets the content; to be discarded unless the outcome is `opened`. */
+  /** Receives the content, which must be discarded unless the outcome is `opened`. */
   readonly onContent: (piece: Uint8Array) => void;
-  /** What may come out: the rest of the budget. */
+  /** The remaining budget for decompressed data. */
   readonly bytesMax: number;
 }
 
@@ -25,13 +23,13 @@ export interface CompressedReport {
   readonly outcome: 'opened' | 'failed';
   readonly reason: 'malformed' | 'unsupported-algorithm' | 'too-large' | null;
   readonly contentType: string | null;
-  /** What came out, also when it failed: to be taken off the budget. */
+  /** The decompressed size, to be deducted from the budget even on failure. */
   readonly contentBytes: number;
 }
 
 class BudgetSpent extends Error {}
 
-/** Rejects only as source and sink do; never for the message. */
+/** Rejects only if the source or the sink throws, never because of the message. */
 export async function readCompressed(source: CompressedSource): Promise<CompressedReport> {
   const stream = new BerStream(source.cms);
   let contentType: string | null = null;
@@ -43,7 +41,7 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
     if (enterContentInfo(stream) !== OID.compressedData) return report('malformed');
     stream.enter(contextTag(0, true));
     stream.enter(TAG.sequence);
-    stream.element(SMALL_ELEMENT_BYTES_MAX); // The version says nothing that the structure does not.
+    stream.element(SMALL_ELEMENT_BYTES_MAX); // The version is redundant.
     const algorithm = readAlgorithm(new BerCursor(stream.element(SMALL_ELEMENT_BYTES_MAX)));
     if (algorithm.oid !== OID.zlibCompress) return report('unsupported-algorithm');
     stream.enter(TAG.sequence);
@@ -66,7 +64,7 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
 }
 
 async function* inflated(pieces: Iterable<Uint8Array>): AsyncGenerator<Buffer> {
-  // Copied: a piece is only lent, and zlib works on it in another thread.
+  // Copy the chunks, since the source may reuse them while zlib is reading them in another thread.
   const compressed = Readable.from(copies(pieces), { objectMode: true });
   const inflate = createInflate();
   compressed.on('error', (error) => inflate.destroy(error));

@@ -21,7 +21,7 @@ import { type AddedCipher, addedCipher } from './extension-registry.ts';
 import { type Decipher, legacyCipherOf } from './legacy-cipher.ts';
 
 type OwnAlgorithm = 'aes-128-cbc' | 'aes-192-cbc' | 'aes-256-cbc' | 'aes-128-gcm' | 'aes-256-gcm';
-/** What is sent; that of an extension by its object identifier. */
+/** An algorithm for sending. An extension's cipher is identified by its object identifier. */
 export type ContentAlgorithm = OwnAlgorithm | `added:${string}`;
 
 interface Row {
@@ -52,14 +52,14 @@ const GCM_NONCE_BYTES = 12;
 export const GCM_TAG_BYTES = 16;
 /** RFC 5084 §3.2: the default when none is named, and the shortest. */
 const GCM_TAG_BYTES_DEFAULT = 12;
-/** A longer nonce is hashed; nobody sends one. */
+/** GCM hashes nonces of any length, but no real client sends a longer one. */
 const GCM_NONCE_BYTES_MAX = 128;
 
 /** A content cipher for one message to be sent. */
 export interface SendCipher {
   readonly key: Buffer;
   readonly authenticated: boolean;
-  /** Begins anew each time, with the same key and nonce. */
+  /** Each call starts over with the same key and nonce. */
   readonly begin: () => Cipheriv;
   /** AlgorithmIdentifier with parameters. */
   readonly identifier: DerNode;
@@ -81,7 +81,7 @@ export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
   const parameters = authenticated
     ? sequence(octetString(iv), integer(GCM_TAG_BYTES)) // RFC 5084 §3.2: GCMParameters
     : octetString(iv); // RFC 3565 §4.1
-  // A KeyObject: Node 24 finds out that an array is no key object by two exceptions, as long as the encryption itself.
+  // Pass a KeyObject: given an array, Node 24 throws and catches two exceptions, which takes as long as the encryption.
   const begin = (): Cipheriv => createCipheriv(cipher, createSecretKey(key), iv);
   return { key, authenticated, identifier: algorithm(oid, parameters), begin };
 }
@@ -97,7 +97,7 @@ export const isAuthenticated = (cipher: ContentAlgorithm): boolean =>
 export const contentCipherText = (cipher: ContentAlgorithm): string =>
   addedNamed(cipher)?.name ?? cipher.toUpperCase();
 
-/** Named to the reader, not read: S/MIME never had them, though some programs did. */
+/** Unsupported ciphers, listed for error messages. They were never part of S/MIME, but some clients used them. */
 const UNREAD: Readonly<Record<string, string>> = {
   '1.3.6.1.4.1.188.7.1.1.2': 'IDEA',
   '1.3.6.1.4.1.3029.1.2': 'Blowfish',
@@ -109,18 +109,18 @@ const UNREAD: Readonly<Record<string, string>> = {
   '1.2.392.200011.61.1.1.1.4': 'Camellia-256',
 };
 
-/** Of a cipher that `readContentCipher` does not know. */
+/** The display name of a cipher that `readContentCipher` does not support. */
 export const unreadCipherName = (oid: string): string => UNREAD[oid] ?? oid;
 
 interface NamedCipher {
   readonly text: string;
   readonly strength: 'fine' | 'weak';
-  /** Read only when the caller's switch says so; null: always. */
+  /** The option that the caller must enable to accept this cipher, or null if it is always accepted. */
   readonly weakCipher: WeakCipher | null;
   readonly keyBytes: number;
 }
 
-/** Throws only for a key of another length than `keyBytes`. */
+/** `decipher` throws only if the key is not `keyBytes` long. */
 export interface PlainCipher extends NamedCipher {
   readonly authenticated: false;
   readonly decipher: (key: Uint8Array) => Decipher;
@@ -132,10 +132,10 @@ export interface AuthenticatedCipher extends NamedCipher {
   readonly decipher: (key: Uint8Array, additionalData: Uint8Array | null) => DecipherGCM;
 }
 
-/** A content cipher as a received message names it. */
+/** The content cipher of a received message. */
 export type ReadCipher = PlainCipher | AuthenticatedCipher;
 
-/** Null for an unknown algorithm. Throws Asn1Error for parameters that do not fit. */
+/** Returns null for an unknown algorithm. Throws Asn1Error for invalid parameters. */
 export function readContentCipher(identifier: AlgorithmIdentifier): ReadCipher | null {
   const row = byOid.get(identifier.oid);
   if (row === undefined) {

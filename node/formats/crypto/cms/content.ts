@@ -1,14 +1,14 @@
 /**
- * Content of known size that can be walked over in pieces: what CMS layers take and give, so that layers nest and
- * 50 MB never stand in memory at once. `Octets` of domain/mail fits.
+ * Chunked content of known size. CMS layers consume and produce it, so they can be nested without holding a whole
+ * message in memory. `Octets` from domain/mail satisfies this interface.
  */
 export interface Content {
   readonly sizeBytes: number;
-  /** The octets in order; each call starts anew and gives the same. Pieces are lent: never modify, never keep. */
+  /** Each call yields the same octets from the start. Chunks are borrowed and must not be modified or retained. */
   chunks(): Iterable<Uint8Array>;
 }
 
-/** All of it in one array; for what is small. */
+/** Collects small content into one array. */
 export function wholeOf(content: Content): Buffer {
   const whole = Buffer.allocUnsafe(content.sizeBytes);
   let position = 0;
@@ -22,7 +22,7 @@ export function wholeOf(content: Content): Buffer {
 
 const KEPT_BYTES_MAX = 128 * 1024;
 
-/** The size costs a first walk. Small content is kept from it in one piece, so that it is made and encrypted once. */
+/** Measures the content in a first pass. Small content is cached from that pass, so it is produced and encrypted only once. */
 export function measuredContent(chunks: () => Iterable<Uint8Array>): Content {
   const kept: Uint8Array[] = [];
   let sizeBytes = 0;

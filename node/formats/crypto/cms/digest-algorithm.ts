@@ -1,6 +1,4 @@
-/**
- * Digest algorithms of CMS, with what policy says of each (SHA-1 never 'valid', MD5 refused).
- */
+/** CMS digest algorithms and their policy: SHA-1 is never 'valid', and MD5 is rejected. */
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { HashName } from '../key-operations/port.ts';
 
@@ -20,7 +18,7 @@ const DIGESTS: readonly DigestAlgorithm[] = [
   { hash: 'md5', oid: OID.md5, text: 'MD5', strength: 'forbidden' },
 ];
 
-/** Known by name only: nothing that is made with them proves anything today. */
+/** Broken digests, listed only so that they can be named. */
 const BROKEN: Readonly<Record<string, string>> = {
   [OID.md2]: 'MD2',
   '1.2.840.113549.2.4': 'MD4',
@@ -28,7 +26,7 @@ const BROKEN: Readonly<Record<string, string>> = {
   '1.3.36.3.2.1': 'RIPEMD-160',
 };
 
-/** Null for one that is not broken, or not known. */
+/** The name of a known broken digest, or null. */
 export const brokenDigest = (oid: string): string | null => BROKEN[oid] ?? null;
 
 const byOid = new Map(DIGESTS.map((digest) => [digest.oid, digest]));
@@ -38,5 +36,5 @@ export const digestOf = (oid: string): DigestAlgorithm | null => byOid.get(oid) 
 
 export const digestNamed = (hash: HashName): DigestAlgorithm => byHash.get(hash) as DigestAlgorithm;
 
-/** Of the content, where the signature itself takes no digest: Ed25519 (RFC 8419 §3.1), ML-DSA (RFC 9882 §3.3). */
+/** The content digest for signature schemes without a hash parameter: Ed25519 (RFC 8419 §3.1), ML-DSA (RFC 9882 §3.3). */
 export const WHOLE_DIGEST: HashName = 'sha512';

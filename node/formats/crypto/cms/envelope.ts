@@ -26,10 +26,11 @@ import {
 import { type EnvelopeRecipient, recipientInfo } from './recipient-info.ts';
 
 /**
- * Shape:  the result is walked over as often as wanted, each time encrypting `content` anew under the same key and
- *         nonce: `content` must give the same octets each time.
- * Errors: throws RecipientKeyError for a certificate whose key cannot encrypt; RangeError while walking when `content`
- *         has another size than it says.
+ * Each pass over the result encrypts `content` again with the same key and nonce, so `content` must yield the same
+ * octets every time.
+ *
+ * Throws RecipientKeyError if a certificate's key cannot encrypt. Iteration throws RangeError if `content` does not
+ * have its declared size.
  */
 export function envelop(
   content: Content,

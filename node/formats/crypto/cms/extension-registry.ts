@@ -1,24 +1,24 @@
 /**
- * Content ciphers that an extension has added (node/formats/extensions/extension.ts), beside those that the gateway knows by itself.
- * Added before the first mail; what is here is announced to partners, read, and sent to those whose list names nothing else.
+ * Content ciphers added by extensions (node/formats/extensions/extension.ts), registered before the first message. They
+ * are announced to partners, accepted on receipt, and used for recipients that announce no standard cipher.
  */
 import type { Cipheriv, DecipherGCM } from 'node:crypto';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 
-/** Parameters of the algorithm are the nonce as an OCTET STRING, as RFC 8103 §1.1 and RFC 3657 §3.1 have it. */
+/** The algorithm's parameter is the nonce as an OCTET STRING, as in RFC 8103 §1.1 and RFC 3657 §3.1. */
 export interface AddedCipher {
-  /** For people: `ChaCha20-Poly1305`. */
+  /** The display name, such as `ChaCha20-Poly1305`. */
   readonly name: string;
   /** Dotted: `1.2.840.113549.1.9.16.3.18`. */
   readonly oid: string;
   readonly keyBytes: number;
-  /** Of the initialisation vector, too. */
+  /** The length of the nonce or initialisation vector. */
   readonly nonceBytes: number;
   /** With a tag of 16 octets (AuthEnvelopedData, RFC 5083); else in blocks of 16 octets, padded (RFC 5652 §6.3). */
   readonly authenticated: boolean;
-  /** As `createCipheriv` of node:crypto gives it; `getAuthTag` only where there is a tag. */
+  /** Like `createCipheriv` from node:crypto. Only authenticated ciphers need `getAuthTag`. */
   encrypt(key: Uint8Array, nonce: Uint8Array): Cipheriv;
-  /** As `createDecipheriv`; `final` throws for a wrong tag or padding. `additionalData` only where there is a tag. */
+  /** Like `createDecipheriv`; `final` throws on a bad tag or padding. Only authenticated ciphers get `additionalData`. */
   decrypt(key: Uint8Array, nonce: Uint8Array, additionalData: Uint8Array | null): DecipherGCM;
 }
 

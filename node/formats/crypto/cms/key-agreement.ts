@@ -24,7 +24,7 @@ interface Scheme {
   readonly hash: HashName;
 }
 
-/** With cofactor 1, as all curves in use have, both ECDH variants are the same. */
+/** All curves in use have cofactor 1, so the two ECDH variants are equivalent. */
 const SCHEMES: Readonly<Record<string, Scheme>> = {
   [OID.ecdhStdSha1]: { kdf: 'x963', hash: 'sha1' },
   [OID.ecdhStdSha224]: { kdf: 'x963', hash: 'sha224' },
@@ -56,7 +56,7 @@ export const WRAPS: Readonly<Record<string, Wrap>> = {
 /** RFC 3394 §2.2.3.1 */
 export const WRAP_IV = Buffer.alloc(8, 0xa6);
 
-/** What is sent: a hash as strong as the curve, a wrapping key as long as the content key. */
+/** For sending: the hash matches the curve's strength, and the wrapping key is as long as the content key. */
 export interface SendAgreement {
   readonly identifier: Der;
   readonly wrap: (sharedSecret: Uint8Array, contentKey: Uint8Array) => Buffer;
@@ -89,10 +89,10 @@ export function sendAgreement(kind: keyof typeof SEND_SCHEMES, contentKeyBytes: 
   };
 }
 
-/** As a received message names it. */
+/** The key agreement of a received message. */
 export interface ReadAgreement {
   readonly text: string;
-  /** Null when the wrapped key is not right under this secret. */
+  /** Returns null if the wrapped key fails its integrity check. */
   readonly unwrap: (
     sharedSecret: Uint8Array,
     wrapped: Uint8Array,

@@ -30,11 +30,11 @@ const KDFS: Readonly<Record<string, HashName>> = {
   [OID.hkdfSha384]: 'sha384',
   [OID.hkdfSha512]: 'sha512',
 };
-/** RFC 9936 §2.1: what everybody reads who reads the larger two; good for the smallest, too. */
+/** RFC 9936 §2.1: mandatory for ML-KEM-768 and ML-KEM-1024, and suitable for ML-KEM-512 too. */
 const SEND_WRAP = OID.aes256Wrap;
 const SEND_WRAP_BYTES = 32;
 
-/** RFC 9629 §5: the info of the KDF, from the fields as they stand in the message. */
+/** RFC 9629 §5: the KDF's info input, built from the message's raw fields. */
 const otherInfo = (wrap: Der, kekBytes: number, userKeying: Der | null): Buffer =>
   encodeDer(sequence(wrap, integer(kekBytes), ...(userKeying === null ? [] : [userKeying])));
 
@@ -66,7 +66,7 @@ export interface ReadEncapsulation {
   readonly name: CertificateName;
   readonly ciphertext: Uint8Array;
   readonly text: string;
-  /** Null when KDF or wrap is not known here; gives null when the wrapped key is not right under this secret. */
+  /** Null if the KDF or key wrap is unsupported. The function returns null if the wrapped key fails its integrity check. */
   readonly unwrap: ((sharedSecret: Uint8Array) => Buffer | null) | null;
 }
 

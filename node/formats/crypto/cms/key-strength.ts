@@ -1,13 +1,14 @@
-/**
- * Type and size of a public key, as policy sees it.
- */
+/** Classifies a public key by type and size. */
 import type { KeyObject } from 'node:crypto';
 
-/** RSA: 2048–4096 bits; 1024–2047 weak, below refused, above capped (a long modulus is an attack on time). */
+/**
+ * RSA keys of 1024–2047 bits are weak and shorter ones are rejected. Keys above 4096 bits are unsupported, because a
+ * long modulus can be used for denial of service.
+ */
 const RSA_BITS_REFUSED_BELOW = 1024;
 const RSA_BITS_WEAK_BELOW = 2048;
 const RSA_BITS_MAX = 4096;
-/** DSA grew with FIPS 186-3; 1,024 bits before. */
+/** DSA keys had at most 1,024 bits before FIPS 186-3. */
 const DSA_BITS_WEAK_BELOW = 2048;
 const STRONG_CURVES = new Set([
   'prime256v1',
@@ -25,7 +26,6 @@ export interface NamedStrength {
   readonly strength: Strength;
 }
 
-/** Type and size of a key, as policy sees it. */
 export function keyStrength(key: KeyObject): NamedStrength {
   const bits = key.asymmetricKeyDetails?.modulusLength ?? 0;
   switch (key.asymmetricKeyType) {

@@ -13,7 +13,7 @@ import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { HashName, KeyTransport } from '../key-operations/port.ts';
 import { digestNamed, digestOf } from './digest-algorithm.ts';
 
-/** What is sent; OAEP with one hash for label and mask, the only pair that is found in the field. */
+/** For sending. OAEP uses the same hash for label and mask, as all real clients do. */
 export type SendTransport =
   | 'rsa-pkcs1'
   | 'rsa-oaep-sha1'

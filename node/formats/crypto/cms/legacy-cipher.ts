@@ -1,6 +1,6 @@
 /**
- * RC2, RC4 and DES, to read old mail by an explicit switch only; Node's OpenSSL has none of them without its legacy
- * provider. RC2 by node-forge; RC4 is a dozen lines; DES is triple DES with one key three times.
+ * RC2, RC4 and DES, for reading old mail when explicitly enabled. Node's OpenSSL offers them only through its legacy
+ * provider, so RC2 comes from node-forge, RC4 is implemented here, and DES is triple DES with three identical keys.
  */
 import { createDecipheriv } from 'node:crypto';
 import type { WeakCipher } from '#domain/policy/rule-set.ts';
@@ -26,14 +26,14 @@ interface LegacyCipher {
 
 const DES_BLOCK_BYTES = 8;
 const RC2_BLOCK_BYTES = 8;
-/** S/MIME never defined another one; the identifier does not carry the length. */
+/** The identifier does not carry the key length, and S/MIME never defined a different one. */
 const RC4_KEY_BYTES = 16;
 /** RFC 3370 §5.2: rc2ParameterVersion to effective key bits. */
 const RC2_BITS: Readonly<Record<number, number>> = { 160: 40, 120: 64, 58: 128 };
 /** RFC 2268 §6: without a version the effective key has 32 bits. */
 const RC2_BITS_DEFAULT = 32;
 
-/** Null for what is none of the three. Throws Asn1Error for parameters that do not fit. */
+/** Returns null for any other cipher. Throws Asn1Error for invalid parameters. */
 export function legacyCipherOf({ oid, parameters }: AlgorithmIdentifier): LegacyCipher | null {
   switch (oid) {
     case OID.desCbc: {
@@ -70,7 +70,7 @@ function rc2(parameters: Uint8Array | null): LegacyCipher {
   return { text: `RC2-${bits}`, weakCipher: 'rc2', keyBytes: bits / 8, decipher };
 }
 
-/** node-forge removes padding only when all output was kept; so the last block is held back and unpadded here. */
+/** node-forge removes padding only if all output is buffered, so the last block is held back and unpadded here. */
 function rc2Decipher(key: Uint8Array, bits: number, iv: Uint8Array): Decipher {
   const forge = rc2Library();
   const cipher = forge.rc2.createDecryptionCipher(binary(key), bits);

@@ -1,9 +1,9 @@
 /**
- * Opens EnvelopedData and AuthEnvelopedData as a stream (RFC 5652 §6, RFC 5083) with keys that are elsewhere.
+ * Decrypts EnvelopedData and AuthEnvelopedData as a stream (RFC 5652 §6, RFC 5083), using private keys held elsewhere.
  *
- * Once a content key is in use, every failure is the same: `failed`, no reason, after the last octet.
- * GCM: nothing is released before the tag is right. CBC has no tag: `authenticated` is false, pieces are released as
- * they come, and the caller discards what its sink got unless the outcome is `opened`.
+ * Once a content key is in use, all failures look the same: `failed`, without a reason, after the last octet. With GCM,
+ * nothing is released until the tag has been verified. CBC has no tag: `authenticated` is false, chunks are released as
+ * they are decrypted, and the caller must discard them unless the outcome is `opened`.
  */
 
 import type { WeakCipher } from '#domain/policy/rule-set.ts';
@@ -27,11 +27,11 @@ import { entryFinder, SEEN_BYTES_MAX } from './recipient-cache.ts';
 import type { DecryptionKey, RecipientMatch, UnwrapPort } from './recipient-match.ts';
 import { isDiffieHellman, matchRecipient } from './recipient-match.ts';
 
-/** Two certificates of a mail to the largest list that an envelope takes. */
+/** Two certificates for each recipient of the largest allowed SMTP envelope. */
 const RECIPIENTS_MAX = 20_000;
 const RECIPIENT_BYTES_MAX = 64 * 1024; // One agreement may carry many recipients.
 const ALGORITHM_BYTES_MAX = 4096;
-/** Certificates and CRLs of the originator, and attributes: read over. */
+/** The limit for skipped elements: the originator's certificates and CRLs, and attributes. */
 const SKIPPED_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface Head {
@@ -41,11 +41,11 @@ export interface Head {
   readonly cipher: ReadCipher | null;
   readonly cipherOid: string;
   readonly match: RecipientMatch | null;
-  /** Of a recipient, when none is ours: Node has no such keys, so that nobody here can have one. */
+  /** No recipient matched, and one uses finite-field Diffie-Hellman, for which Node has no keys. */
   readonly usesDiffieHellman: boolean;
 }
 
-/** Up to the encrypted octets. Throws Asn1Error. */
+/** Reads up to the encrypted content. Throws Asn1Error. */
 function readHead(stream: BerStream, keys: readonly DecryptionKey[], seen: SeenRecipients = {}): Head {
   const type = enterContentInfo(stream);
   if (type !== OID.envelopedData && type !== OID.authEnvelopedData) {
@@ -54,7 +54,7 @@ function readHead(stream: BerStream, keys: readonly DecryptionKey[], seen: SeenR
   const authenticated = type === OID.authEnvelopedData;
   stream.enter(contextTag(0, true));
   stream.enter(TAG.sequence);
-  stream.element(ALGORITHM_BYTES_MAX); // The version says nothing that the structure does not.
+  stream.element(ALGORITHM_BYTES_MAX); // The version is redundant.
   if (stream.peek === contextTag(0, true)) stream.element(SKIPPED_BYTES_MAX);
   const { match, usesDiffieHellman } = readRecipients(stream, keys, seen);
   stream.enter(TAG.sequence);
@@ -99,19 +99,19 @@ function* entriesIn(stream: BerStream, seen: SeenRecipients): Generator<Uint8Arr
     seen.list = { sizeBytes: stream.offset - start, entriesFor: entryFinder(kept) };
 }
 
-/** Decrypted content that waits in memory for its tag; more is decrypted twice. */
+/** Up to this much plaintext is buffered until its tag is verified; larger content is decrypted twice. */
 const HELD_BYTES_MAX = 1024 * 1024;
 
 export interface OpenRequest {
-  /** Walked once; for large authenticated content again. */
+  /** Called once, and again for large authenticated content. */
   readonly cms: () => Iterable<Uint8Array>;
-  /** Of the one envelope recipient; the first recipient in the message that is one of them is taken. */
+  /** The keys of one envelope recipient. The first matching RecipientInfo is used. */
   readonly keys: readonly DecryptionKey[];
-  /** Where the message is opened for several recipients: the same for all of them, empty at first. */
+  /** A cache to share when the message is decrypted for several recipients; initially empty. */
   readonly seen?: SeenRecipients;
   readonly port: UnwrapPort;
   readonly onContent: (piece: Uint8Array) => void;
-  /** The weak ciphers that are read, too. */
+  /** The weak ciphers to accept. */
   readonly weakCiphers: readonly WeakCipher[];
 }
 
@@ -125,13 +125,13 @@ export interface OpenReport {
   readonly contentType: string | null;
   /** Which key was used. */
   readonly keyId: string | null;
-  /** Of `failed`, when it was seen without any key. */
+  /** Why it `failed`, if that was detected before any key was used. */
   readonly reason: 'malformed' | 'unsupported-algorithm' | 'weak-cipher' | null;
-  /** Of `unsupported-algorithm`: its name, where it has one. */
+  /** The name of the unsupported algorithm, if known. */
   readonly unknownMethod: string | null;
 }
 
-/** Errors: rejects as the port does (`unavailable`, `no-such-key`), and as source and sink do; never for the message. */
+/** Rejects only if the port (`unavailable`, `no-such-key`), the source or the sink fails, never because of the message. */
 export async function openEnvelope(request: OpenRequest): Promise<OpenReport> {
   const stream = new BerStream(request.cms());
   try {
@@ -216,7 +216,7 @@ function release({ onContent }: OpenRequest, piece: Uint8Array): void {
   if (piece.length > 0) onContent(piece);
 }
 
-/** After the key is in use, broken structure is a failed decryption like any other. */
+/** Once the key is in use, a malformed structure must look like any other decryption failure. */
 function sameOutcome(open: () => boolean): boolean {
   try {
     return open();
@@ -230,7 +230,7 @@ function finalOrNull(decipher: { final(): Uint8Array }): Uint8Array | null {
   try {
     return decipher.final();
   } catch {
-    return null; // OpenSSL throws for padding and tags that are wrong, and nothing else can be wrong here.
+    return null; // OpenSSL throws for bad padding or a bad tag, the only possible errors here.
   }
 }
 
@@ -240,8 +240,9 @@ interface Tagged {
 }
 
 /**
- * First pass: decrypt, hold what is small, learn the tag and the attributes behind the content. Attributes are
- * additional data, which GCM wants first: then again. What was not held is decrypted again, known to be right.
+ * The first pass decrypts, buffers small content, and reads the tag and attributes that follow it. GCM needs the
+ * attributes first as additional data, so they force a second pass. Content too large to buffer is decrypted once more
+ * after verification.
  */
 function openAuthenticated(
   stream: BerStream,
@@ -278,7 +279,7 @@ function again<T>(request: OpenRequest, read: (stream: BerStream) => T): T {
 
 interface Pass {
   readonly isRight: boolean;
-  /** The content; null when it was too much to hold, or went to `onPiece`. */
+  /** The plaintext, or null if it was too large to buffer or went to `onPiece`. */
   readonly held: readonly Uint8Array[] | null;
   readonly tagged: Tagged;
 }

@@ -1,8 +1,8 @@
 /**
- * Reads SignedData (RFC 5652 §5) as a stream and judges its one signer.
+ * Reads SignedData (RFC 5652 §5) as a stream and verifies its single signer.
  *
- * What it says is mathematics and structure only: whether the certificate is trusted, and whose address it has, is
- * decided elsewhere. Never throws for what a message may be; what the source or the sink throws passes through.
+ * Only the structure and the signature are checked here; certificate trust and address matching happen elsewhere. Never
+ * throws because of the message, but errors from the source or sink propagate.
  */
 import { createHash, type Hash } from 'node:crypto';
 import type { SignatureProblem } from '#domain/mail/verdict.ts';
@@ -18,11 +18,11 @@ import { type CertificateName, isNamed } from './issuer-and-serial.ts';
 import { readAlgorithms, readSignerInfo, type SignerInfo } from './signer-info.ts';
 import { type SignerReport, verifySigner } from './verify-signer.ts';
 
-/** Certificates and CRLs of one message together; a large company's CRL has a few megabytes. */
+/** The total size of a message's certificates and CRLs. A large company's CRL can be a few megabytes. */
 const KEPT_BYTES_MAX = 16 * 1024 * 1024;
-/** A chain has about four; someone may send a colleague's, too. */
+/** A chain has about four, and a sender may include other people's certificates. */
 const CERTIFICATES_MAX = 100;
-/** One is judged; more are only listed. */
+/** Only a single signer is verified; multiple signers are merely listed. */
 const SIGNERS_MAX = 32;
 const SIGNER_INFO_BYTES_MAX = 256 * 1024; // A time stamp token with its chain fits.
 const DIGEST_ALGORITHMS_MAX = 8;
@@ -30,26 +30,26 @@ const SMALL_ELEMENT_BYTES_MAX = 4096;
 
 export interface SignedSource {
   readonly cms: Iterable<Uint8Array>;
-  /** multipart/signed: the first part exactly as it stands. Absent for application/pkcs7-mime. */
+  /** The exact first part of a multipart/signed. Absent for application/pkcs7-mime. */
   readonly detached?: Iterable<Uint8Array>;
-  /** Gets the content inside, as it comes, before anything is known of the signature. */
+  /** Receives the embedded content as it is read, before the signature has been verified. */
   readonly onContent?: (piece: Uint8Array) => void;
   /** For signers that do not send their certificate. */
   readonly findCertificate?: (name: CertificateName) => Uint8Array | null;
-  /** As `readCertificate`, its default: for a caller that remembers those it has read. */
+  /** Replaces `readCertificate`, for callers that cache certificates. */
   readonly readCertificate?: (der: Uint8Array) => X509Certificate;
 }
 
 export interface SignedReport {
-  /** False: the structure is broken; what `onContent` got is not the whole. */
+  /** False if the structure is malformed, in which case `onContent` received incomplete content. */
   readonly complete: boolean;
-  /** Null when the one signature is right and every algorithm acceptable. */
+  /** Null if there is one valid signature and all algorithms are acceptable. */
   readonly problem: SignatureProblem | null;
   /** `OID.data` for a MIME entity. */
   readonly contentType: string | null;
-  /** Content is inside. Of no octets it counts as none: NSS sends certificates only with an empty one. */
+  /** Whether content is embedded. Empty content does not count, since NSS puts it into certificates-only messages. */
   readonly embedded: boolean;
-  /** Exactly one when it was judged; several are only listed. None and no problem but `no-signer`: certificates only. */
+  /** One verified signer, or several unverified ones. Empty, with the problem `no-signer`, for a certificates-only message. */
   readonly signers: readonly SignerReport[];
   /** DER, as sent. */
   readonly certificates: readonly Uint8Array[];
@@ -90,7 +90,7 @@ function problemOf(
   if (detached !== undefined && embedded) return 'embedded-and-detached';
   if (signers.length === 0) return 'no-signer';
   if (signers.length > 1) return 'several-signers';
-  if (detached === undefined && !embedded) return 'malformed'; // A signature over nothing that is here.
+  if (detached === undefined && !embedded) return 'malformed'; // There is no content to verify.
   return (signers[0] as SignerReport).problem;
 }
 
@@ -101,7 +101,7 @@ function parse(source: SignedSource, parsed: Parsed): boolean {
     if (enterContentInfo(stream) !== OID.signedData) return false;
     stream.enter(contextTag(0, true));
     stream.enter(TAG.sequence);
-    stream.element(SMALL_ELEMENT_BYTES_MAX); // The version says nothing that the structure does not.
+    stream.element(SMALL_ELEMENT_BYTES_MAX); // The version is redundant.
     const algorithms = readAlgorithms(stream.element(SMALL_ELEMENT_BYTES_MAX), DIGEST_ALGORITHMS_MAX);
     readContent(
       stream,
@@ -189,7 +189,7 @@ function verifySigners(source: SignedSource, parsed: Parsed): SignerReport[] {
   });
 }
 
-/** Detached content comes last, so only the signer's digest is made, announced or not. */
+/** Detached content is hashed last, so only the signer's digest is computed, whether announced or not. */
 function hashDetached(content: Iterable<Uint8Array>, digests: Map<string, Hash>, oid: string): void {
   const digest = digestOf(oid);
   digests.clear();
@@ -211,7 +211,7 @@ function certificateOf(
   return der === null ? null : read(der);
 }
 
-/** Null for what is no certificate. */
+/** The returned function gives null for an unreadable certificate. */
 function readerOf({ readCertificate: read = readCertificate }: SignedSource) {
   return (der: Uint8Array): X509Certificate | null => {
     try {

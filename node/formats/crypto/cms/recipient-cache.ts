@@ -1,17 +1,17 @@
 /**
- * The recipients of one encrypted message, kept from its first reading. It is opened once for each of our people, with their keys
- * alone; with a thousand of them, each would go through the entries of all the others.
+ * Caches and indexes the recipient list of an encrypted message. The message is decrypted once per user with only that
+ * user's keys, so scanning the list each time would be quadratic.
  */
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { keyIdsOf } from './issuer-and-serial.ts';
 import { type DecryptionKey, isDiffieHellman, namesInRecipient } from './recipient-match.ts';
 
-/** Ten thousand entries of RSA-2048. A longer list is read each time. */
+/** About 10,000 RSA-2048 entries. A longer list is not cached. */
 export const SEEN_BYTES_MAX = 4 * 1024 * 1024;
 
-/** For the readings of one and the same message. */
+/** Shared between all passes over one message. */
 export interface SeenRecipients {
-  /** Absent: it was not read yet, or the list is too long. */
+  /** Absent before the first pass, or if the list is too long. */
   list?: { readonly sizeBytes: number; readonly entriesFor: EntryFinder };
 }
 
@@ -19,7 +19,10 @@ type EntryFinder = (keys: readonly DecryptionKey[]) => Uint8Array[];
 
 const textOf = (octets: Uint8Array): string => Buffer.from(octets).toString('latin1');
 
-/** In their order, the entries that can tell these keys anything: those that may name one, and those that tell everybody the same. */
+/**
+ * Finds, in order, the entries relevant to the given keys: those that may name one of them, and those that affect every
+ * recipient.
+ */
 export function entryFinder(entries: readonly Uint8Array[]): EntryFinder {
   let places: Map<string | null, number[]> | null = null;
   return (keys) => {
@@ -44,7 +47,7 @@ function placesByName(entries: readonly Uint8Array[]): Map<string | null, number
   return places;
 }
 
-/** Serial numbers or key identifiers. Null: for everybody, since it is damaged, or of a kind that nobody here can open. */
+/** Serial numbers or key identifiers. Null marks an entry that affects every recipient, because it is malformed or unsupported. */
 function namesOf(entry: Uint8Array): (string | null)[] {
   try {
     if (isDiffieHellman(entry)) return [null];

@@ -33,18 +33,18 @@ import { oaepHashOf, type SendTransport, transportIdentifier } from './key-trans
 
 export interface EnvelopeRecipient {
   readonly certificate: X509Certificate;
-  /** Of RSA keys; others agree on a key. */
+  /** Used only for RSA keys. */
   readonly transport: SendTransport;
-  /** `subject-key-id` falls back to the other when the certificate has none. */
+  /** `subject-key-id` falls back to issuer and serial if the certificate has no key identifier. */
   readonly namedBy: 'issuer-and-serial' | 'subject-key-id';
 }
 
-/** The certificate's key cannot be encrypted to: `code` `unusable-key`. */
+/** The certificate's key cannot be used for encryption. */
 export class RecipientKeyError extends Error {
   readonly code = 'unusable-key';
 }
 
-/** Throws RecipientKeyError for a key that cannot encrypt, or is so short that it would protect nothing. */
+/** Throws RecipientKeyError if the key cannot encrypt or is too short. */
 export function recipientInfo(recipient: EnvelopeRecipient, contentKey: Uint8Array): Der {
   const key = recipient.certificate.publicKey;
   switch (key?.asymmetricKeyType) {

@@ -1,8 +1,7 @@
 /**
- * Finds, among the recipients of an encrypted message, the first that one of our keys belongs to, and gets the content
- * key with it.
+ * Finds the first recipient of an encrypted message that matches one of our keys, and unwraps the content key.
  *
- * From here on nothing may tell a right key from a wrong one: what is wrong yields random octets.
+ * Unwrapping must not reveal whether it succeeded, so every failure yields a random key.
  */
 import { randomBytes } from 'node:crypto';
 import { type AlgorithmIdentifier, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -22,7 +21,7 @@ import { readAgreement } from './key-agreement.ts';
 import { readEncapsulation } from './key-encapsulation.ts';
 import { readTransport, transportText } from './key-transport.ts';
 
-/** A key that may open the message: only those of the envelope recipient. */
+/** A key of the envelope recipient. No other user's key may decrypt the message. */
 export interface DecryptionKey {
   readonly keyId: string;
   readonly certificate: X509Certificate;
@@ -33,13 +32,13 @@ export type UnwrapPort = Pick<PrivateKeyOperations, 'unwrapRsa' | 'deriveSharedS
 
 export interface RecipientMatch {
   readonly key: DecryptionKey;
-  /** Of the way the content key comes, for display; null when we cannot do it. */
+  /** The display name of the key transport or agreement, or null if it is unsupported. */
   readonly text: string | null;
-  /** The content key, or random octets. Rejects as the port does, but for `malformed` and `wrong-key-type`. */
+  /** The content key, or random octets. Port errors propagate, except `malformed` and `wrong-key-type`. */
   readonly contentKey: (port: UnwrapPort, keyBytes: number) => Promise<Uint8Array>;
 }
 
-/** Null when none of the keys is meant. Throws Asn1Error. */
+/** Returns null if the entry matches none of the keys. Throws Asn1Error. */
 export function matchRecipient(raw: Uint8Array, keys: readonly DecryptionKey[]): RecipientMatch | null {
   return matchBy(raw, (name, types) => {
     const fits = ({ certificate }: DecryptionKey) =>
@@ -48,7 +47,7 @@ export function matchRecipient(raw: Uint8Array, keys: readonly DecryptionKey[]):
   });
 }
 
-/** All that `matchRecipient` would compare keys with. Throws Asn1Error. */
+/** All identifiers that `matchRecipient` would compare keys with. Throws Asn1Error. */
 export function namesInRecipient(raw: Uint8Array): CertificateName[] {
   const names: CertificateName[] = [];
   matchBy(raw, (name) => {
@@ -110,7 +109,7 @@ const unsupported = (key: DecryptionKey): RecipientMatch => ({
   contentKey: async (_, keyBytes) => randomBytes(keyBytes),
 });
 
-/** Over a prime field (RFC 2631), as S/MIME had it before elliptic curves. Throws Asn1Error. */
+/** Detects finite-field Diffie-Hellman (RFC 2631), which S/MIME used before elliptic curves. Throws Asn1Error. */
 export function isDiffieHellman(raw: Uint8Array): boolean {
   const info = readBer(raw);
   if (!info.isContext(1)) return false;
@@ -155,7 +154,7 @@ interface Agreement {
 
 function agreement({ key, originator, userKeying, algorithm, wrapped }: Agreement): RecipientMatch {
   const scheme = readAgreement(algorithm);
-  // A sender's own fixed key ([0], or a sequence) would need its certificate; nobody sends that.
+  // A static originator key ([0], or a sequence) would need the sender's certificate. No real client uses one.
   if (scheme === null || !originator.isContext(1)) return unsupported(key);
   const fields = originator.children();
   fields.next(TAG.sequence); // RFC 5753 §3.1.1: often without the curve; it must be ours anyway.
@@ -174,7 +173,7 @@ function agreement({ key, originator, userKeying, algorithm, wrapped }: Agreemen
   };
 }
 
-/** What the sender's octets caused must look like a wrong padding. */
+/** Any error that the sender can cause must be indistinguishable from bad padding. */
 async function orRandom(unwrap: () => Promise<Uint8Array>, lengthBytes: number): Promise<Uint8Array> {
   try {
     const key = await unwrap();

@@ -1,6 +1,4 @@
-/**
- * Ready-made lists of capabilities that an operator may choose for a partner, and capabilities in words.
- */
+/** Predefined capability lists that an operator can choose for a partner, and the display names of capabilities. */
 import { PROFILE_NAMES, type ProfileName, type ReadyProfile } from '#domain/pki/partners/partner.ts';
 import {
   type AlgorithmIdentifier,
@@ -20,34 +18,34 @@ const list = (...nodes: readonly DerNode[]): AlgorithmIdentifier[] =>
 const rsa = (cipher: string): AlgorithmIdentifier[] =>
   list(algorithm(cipher, 'absent'), transportIdentifier('rsa-oaep-sha256'), algorithm(OID.rsaPss, 'absent'));
 
-/** `automatic` has none of its own. */
+/** `automatic` adds no capabilities. */
 export const PROFILE_CAPABILITIES: Readonly<Record<ReadyProfile, readonly AlgorithmIdentifier[]>> = {
   automatic: [],
   strong: rsa(OID.aes256Gcm),
   compatible: list(algorithm(OID.aes256Cbc, 'absent')),
-  // BDEW, "Regelungen zum Übertragungsweg": RSASSA-PSS and RSAES-OAEP with SHA-256; AES-128 in GCM, before that AES in CBC.
+  // BDEW, "Regelungen zum Übertragungsweg": RSASSA-PSS and RSAES-OAEP with SHA-256; AES-128-GCM, formerly AES-CBC.
   'energy-market': rsa(OID.aes128Gcm),
   'energy-market-cbc': rsa(OID.aes256Cbc),
-  // Beside what the partner announced (domain/pki/partners/partner.ts).
+  // In addition to what the partner announced (domain/pki/partners/partner.ts).
   'post-quantum': list(
     ...[OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87].map((type) => algorithm(type, 'absent')),
   ),
 };
 
-/** Null for a name that neither the gateway nor an extension has. */
+/** Returns null for an unknown profile. */
 export function capabilitiesOfProfile(name: ProfileName): readonly AlgorithmIdentifier[] | null {
   const ready = PROFILE_NAMES.find((item) => item === name);
   return ready ? PROFILE_CAPABILITIES[ready] : addedProfile(name);
 }
 
-/** By its name for people or its number: what the gateway can use without an extension. */
+/** Looks up a built-in capability by display name or object identifier. */
 export function knownCapability(word: string): AlgorithmIdentifier | null {
   const all = [...CIPHERS.keys()].flatMap((oid) => list(algorithm(oid, 'absent')));
   const oaep = (['rsa-oaep-sha256', 'rsa-oaep-sha384', 'rsa-oaep-sha512'] as const).map(transportIdentifier);
   return [...list(...oaep), ...all].find((item) => [item.oid, capabilityText(item)].includes(word)) ?? null;
 }
 
-/** `AES-256-GCM`, `RSA-OAEP with SHA-256`, `RC2`; the number where no name is known. */
+/** `AES-256-GCM`, `RSA-OAEP with SHA-256`, `RC2`, or the object identifier if it has no known name. */
 export function capabilityText(capability: AlgorithmIdentifier): string {
   if (capability.oid === OID.rsaOaep) {
     const transport = transportNamed(capability);

@@ -1,8 +1,8 @@
 /**
- * Makes SignedData (RFC 5652 §5, RFC 8551 §3.5): detached or with its content, signed through a port.
+ * Creates detached or opaque SignedData (RFC 5652 §5, RFC 8551 §3.5), signing through a port.
  *
- * Everything but the content stands in memory; its size is known before the first piece is given, so the outer layers
- * have definite lengths, too. The caller chooses scheme and certificates; weak algorithms cannot be asked for.
+ * Everything except the content is held in memory. The total size is known before the first chunk, so outer layers can
+ * use definite lengths too. The caller chooses the scheme and certificates; weak algorithms cannot be requested.
  */
 import { createHash } from 'node:crypto';
 import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -39,14 +39,14 @@ export interface AttributeFacts {
   readonly messageDigest: Uint8Array;
   readonly signingTimeMs: number;
   readonly signer: X509Certificate;
-  /** Where answers are to be encrypted to; null when it is the signer's own certificate, or none. */
+  /** The certificate that replies should be encrypted to; null if that is the signer's own, or there is none. */
   readonly encryptionCertificate: X509Certificate | null;
 }
 
 const attribute = (type: string, value: Der): Buffer => encodeDer(sequence(oid(type), set(value)));
 
 const DATA_TYPE = attribute(OID.contentType, oid(OID.data));
-/** Made at the first signature, when extensions are there. */
+/** Built at the first signature, after extensions have been loaded. */
 let capabilities: Buffer | null = null;
 function capabilitiesAttribute(): Buffer {
   capabilities ??= attribute(OID.smimeCapabilities, capabilitiesToAnnounce());
@@ -66,7 +66,7 @@ function signedAttributes(facts: AttributeFacts): Buffer {
     // RFC 8551 §2.5.3: [0] IssuerAndSerialNumber
     const name = issuerAndSerial(facts.encryptionCertificate);
     attributes.push(attribute(OID.encryptionKeyPreference, tlv(contextTag(0, true), ...name.parts)));
-    // Outlook reads only its own form, an IssuerAndSerialNumber, and would keep the signing certificate for its answer.
+    // Outlook reads only its own attribute, and would otherwise encrypt replies to the signing certificate.
     attributes.push(attribute(OID.microsoftEncryptionKeyPreference, name));
   }
   return encodeDer(setOf(attributes));
@@ -82,13 +82,13 @@ export interface SignRequest {
   readonly scheme: SignatureScheme;
   readonly sign: Signer;
   readonly signingTimeMs: number;
-  /** DER, sent along beside the signer's own: the chain, and the encryption certificate. */
+  /** DER certificates to include in addition to the signer's: the chain and the encryption certificate. */
   readonly otherCertificates: readonly Uint8Array[];
-  /** Where answers are to be encrypted to (RFC 8551 §2.5.3), when that is not the signer's own certificate. */
+  /** The certificate that replies should be encrypted to (RFC 8551 §2.5.3), if it is not the signer's own. */
   readonly encryptionCertificate: X509Certificate | null;
   /** What is signed; a MIME entity is `OID.data`, the default. */
   readonly contentType?: string;
-  /** Gives a time stamp over the signature value (RFC 3161 appendix A), or null to go without. */
+  /** Returns a time stamp over the signature value (RFC 3161 appendix A), or null to omit it. */
   readonly stamp?: (signature: Uint8Array) => Promise<Uint8Array | null>;
 }
 
@@ -100,8 +100,8 @@ export function micalgOf(scheme: SignatureScheme): string {
 /**
  * SignedData without content: the `smime.p7s` of multipart/signed.
  *
- * Shape:  `content` is the MIME entity exactly as it will be sent, CRLF line ends; it is walked over once.
- * Errors: rejects only as `sign` and `stamp` do.
+ * `content` is the MIME entity exactly as it will be sent, with CRLF line endings, and is read once. Rejects only if
+ * `sign` or `stamp` does.
  */
 export async function signDetached(content: Iterable<Uint8Array>, request: SignRequest): Promise<Buffer> {
   const contentType = request.contentType ?? OID.data;
@@ -111,10 +111,10 @@ export async function signDetached(content: Iterable<Uint8Array>, request: SignR
 }
 
 /**
- * SignedData with its content inside: `smime-type=signed-data`.
+ * SignedData with embedded content (`smime-type=signed-data`), in DER.
  *
- * Shape:  `content` is walked over twice, here for the digest, and whenever the result is. Definite lengths, DER.
- * Errors: rejects only as `sign` and `stamp` do.
+ * `content` is read once for the digest and again for each pass over the result. Rejects only if `sign` or `stamp`
+ * does.
  */
 export async function signOpaque(content: Content, request: SignRequest): Promise<Content> {
   const contentType = request.contentType ?? OID.data;
@@ -202,7 +202,7 @@ function unsignedAttributes(timeStamp: Uint8Array | null): DerNode[] {
   return [tlv(contextTag(1, true), sequence(oid(OID.timeStampToken), set(timeStamp)))];
 }
 
-/** RFC 5754 §3.2: `rsaEncryption` is what every receiver knows. */
+/** RFC 5754 §3.2: every receiver supports `rsaEncryption`. */
 function signatureAlgorithm(scheme: SignatureScheme): DerNode {
   return scheme.scheme === 'rsa-pkcs1'
     ? algorithm(OID.rsaEncryption, 'null')

@@ -1,6 +1,4 @@
-/**
- * SignerInfo (RFC 5652 §5.3), read: the signed attributes stay the octets that were signed.
- */
+/** Parses SignerInfo (RFC 5652 §5.3), preserving the exact octets of the signed attributes. */
 import { type AlgorithmIdentifier, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
@@ -19,20 +17,20 @@ export interface SignerInfo {
   readonly digestAlgorithm: AlgorithmIdentifier;
   readonly signatureAlgorithm: AlgorithmIdentifier;
   readonly signature: Uint8Array;
-  /** Null when there are none, which S/MIME does not use. */
+  /** Null if absent; S/MIME always has them. */
   readonly signed: SignedAttributes | null;
-  /** Time stamps over `signature` (RFC 3161 appendix A), as sent: anybody can have added them. */
+  /** Raw time stamps over `signature` (RFC 3161 appendix A). They are unsigned attributes, so anyone could have added them. */
   readonly timeStamps: readonly Uint8Array[];
 }
 
 export interface SignedAttributes {
-  /** What the signature is over: the attributes as sent, under the tag of SET OF (RFC 5652 §5.4). */
+  /** The signed octets: the attributes as received, retagged as SET OF (RFC 5652 §5.4). */
   readonly tbs: Uint8Array;
   readonly contentType: string;
   readonly messageDigest: Uint8Array;
   readonly signingTimeMs: number | null;
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
-  /** Certificate for answers. */
+  /** The certificate to encrypt replies to. */
   readonly encryptionKey: CertificateName | null;
   /** Hash of the signer's certificate that the signature binds (RFC 5035, RFC 2634). */
   readonly boundCertificate: { readonly hashOid: string; readonly hash: Uint8Array } | null;
@@ -53,7 +51,7 @@ export function readSignerInfo(raw: Uint8Array): SignerInfo {
   return { name, digestAlgorithm, signatureAlgorithm, signature, signed, timeStamps };
 }
 
-/** Other unsigned attributes decide nothing here. */
+/** Other unsigned attributes are ignored. */
 function readTimeStamps(unsigned: BerElement): Uint8Array[] {
   const found: Uint8Array[] = [];
   const attributes = unsigned.children();
@@ -89,7 +87,10 @@ function readSignedAttributes(element: BerElement): SignedAttributes {
   };
 }
 
-/** The only value of each attribute; an attribute that comes twice, or with several values, is none of ours. */
+/**
+ * The single value of each attribute. A duplicate attribute is an error; one with several values is ignored unless it
+ * must be single-valued.
+ */
 function attributeValues(element: BerElement): Map<string, BerElement> {
   const found = new Map<string, BerElement>();
   const attributes = element.children();
@@ -111,7 +112,7 @@ function attributeValues(element: BerElement): Map<string, BerElement> {
 
 const SINGLE_VALUED = new Set<string>([OID.contentType, OID.messageDigest, OID.signingTime]);
 
-/** Attributes that only advise: a broken one is as good as none. */
+/** Treats a malformed advisory attribute as absent. */
 function lenient<T>(value: BerElement | undefined, read: (value: BerElement) => T): T | null {
   if (value === undefined) return null;
   try {

@@ -1,7 +1,7 @@
 /**
- * Judges one SignerInfo against its certificate and the digest of the content.
+ * Verifies one SignerInfo against its certificate and the content digest.
  *
- * Order of what is said: what cannot be judged, then whether the octets are right, then whether that means anything.
+ * Problems are reported in this order: cannot be verified, does not match, uses a weak algorithm.
  */
 import { createHash, type KeyObject, verify } from 'node:crypto';
 import type { SignatureProblem } from '#domain/mail/verdict.ts';
@@ -14,7 +14,7 @@ import { brokenDigest, type DigestAlgorithm, digestNamed, digestOf } from './dig
 import { keyStrength, type NamedStrength } from './key-strength.ts';
 import type { SignedAttributes, SignerInfo } from './signer-info.ts';
 
-// The signature value of one SignerInfo: which algorithm it is, what policy says of it, and whether it is right.
+// The signature algorithm of a SignerInfo, with its strength and a verification function.
 
 export interface CmsSignature extends NamedStrength {
   readonly isRight: (key: KeyObject, tbs: Uint8Array, value: Uint8Array) => boolean;
@@ -23,13 +23,13 @@ export interface CmsSignature extends NamedStrength {
 const never = (): boolean => false;
 
 const DSA: Readonly<Record<string, HashName | null>> = {
-  [OID.dsa]: null, // The hash is the digest's.
+  [OID.dsa]: null, // Uses the digest algorithm's hash.
   [OID.dsaWithSha1]: 'sha1',
   [OID.dsaWithSha224]: 'sha224',
   [OID.dsaWithSha256]: 'sha256',
 };
 
-/** RFC 3370 §3, RFC 5754 §3, RFC 4056, RFC 5753 §2.1.1, RFC 8419; DSA to read only. */
+/** RFC 3370 §3, RFC 5754 §3, RFC 4056, RFC 5753 §2.1.1, RFC 8419. DSA is supported for verification only. */
 function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorithm): CmsSignature {
   const { oid } = algorithm;
   if (oid === OID.md5WithRsa) return { text: 'RSA with MD5', strength: 'forbidden', isRight: never };
@@ -47,7 +47,7 @@ function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorith
   return 'hash' in scheme ? named(text, scheme.hash, isValid) : { text, strength: 'fine', isRight: isValid };
 }
 
-/** Identifiers that name the key only; the hash is that of the digest. */
+/** For identifiers that name only the key type, the hash comes from the digest algorithm. */
 function bareScheme(oid: string, { hash }: DigestAlgorithm): SignatureScheme | 'forbidden' | null {
   if (oid !== OID.rsaEncryption && oid !== OID.ecPublicKey) return null;
   if (hash === 'md5') return 'forbidden';
@@ -76,7 +76,7 @@ function verifyDsa(hash: HashName): CmsSignature['isRight'] {
   };
 }
 
-/** A digest by its identifier, with a name and a strength also when it is unknown. */
+/** The name and strength of a digest, even an unknown one. */
 function digestStrength(oid: string): NamedStrength {
   const broken = brokenDigest(oid);
   if (broken !== null) return { text: broken, strength: 'forbidden' };
@@ -93,10 +93,10 @@ export interface SignerReport {
   /** Claimed by the signer. */
   readonly signingTimeMs: number | null;
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
-  /** The one that the signer names for answers, when it was sent along. */
+  /** The certificate that the signer names for replies, if it was included. */
   readonly encryptionCertificate: X509Certificate | null;
   readonly signature: Uint8Array;
-  /** Over `signature`, not looked into (node/formats/crypto/time-stamp/). */
+  /** Unverified time stamps over `signature` (node/formats/crypto/time-stamp/). */
   readonly timeStamps: readonly Uint8Array[];
 }
 
@@ -104,10 +104,10 @@ export interface SignerCheck {
   readonly signer: SignerInfo;
   readonly certificate: X509Certificate | null;
   readonly encryptionCertificate: X509Certificate | null;
-  /** Of the content, by the signer's algorithm; null when that is unknown, forbidden or was not announced. */
+  /** The content digest, or null if the signer's algorithm is unknown, forbidden or was not announced. */
   readonly digest: Uint8Array | null;
   readonly contentType: string | null;
-  /** False: one of several signers, listed but not judged. */
+  /** False for one of several signers, which are listed but not verified. */
   readonly only: boolean;
 }
 
@@ -143,7 +143,7 @@ function problemOf(verification: SignerCheck, named: readonly NamedStrength[]): 
   if (named.some(({ strength }) => strength === 'unsupported') || known === null) return 'unsupported';
   if (certificate === null) return 'signer-certificate-missing';
   const key = certificate.publicKey;
-  // Without signed attributes one signature can be read in two ways; S/MIME always has them (RFC 8551 §2.5).
+  // A signature without signed attributes is ambiguous, and S/MIME always has them (RFC 8551 §2.5).
   if (key === null || signer.signed === null) return 'unsupported';
   if (digest === null) return 'malformed'; // RFC 5652 §5.1: the algorithm was not announced.
   if (signer.signed.contentType !== contentType) return 'bytes-altered';
@@ -154,10 +154,10 @@ function problemOf(verification: SignerCheck, named: readonly NamedStrength[]): 
   return DECIDING.some((at) => named[at]?.strength === 'weak') ? 'weak-algorithm' : null;
 }
 
-/** Digest and signature hash: a weak one there makes a right signature worthless; a short key is only named. */
+/** The indexes of the digest and the signature hash. A weak one invalidates the signature, whereas a short key is only reported. */
 const DECIDING = [0, 1] as const;
 
-/** RFC 5035 §4: the certificate must be the one whose hash was signed, not another one of the same key. */
+/** RFC 5035 §4: the certificate must be the one whose hash was signed, not another for the same key. */
 function bindsCertificate({ boundCertificate }: SignedAttributes, certificate: X509Certificate): boolean {
   if (boundCertificate === null) return true;
   const digest = digestOf(boundCertificate.hashOid);

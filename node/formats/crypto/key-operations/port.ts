@@ -9,7 +9,7 @@ export type SignatureScheme =
   | { readonly scheme: 'ed25519' }
   | { readonly scheme: 'ml-dsa'; readonly set: 44 | 65 | 87 }; // Pure, with an empty context (RFC 9882 §3.1)
 
-/** Signs with one key; a software key, or one in an HSM, the caller cannot tell. `tbs` is the message, not its digest. */
+/** Signs with one key, in software or in an HSM. `tbs` is the message, not its digest. */
 export type Signer = (scheme: SignatureScheme, tbs: Uint8Array) => Promise<Uint8Array>;
 
 export type KeyTransport =
@@ -28,7 +28,7 @@ export interface OpenPgpSessionKey {
 }
 
 export interface PrivateKeyOperations {
-  /** RSA key transport; always `lengthBytes` octets, random when the padding was wrong. */
+  /** RSA key transport. Always returns `lengthBytes` octets, which are random if the padding was invalid. */
   unwrapRsa(request: {
     keyId: string;
     transport: KeyTransport;
@@ -37,7 +37,7 @@ export interface PrivateKeyOperations {
   }): Promise<Uint8Array>;
   /** ECDH / X25519 raw shared secret with the peer's SubjectPublicKeyInfo. */
   deriveSharedSecret(request: { keyId: string; peerPublicKey: Uint8Array }): Promise<Uint8Array>;
-  /** ML-KEM: the shared secret in this ciphertext; another one, always the same, when it was not made for this key. */
+  /** ML-KEM decapsulation. A ciphertext for another key yields a different, deterministic secret (implicit rejection). */
   decapsulate(request: { keyId: string; ciphertext: Uint8Array }): Promise<Uint8Array>;
   /**
    * Decrypts the session key of an OpenPGP message whose PKESK packets are given; null when none is addressed to this
@@ -45,7 +45,7 @@ export interface PrivateKeyOperations {
    */
   openPgpSessionKey(request: {
     keyId: string;
-    /** The PKESK packets in front of the message, as they stand. */
+    /** The raw PKESK packets at the start of the message. */
     pkesk: Uint8Array;
   }): Promise<OpenPgpSessionKey | null>;
   /**
@@ -54,12 +54,12 @@ export interface PrivateKeyOperations {
    */
   openPgpSign(request: {
     keyId: string;
-    /** Of the key or subkey that signs; hex, lower case. */
+    /** The signing key or subkey, in lower-case hex. */
     fingerprint: string;
     hash: HashName;
     /** What is hashed: salt, data, signature fields and trailer (§5.2.4); or, when `prehashed`, its digest. */
     input: Uint8Array;
-    /** Spares large data the way through the socket. Not for ECDSA: `wrong-key-type`. */
+    /** Avoids sending large data through the socket. Fails with `wrong-key-type` for ECDSA. */
     prehashed: boolean;
   }): Promise<Uint8Array>;
 }

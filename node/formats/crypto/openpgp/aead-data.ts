@@ -1,9 +1,9 @@
 /**
- * Version 2 encrypted data (SEIPDv2, RFC 9580 §5.13.2) by OpenSSL's OCB and GCM: a hundred times the speed of the
- * library's OCB in JavaScript, which needs half a minute for 50 MB.
+ * Version 2 encrypted data (SEIPDv2, RFC 9580 §5.13.2) using OpenSSL's OCB and GCM. This is a hundred times faster than
+ * the library's JavaScript OCB, which takes half a minute for 50 MB.
  *
- * Chunks of plaintext, each with a tag under its index, then a tag over the total length: no octet is returned before
- * all of them are authentic, so a cut-off or reordered message is found.
+ * Each chunk has a tag bound to its index, and a final tag covers the total length. Nothing is returned until all tags
+ * are verified, so truncation and reordering are detected.
  */
 import {
   type CipherGCMTypes,
@@ -29,7 +29,7 @@ interface Mode {
   readonly nonceBytes: number;
 }
 
-/** EAX is not in OpenSSL; the library does it. */
+/** OpenSSL has no EAX, so that is left to the library. */
 const MODES: Readonly<Record<number, Mode>> = {
   [enums.aead.ocb]: { name: 'ocb', nonceBytes: 15 },
   [enums.aead.gcm]: { name: 'gcm', nonceBytes: 12 },
@@ -46,7 +46,6 @@ export const hasNativeAead = (cipher: number, aead: number): boolean => cipher i
 interface Stream {
   readonly cipher: CipherOCBTypes | CipherGCMTypes;
   readonly key: KeyObject;
-  /** Of chunk `index`, the octets counted so far for the last one. */
   nonce(index: number): Buffer;
   readonly info: Buffer;
 }
@@ -75,14 +74,14 @@ function streamOf(head: Uint8Array, salt: Uint8Array, sessionKey: Uint8Array): S
   };
 }
 
-/** Additional data of the last tag: the total of plaintext octets too. */
+/** The additional data of the final tag, which includes the total plaintext length. */
 function lastInfo({ info }: Stream, plainBytes: number): Buffer {
   const total = Buffer.alloc(8);
   total.writeBigUInt64BE(BigInt(plainBytes));
   return Buffer.concat([info, total]);
 }
 
-/** Body of the packet, in pieces. */
+/** Returns the packet body in chunks. */
 export function encryptAead(
   plain: Uint8Array,
   cipher: number,
@@ -109,7 +108,7 @@ export function encryptAead(
   return pieces;
 }
 
-/** Throws on anything that is not authentic or not as the packet says. */
+/** Throws if the data is malformed or fails authentication. */
 export function decryptAead(body: Uint8Array, sessionKey: Uint8Array): Buffer {
   const head = body.subarray(0, HEAD_BYTES);
   const chunkOctet = head[3] as number;

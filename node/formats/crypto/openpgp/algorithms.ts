@@ -1,8 +1,8 @@
 /**
  * OpenPGP algorithms: their display names, which of them are weak, and which the library may read.
  *
- * Policy: old ones are read, each named; SHA-1 never makes a signature valid; what
- * has no integrity protection is never opened. The lenient settings are given per call, only on the reading path.
+ * Old algorithms are accepted on receipt and named in the report. SHA-1 never makes a signature valid, and data without
+ * integrity protection is never decrypted. The lenient settings are passed per call, and only when reading.
  */
 import { type AlgorithmInfo, type Config, config, enums } from 'openpgp';
 
@@ -10,8 +10,8 @@ const RSA_BITS_MIN = 1024;
 const RSA_BITS_STRONG = 2048;
 
 /**
- * Reading old mail. For sending, the library's defaults hold, which refuse DSA, ElGamal and RSA below 2048. SHA-1 is left
- * to our own judgement: such a signature is computed, but never 'valid'.
+ * Lenient settings for reading old mail. Sending uses the library's defaults, which reject DSA, ElGamal and RSA below
+ * 2048 bits. SHA-1 signatures are verified, but never reported as 'valid'.
  */
 export const READING: Config = {
   ...config,
@@ -110,7 +110,7 @@ export function contentName(cipher: string, aead: number | null): NamedAlgorithm
   return { name: `${name}-${mode}`, weak: CIPHERS_WEAK.has(cipher) };
 }
 
-/** Keys that the library does not have (draft-ietf-openpgp-pqc §4), so that nobody here can have one, by their numbers. */
+/** Key algorithms that the library does not support (draft-ietf-openpgp-pqc §4), by algorithm id. */
 const POST_QUANTUM: Readonly<Record<number, string>> = {
   35: 'ML-KEM-768 with X25519',
   36: 'ML-KEM-1024 with X448',

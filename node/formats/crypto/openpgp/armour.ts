@@ -1,8 +1,8 @@
 /**
  * ASCII armour (RFC 9580 §6): base64 between BEGIN and END lines.
  *
- * Reading is lenient in what the RFC lets be ignored (unknown headers, the checksum) and strict in the frame.
- * Writing: 64 characters a line, CRLF, CRC-24 only for packets older than version 6 (§6.1), which old programs ask for.
+ * Reading is strict about the framing, but ignores unknown headers and the checksum, as the RFC allows. Writing uses
+ * 64-character lines and CRLF, and adds a CRC-24 only before version 6 (§6.1), since old programs require it.
  */
 import { decodeArmouredBody } from '#node/formats/crypto/armoured-body.ts';
 import { OpenPgpError } from './openpgp-error.ts';
@@ -12,13 +12,13 @@ type ArmourType = 'MESSAGE' | 'SIGNATURE' | 'PUBLIC KEY BLOCK' | 'PRIVATE KEY BL
 interface ArmouredBlock {
   readonly type: string;
   readonly binary: Buffer;
-  /** Octets of the whole block in the text it was found in. */
+  /** The offsets of the whole block in the source text. */
   readonly start: number;
   readonly end: number;
 }
 
 const BASE64_LINE = 64;
-const BLOCKS_MAX = 10_000; // A mass import of keys; more are cut into files by the operator.
+const BLOCKS_MAX = 10_000; // Allows for a bulk import. The operator must split larger files.
 const BEGIN = /^-----BEGIN PGP ([A-Z ,/0-9]{1,40})-----[ \t]*\r?$/gm;
 
 export function isArmoured(bytes: Uint8Array): boolean {
@@ -27,9 +27,9 @@ export function isArmoured(bytes: Uint8Array): boolean {
   );
 }
 
-/** All blocks in a text, in order. Throws `malformed` when one that begins does not end. */
+/** Returns all blocks in order. Throws `malformed` for an unterminated block. */
 export function readArmour(text: Uint8Array): ArmouredBlock[] {
-  const latin = Buffer.from(text.buffer, text.byteOffset, text.length).toString('latin1'); // Octets stay at their offsets.
+  const latin = Buffer.from(text.buffer, text.byteOffset, text.length).toString('latin1'); // Latin-1 preserves byte offsets.
   const blocks: ArmouredBlock[] = [];
   BEGIN.lastIndex = 0;
   for (let begin = BEGIN.exec(latin); begin; begin = BEGIN.exec(latin)) {
@@ -66,7 +66,7 @@ const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, octet) => {
   return crc & 0xffffff;
 });
 const next = (crc: number): number => ((crc << 8) & 0xffffff) ^ (CRC_TABLE[crc >> 16] as number);
-/** What an octet leaves when one more follows it, and when two do. */
+/** The CRC contribution of an octet followed by one and by two more octets. */
 const CRC_TABLE_2 = CRC_TABLE.map(next);
 const CRC_TABLE_3 = CRC_TABLE_2.map(next);
 

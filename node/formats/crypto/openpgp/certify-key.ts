@@ -1,8 +1,8 @@
 /**
- * What one of our keys says of another one: that it belongs to whom it names, or no longer (RFC 9580 §5.2.1).
+ * Certifies another key's user ids with one of our keys, or withdraws the certification (RFC 9580 §5.2.1).
  *
- * Each user id carries one word of ours at most, the latest. A local one stays here: programs drop it when they import the
- * key or send it on (§5.2.3.19).
+ * Each user id keeps only our latest certification. A local one is not exportable: programs drop it when they import or
+ * forward the key (§5.2.3.19).
  */
 import { enums } from 'openpgp';
 import { READING } from './algorithms.ts';
@@ -24,8 +24,8 @@ import { issuersOf, SUBPACKET, subpacket } from './subpackets.ts';
 export type Certification = 'public' | 'local' | 'withdrawn';
 
 /**
- * The key with our word on each of its valid user ids. Throws `signing-key-unusable` when the key of ours has ended or was
- * revoked, or what the `keys` process answers.
+ * Returns the key with our certification on each valid user id. Throws `signing-key-unusable` if our key is expired or
+ * revoked; errors from the `keys` process propagate.
  */
 export async function certifiedKey(
   publicKey: Uint8Array,
@@ -34,7 +34,7 @@ export async function certifiedKey(
   atMs: number,
 ): Promise<Uint8Array> {
   const key = await parsedKey(publicKey);
-  // Made this moment, by another clock: nothing is said of a key before it was there.
+  // The key may have just been created on a clock that is ahead, and a certification must not predate it.
   const chosen = await certifyingPart(certifier, Math.max(atMs, key.getCreationTime().getTime()));
   const valid = new Set<string>();
   for (const user of key.users) {
@@ -60,7 +60,7 @@ export async function certifiedKey(
   return joinParts(certified);
 }
 
-/** Whether a user id carries a word of the key with this fingerprint. */
+/** Whether any user id has a signature from the key with this fingerprint. */
 export const isCertifiedBy = (publicKey: Uint8Array, fingerprint: string): boolean =>
   keyParts(publicKey).some(
     ({ tag, signatures }) =>

@@ -1,13 +1,11 @@
-/**
- * The text of a cleartext signature (RFC 9580 §7): what of it is signed, and reading it out of its frame.
- */
+/** Parses cleartext signatures (RFC 9580 §7) and extracts the signed text. */
 import { readArmour } from './armour.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 
-/** Lines without the white space at their ends, which is not signed (§7.2). */
+/** Trailing white space is not signed (§7.2). */
 export const signedLines = (lines: readonly string[]): string[] => lines.map(withoutBlanksAtEnd);
 
-/** By hand: the regular expression for it takes quadratic time on a long run of blanks within a line. */
+/** A loop, because the equivalent regular expression takes quadratic time on a long run of blanks inside a line. */
 function withoutBlanksAtEnd(line: string): string {
   let end = line.length;
   while (end > 0 && ' \t\r'.includes(line[end - 1] as string)) end -= 1;
@@ -19,7 +17,7 @@ export function readCleartext(block: string): { signedText: string; signature: B
   const lines = block.split(/\r?\n/);
   let at = 1;
   while (/^Hash:[A-Z0-9,\t -]+$/.test(lines[at]?.trimEnd() ?? '')) at += 1;
-  if (lines[at]?.trim() !== '') return null; // Any other header could hide text from the reader that is not signed.
+  if (lines[at]?.trim() !== '') return null; // Any other header could show the reader unsigned text.
   const signatureAt = lines.findIndex((line) => line.trimEnd() === '-----BEGIN PGP SIGNATURE-----');
   if (signatureAt <= at) return null;
   const body = lines.slice(at + 1, signatureAt);

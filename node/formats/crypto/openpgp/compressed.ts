@@ -1,8 +1,7 @@
 /**
- * Compressed data packets, unpacked here and not by openpgp.js: within the mail's budget, one layer only, and
- * with octets behind the deflate stream allowed, where Sequoia puts its padding.
- *
- * RFC 9580 §5.6. BZip2 is left to the library.
+ * Decompresses compressed data packets (RFC 9580 §5.6) instead of openpgp.js, in order to enforce the message's size
+ * budget, allow only one layer, and tolerate the padding that Sequoia puts after the deflate stream. BZip2 is left to
+ * the library.
  */
 import { inflateRawSync, inflateSync } from 'node:zlib';
 import {
@@ -17,12 +16,12 @@ import {
 import { READING } from './algorithms.ts';
 import { allOctets, allPackets, plainOctets } from './packet-list.ts';
 
-/** What all layers of one mail may unpack together; each takes off what it used. */
+/** The decompression budget shared by all layers of a message. Each layer deducts what it used. */
 export interface DecompressionBudget {
   remainingBytes: number;
 }
 
-/** Stands for the library's class of the same packet while a message is read: keeps the octets as they are. */
+/** Replaces the library's compressed data packet while a message is read, and keeps the raw octets. */
 export class CompressedOctets {
   static readonly tag = enums.packet.compressedData;
   octets: Uint8Array = new Uint8Array(0);
@@ -33,8 +32,8 @@ export class CompressedOctets {
 }
 
 /**
- * Settings for reading a message. A packet class given here takes the place of the library's own. What is malformed beside
- * the data, one recipient's session key say, does not stop the others.
+ * Settings for reading a message. A packet class given here overrides the library's own. Malformed packets, such as
+ * another recipient's session key, are skipped.
  */
 export const OPENING: Config = {
   ...READING,
@@ -42,14 +41,14 @@ export const OPENING: Config = {
   additionalAllowedPackets: [CompressedOctets] as unknown as Config['additionalAllowedPackets'],
 };
 
-/** Only these may be in it: no second compression, no encryption. */
+/** The packets allowed inside: no nested compression or encryption. */
 const INSIDE = {
   [LiteralDataPacket.tag]: LiteralDataPacket,
   [OnePassSignaturePacket.tag]: OnePassSignaturePacket,
   [SignaturePacket.tag]: SignaturePacket,
-} as unknown as Map<enums.packet, object>; // The declarations say Map, the library takes an object.
+} as unknown as Map<enums.packet, object>; // The typings say Map, but the library takes an object.
 
-/** The packets in decrypted data. Padding is left out by the library. */
+/** The packets in decrypted data. The library drops padding. */
 export async function packetsInside(plain: Uint8Array): Promise<unknown[]> {
   const allowed = { ...INSIDE, [CompressedOctets.tag]: CompressedOctets };
   return allPackets(await PacketList.fromBinary(plainOctets(plain), allowed, OPENING));
@@ -80,7 +79,7 @@ export async function unpacked(
   return allPackets(await PacketList.fromBinary(plainOctets(plain), INSIDE, READING));
 }
 
-/** What openpgp.js has in this packet and does not declare. */
+/** Members of the openpgp.js packet that its typings omit. */
 interface ReadingPacket {
   packets: unknown;
   read(octets: Uint8Array, config: Config): Promise<void>;

@@ -16,18 +16,18 @@ import { type SessionKey, sessionKeyPacket } from './session-key-packet.ts';
 import type { OpenPgpSigner } from './signature-packet.ts';
 import { chooseSigner, literalPacket, signedMessage } from './signer.ts';
 
-/** Plain, packets, ciphertext and armour are in memory at once: about five times this. A 50 MB mail fits. */
+/** Plaintext, packets, ciphertext and armour are all in memory at once, about five times this size. A 50 MB message fits. */
 export const MESSAGE_BYTES_MAX = 72 * 1024 * 1024;
 
 interface OpenPgpRecipient {
   /** Binary transferable public key. */
   readonly publicKey: Uint8Array;
-  /** Its key id must not be readable from the message. */
+  /** Omit the key id from the message. */
   readonly hidden: boolean;
 }
 
 interface EncryptionRequest {
-  /** What is encrypted: for PGP/MIME a whole entity with its header. */
+  /** For PGP/MIME, a whole entity including its header. */
   readonly content: Uint8Array;
   readonly recipients: readonly OpenPgpRecipient[];
   readonly signer: OpenPgpSigner | null;
@@ -41,7 +41,7 @@ interface EncryptedMessage {
   readonly algorithms: readonly string[];
 }
 
-/** Throws `recipient-key-unusable`, `signing-key-unusable`, `too-large`, or what the `keys` process answered. */
+/** Throws `recipient-key-unusable`, `signing-key-unusable`, `too-large`, or an error from the `keys` process. */
 export async function encryptOpenPgp(request: EncryptionRequest): Promise<EncryptedMessage> {
   const { content, recipients, signer, atMs } = request;
   if (content.length > MESSAGE_BYTES_MAX) throw new OpenPgpError('too-large', 'too large for OpenPGP');
@@ -72,7 +72,7 @@ const KEY_BYTES: Readonly<Record<number, number>> = {
 
 /** Cipher and mode. The library chooses AES-256 where the recipient announces it, else AES-128. */
 interface Suite extends Omit<SessionKey, 'data'> {
-  /** Of the cipher, as the library calls it. */
+  /** The library's name for the cipher. */
   readonly name: string;
 }
 
@@ -80,7 +80,7 @@ interface EncryptionPart {
   readonly key: Key;
   readonly part: Key | Subkey;
   readonly algorithm: string;
-  /** For a mail to this recipient alone. */
+  /** The suite for a message to this recipient alone. */
   readonly suite: Suite;
 }
 
@@ -102,7 +102,7 @@ async function encryptionPart(publicKey: Uint8Array, date: Date): Promise<Encryp
 const unusable = (key: Key | Subkey, error: unknown): OpenPgpError =>
   new OpenPgpError('recipient-key-unusable', `${key.getFingerprint()}: ${(error as Error).message}`);
 
-/** What all of them read. */
+/** A suite that all recipients support. */
 async function suiteForAll(chosen: readonly EncryptionPart[], date: Date): Promise<Suite> {
   const [first] = chosen as readonly [EncryptionPart];
   const isSame = chosen.every(

@@ -1,6 +1,6 @@
 /**
- * A key as the key of one address: without the user ids that name others. Whoever makes a key can write any address into it;
- * who believes him for one must not believe him for the rest.
+ * Strips the user ids for other addresses from a key. A key's creator can claim any address, so trusting it for one
+ * must not extend to the others.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { joinParts, keyParts } from './key-parts.ts';

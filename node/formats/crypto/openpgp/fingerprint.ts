@@ -1,4 +1,4 @@
-/** Fingerprints and key ids out of the body of a public key packet, without the library (RFC 9580 §5.5.4). Hex, lower case. */
+/** Computes fingerprints and key ids (lower-case hex) from a public key packet's body, without the library (RFC 9580 §5.5.4). */
 import { createHash } from 'node:crypto';
 import { packetsOf, TAG } from './packets.ts';
 
@@ -13,7 +13,7 @@ export function fingerprintOf(body: Uint8Array): string {
     .digest('hex');
 }
 
-/** Of a transferable public key: of the primary key, then of the subkeys. */
+/** The fingerprints in a transferable public key: the primary key first, then the subkeys. */
 export function fingerprintsOf(publicKey: Uint8Array): string[] {
   const parts = [...packetsOf(publicKey)].filter(
     ({ tag }) => tag === TAG.publicKey || tag === TAG.publicSubkey,
@@ -21,7 +21,7 @@ export function fingerprintsOf(publicKey: Uint8Array): string[] {
   return parts.map(({ body, end }) => fingerprintOf(publicKey.subarray(body, end)));
 }
 
-/** The last octets of version 4, the first of version 6. */
+/** The last eight octets of a version 4 fingerprint, or the first eight of version 6. */
 export function keyIdOf(fingerprint: string): string {
   return fingerprint.length > 40 ? fingerprint.slice(0, 16) : fingerprint.slice(-16);
 }

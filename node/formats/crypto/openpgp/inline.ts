@@ -1,20 +1,20 @@
 /**
  * Inline PGP: armoured messages and cleartext signatures inside a text body (RFC 9580 §6, §7).
  *
- * Each piece stays apart: text that an attacker put around a block never becomes one with what was decrypted or signed.
- * Only a body that is one block and nothing else is `whole`.
+ * The pieces are kept separate, so text that an attacker adds around a block never merges with decrypted or signed
+ * text. A body is `whole` only if it consists of exactly one block.
  */
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { readCleartext } from './cleartext.ts';
 import { type OpenRequest, openOpenPgp } from './open.ts';
 import { verifyDetached } from './verify.ts';
 
-const BLOCKS_MAX = 10; // Each costs private key operations; people paste one, list digests some.
+const BLOCKS_MAX = 10; // Each block costs private key operations. Most messages have one, and list digests a few.
 
 export type InlinePiece =
   /** Not protected by anything. */
   | { readonly kind: 'text'; readonly text: Uint8Array }
-  /** Decrypted, or the text of a cleartext signature whatever its verdict. `charset`: of the armour, if it says so. */
+  /** Decrypted content, or the text of a cleartext signature regardless of validity. `charset` comes from the armour header. */
   | {
       readonly kind: 'opened';
       readonly content: Uint8Array;
@@ -22,7 +22,7 @@ export type InlinePiece =
       readonly charset: string | null;
       readonly layers: readonly LayerReport[];
     }
-  /** The block as it stood. */
+  /** The block, unchanged. */
   | { readonly kind: 'not-opened'; readonly text: Uint8Array; readonly layers: readonly LayerReport[] };
 
 interface InlineOpening {
@@ -31,12 +31,12 @@ interface InlineOpening {
   readonly whole: boolean;
 }
 
-/** `text`: the body with its transfer encoding undone, in its own charset. Null when nothing inline is in it. */
+/** `text` is the transfer-decoded body in its own charset. Returns null if it contains no inline PGP. */
 export async function openInline(
   request: Omit<OpenRequest, 'message'> & { readonly text: Uint8Array },
 ): Promise<InlineOpening | null> {
   const text = Buffer.from(request.text.buffer, request.text.byteOffset, request.text.length);
-  const blocks = inlineBlocks(text.toString('latin1')); // Octets stay at their offsets.
+  const blocks = inlineBlocks(text.toString('latin1')); // Latin-1 preserves byte offsets.
   if (blocks.length === 0) return null;
   const pieces: InlinePiece[] = [];
   let at = 0;

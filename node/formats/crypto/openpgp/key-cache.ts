@@ -1,7 +1,7 @@
 /**
- * Parsed public keys, the most used ones kept: the library verifies a key's own signatures once per parsed object.
+ * An LRU cache of parsed public keys. The library verifies a key's self-signatures only once per parsed object.
  *
- * What is too large or carries too many signatures is refused before the library sees it.
+ * Keys that are too large or have too many signatures are rejected before the library sees them.
  */
 
 import { hash } from 'node:crypto';
@@ -11,14 +11,14 @@ import { type Key, readKey } from 'openpgp';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetsOf, TAG } from './packets.ts';
 
-export const KEY_BYTES_MAX = 1024 * 1024; // A key of a well-known person with a thousand certifications has about 500 KiB.
-export const KEY_SIGNATURES_MAX = 2_000; // About 0.3 ms each to check: below a second.
-const KEPT_MAX = 1200; // More than the recipients of one mail, or each would push out the next before its turn.
+export const KEY_BYTES_MAX = 1024 * 1024; // A key with a thousand certifications is about 500 KiB.
+export const KEY_SIGNATURES_MAX = 2_000; // At about 0.3 ms each, checking takes under a second.
+const KEPT_MAX = 1200; // More than one message's recipients, to avoid thrashing.
 
-/** A partner's clock may be ahead by so much: a key made just now is no key of the future. */
+/** How far a partner's clock may be ahead, so that a newly created key is not rejected as future-dated. */
 export const CLOCK_SKEW_MS = 10 * 60_000;
 
-/** When a key is judged. Keys end CLOCK_SKEW_MS early by it. */
+/** The time at which keys are validated. As a result, keys expire CLOCK_SKEW_MS early. */
 export const validationTime = (atMs: number): Date => new Date(atMs + CLOCK_SKEW_MS);
 
 const kept = new LRUCache<string, Promise<Key>>({ max: KEPT_MAX });
@@ -39,7 +39,7 @@ export async function parsedKey(publicKey: Uint8Array): Promise<Key> {
 async function parse(publicKey: Uint8Array): Promise<Key> {
   refuseFlooded(publicKey);
   try {
-    // The library keeps views into what it was given.
+    // Copy, because the library keeps views into its input.
     return await readKey({ binaryKey: Uint8Array.from(publicKey) });
   } catch (error) {
     throw new OpenPgpError('malformed', `not an OpenPGP key: ${(error as Error).message}`);
@@ -57,8 +57,8 @@ function refuseFlooded(publicKey: Uint8Array): void {
   }
 }
 
-// Which part of a key encrypts or signs, found once a minute instead of for each mail: the library goes through all of a
-// key's signatures each time.
+// How long the choice of encryption or signing subkey is cached. The library checks all of a key's signatures for each
+// lookup.
 
 const REMEMBERED_MS = 60_000;
 
@@ -68,8 +68,8 @@ interface Remembered<T> {
 }
 
 /**
- * `find` rejects when no part is good at that time. What holds at the beginning of the minute and at its end is remembered for it:
- * nothing is used past its end.
+ * `find` rejects if no part is usable at the given time. A result is cached only if it is the same at the start and end
+ * of the minute, so no key is used after it expires.
  */
 export function oncePerMinute<T extends { readonly part: Key | Subkey }>(
   find: (key: Key, date: Date) => Promise<T>,
@@ -84,7 +84,7 @@ export function oncePerMinute<T extends { readonly part: Key | Subkey }>(
       const later = await find(key, new Date(atMs + REMEMBERED_MS));
       if (later.part === (await value).part) remembered.set(key, { fromMs: atMs, value });
     };
-    holds().catch(() => {}); // It ends within the minute, or has ended: looked for each time.
+    holds().catch(() => {}); // It expires within the minute, or already has; do not cache.
     return value;
   };
 }

@@ -1,4 +1,4 @@
-/** What a key can do now by the rules for sending, and in words that people can act on why not. */
+/** Whether a key can currently sign and encrypt outgoing mail, and if not, why. */
 import { config } from 'openpgp';
 import { publicKeyName, READING } from './algorithms.ts';
 import { parsedKey, validationTime } from './key-cache.ts';
@@ -6,11 +6,11 @@ import { parsedKey, validationTime } from './key-cache.ts';
 export type Ability =
   | { readonly can: true }
   | { readonly can: false; readonly why: 'ended'; readonly atMs: number }
-  /** `algorithm` is read, but no longer used for new mail. */
+  /** `algorithm` is accepted on receipt, but no longer used for sending. */
   | { readonly can: false; readonly why: 'weak'; readonly algorithm: string }
-  /** The secret of that part of our key is not here: it is on a smartcard, or the primary key is kept offline. */
+  /** We do not have the private key: it is on a smartcard, or it is an offline primary key. */
   | { readonly can: false; readonly why: 'elsewhere' }
-  /** No part of the key is for that, or it was revoked. */
+  /** No subkey has this usage, or it was revoked. */
   | { readonly can: false; readonly why: 'none' };
 
 export interface KeyAbilities {
@@ -34,7 +34,7 @@ export async function abilitiesOfKey(publicKey: Uint8Array, atMs: number): Promi
   };
 }
 
-/** Of a key of ours of which only the secrets of `secretParts` are here (fingerprints). */
+/** For one of our own keys. `secretParts` are the fingerprints whose private keys we have. */
 export async function abilitiesOfOwnKey(
   publicKey: Uint8Array,
   secretParts: readonly string[],
@@ -66,7 +66,7 @@ async function abilityOf(choose: Choose, date: Date, ends: readonly number[]): P
   return { can: false, why: 'none' };
 }
 
-/** When parts of the key ended, the latest first. */
+/** The past expiry times of the key and its subkeys, latest first. */
 async function endsOf(key: ParsedKey, date: Date): Promise<number[]> {
   const times = await Promise.all([
     key.getExpirationTime(undefined, READING).catch(() => null),

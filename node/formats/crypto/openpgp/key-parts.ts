@@ -1,6 +1,6 @@
 /**
- * A transferable public key (RFC 9580 §10.1) as its parts, the primary key first, then user ids and subkeys, each with the
- * signatures behind it; and which of these signatures the key made itself.
+ * Splits a transferable public key (RFC 9580 §10.1) into its primary key, user ids and subkeys, each with its
+ * signatures, and verifies self-signatures.
  */
 import { enums, type Key, PacketList, PublicSubkeyPacket, SignaturePacket, UserIDPacket } from 'openpgp';
 import { READING } from './algorithms.ts';
@@ -11,14 +11,14 @@ export interface KeyPart {
   readonly tag: number;
   /** The packet with its header. */
   readonly packet: Uint8Array;
-  /** Its content, by which two copies of a part are the same. */
+  /** The packet body, which identifies the part. */
   readonly body: Uint8Array;
   readonly signatures: Uint8Array[];
 }
 
 const PARTS: readonly number[] = [TAG.publicKey, TAG.userId, TAG.publicSubkey];
 
-/** What is neither a part nor a signature, such as an image id, is left out. Throws `malformed`. */
+/** Drops other packets, such as photo ids. Throws `malformed`. */
 export function keyParts(publicKey: Uint8Array): KeyPart[] {
   const parts: KeyPart[] = [];
   let current: KeyPart | null = null;
@@ -37,12 +37,12 @@ export function keyParts(publicKey: Uint8Array): KeyPart[] {
 export const joinParts = (parts: readonly KeyPart[]): Buffer =>
   Buffer.concat(parts.flatMap(({ packet, signatures }) => [packet, ...signatures]));
 
-/** Programs write the same signature with other headers, and other notes outside what is signed (RFC 9580 §5.2.3). */
+/** Ignores packet headers and unhashed subpackets, which programs rewrite (RFC 9580 §5.2.3). */
 export function isSameSignature(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(signedPart(a), signedPart(b)) === 0;
 }
 
-/** `packet`: one, with its header. */
+/** `packet` is a single packet including its header. */
 export function bodyOfPacket(packet: Uint8Array): Uint8Array {
   const [place] = packetsOf(packet);
   return place ? packet.subarray(place.body, place.end) : packet.subarray(packet.length);
@@ -60,7 +60,7 @@ function signedPart(packet: Uint8Array): Buffer {
 const { signature: KIND } = enums;
 const CERTIFICATIONS = [KIND.certGeneric, KIND.certPersona, KIND.certCasual, KIND.certPositive];
 
-/** RFC 9580 §5.2.1: the kinds that a key makes over itself; `binds`: those without which the part is none of it. */
+/** The self-signature types of each part (RFC 9580 §5.2.1). `binds` are those that bind the part to the key. */
 const OWN_KINDS: Readonly<
   Record<number, { readonly binds: readonly number[]; readonly others: readonly number[] }>
 > = {
@@ -70,12 +70,12 @@ const OWN_KINDS: Readonly<
 };
 
 export interface OwnSignature {
-  /** False: it revokes. */
+  /** False for a revocation. */
   readonly binds: boolean;
   readonly madeAtMs: number;
 }
 
-/** A signature that the key made over this part of itself, by `date`; null: it did not. Never throws for what a stranger wrote. */
+/** Verifies a self-signature over this part as of `date`, or returns null. Never throws on untrusted input. */
 export async function ownSignature(
   { keyPacket }: Key,
   part: KeyPart,
@@ -103,7 +103,7 @@ async function signedBeside({ tag, packet }: KeyPart): Promise<object> {
 }
 
 async function onePacket<P>(octets: Uint8Array, kind: { new (): P; readonly tag: enums.packet }): Promise<P> {
-  const allowed = { [kind.tag]: kind } as unknown as Map<enums.packet, object>; // The declarations say Map.
+  const allowed = { [kind.tag]: kind } as unknown as Map<enums.packet, object>; // The typings say Map.
   const [packet] = await PacketList.fromBinary(plainOctets(Uint8Array.from(octets)), allowed);
   if (!(packet instanceof kind)) throw new Error('another packet');
   return packet;

@@ -1,4 +1,4 @@
-/** Work on OpenPGP keys for the main thread of `protect`. The library takes 6 MB, and is loaded with the first key. */
+/** OpenPGP key operations for the main thread of `protect`. The library takes 6 MB, so it is loaded on first use. */
 import { lazy } from '#node/platform/runtime/lazy.ts';
 
 export const certifiedKey = lazy(async () => (await import('./certify-key.ts')).certifiedKey);

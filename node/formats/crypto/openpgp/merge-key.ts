@@ -1,9 +1,8 @@
 /**
- * What another copy of a known key adds to it: a later end, a revocation, a new subkey.
+ * Merges updates from another copy of a known key: a later expiry, a revocation or a new subkey.
  *
- * Anybody can send a copy, so each signature counts only when the key made it, and nothing that is known is ever taken
- * away: an old copy changes nothing. A user id that binds the key to a further address is left out; that is an operator's
- * to say.
+ * Anyone can send a copy, so only self-signatures count and nothing is ever removed; an old copy changes nothing. A
+ * user id for an additional address is ignored, since only an operator may accept that.
  */
 import type { Key } from 'openpgp';
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -12,10 +11,10 @@ import { isSameSignature, joinParts, type KeyPart, keyParts, ownSignature } from
 import { TAG } from './packets.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
-/** New ones in one copy; a key that is prolonged each month for years has fewer. Each costs a verification. */
+/** The limit on new signatures per copy, each of which costs a verification. A key extended monthly for years has fewer. */
 const SIGNATURES_MAX = 100;
 
-/** Null when the copy says nothing new. Both are binary transferable public keys of one fingerprint. */
+/** Returns null if the copy adds nothing. Both are binary transferable public keys with the same fingerprint. */
 export async function mergeKey(
   known: Uint8Array,
   copy: Uint8Array,
@@ -42,7 +41,7 @@ export async function mergeKey(
       checked += 1;
       if (checked > SIGNATURES_MAX) break;
       const own = await ownSignature(key, part, signature, date);
-      // Some programs drop the signature that a newer one replaced, which an old copy still has.
+      // Some programs drop a superseded signature, which an old copy must not bring back.
       if (own && (!own.binds || own.madeAtMs > (await boundSince(key, present, date))))
         accepted.push(signature);
       binds ||= own?.binds === true;
@@ -57,7 +56,7 @@ export async function mergeKey(
   return whole.length > KEY_BYTES_MAX ? null : whole;
 }
 
-/** The same for a revocation signature that came without its key. */
+/** Merges a standalone revocation signature. */
 export function withRevocation(
   known: Uint8Array,
   signature: Uint8Array,
@@ -67,7 +66,7 @@ export function withRevocation(
   return mergeKey(known, joinParts(primary.map((part) => ({ ...part, signatures: [signature] }))), atMs);
 }
 
-/** When the newest signature was made that binds the part as it is known. */
+/** The creation time of the part's newest known binding signature. */
 async function boundSince(key: Key, part: KeyPart | undefined, date: Date): Promise<number> {
   const own = (part?.signatures ?? []).map((signature) =>
     ownSignature(key, part as KeyPart, signature, date),
@@ -77,11 +76,11 @@ async function boundSince(key: Key, part: KeyPart | undefined, date: Date): Prom
 
 const isSame = (a: KeyPart, b: KeyPart): boolean => a.tag === b.tag && Buffer.compare(a.body, b.body) === 0;
 
-/** An empty text for a user id without an address. */
+/** Empty for a user id without an address. */
 function addressIn({ body }: KeyPart): string {
   return addressKey(addressOfUserId(Buffer.from(body).toString('utf8')) ?? '');
 }
 
-/** RFC 9580 §10.1.1: user ids stand before subkeys. */
+/** RFC 9580 §10.1.1: user ids precede subkeys. */
 const inOrder = (parts: readonly KeyPart[]): KeyPart[] =>
   [TAG.publicKey, TAG.userId, TAG.publicSubkey].flatMap((tag) => parts.filter((part) => part.tag === tag));

@@ -9,7 +9,7 @@ import { joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts'
 import { TAG } from './packets.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
-const KEPT_MS = 60_000; // A key that ends within it is named for a minute longer, with its end in it.
+const KEPT_MS = 60_000; // A key that expires in this time is advertised up to a minute too long, but with its expiry.
 const KEPT_MAX = 1000;
 
 interface Kept {
@@ -18,7 +18,7 @@ interface Kept {
   readonly minimal: Promise<Uint8Array | null>;
 }
 
-/** By address: a sender's next mail has the same field, and checking the signatures again costs more than signing it. */
+/** Cached by address, because checking the key's signatures again costs more than signing the message. */
 const kept = new LRUCache<string, Kept>({ max: KEPT_MAX });
 
 /** Null for a key that does not name the address, or that has no subkey to encrypt to now. */

@@ -1,9 +1,9 @@
 /**
- * Opens an OpenPGP message: session key by the `keys` process, decryption here, then the signature inside.
+ * Decrypts an OpenPGP message and verifies the signature inside. The `keys` process decrypts the session key.
  *
- * Nothing is released that was not protected against modification (EFAIL), nothing beyond the mail's budget
- * of decompression, and only with the keys that the caller names. For outsiders every failure is
- * the same; the reason in the report is for the trace. The whole message is in memory: at most MESSAGE_BYTES_MAX.
+ * Only integrity-protected data is released (EFAIL), only within the message's decompression budget, and only with the
+ * keys that the caller names. All failures look the same to outsiders; the reason in the report is for the trace. The
+ * whole message is held in memory, up to MESSAGE_BYTES_MAX.
  */
 import { type Key, LiteralDataPacket, type Message, OnePassSignaturePacket, readMessage } from 'openpgp';
 import type { LayerReport } from '#domain/mail/verdict.ts';
@@ -33,20 +33,20 @@ import { type FindSigners, verifySignatures } from './verify.ts';
 
 // What an encrypted OpenPGP message reveals without a key: its recipients and how its data is protected.
 
-const RECIPIENTS_MAX = 1_000; // As many as an envelope may have; each session key packet has at least 40 octets.
+const RECIPIENTS_MAX = 1_000; // As many as an SMTP envelope may have.
 
 interface EncryptedRecipient {
   /** Hex, lower case; null for an anonymous one. */
   readonly keyId: string | null;
-  /** Of the key, by its number (RFC 9580 §9.1). */
+  /** The public key algorithm id (RFC 9580 §9.1). */
   readonly algorithm: number;
-  /** Its session key packet, as it stands. */
+  /** The raw session key packet. */
   readonly pkesk: Uint8Array;
 }
 
 export interface EncryptedParts {
   readonly recipients: readonly EncryptedRecipient[];
-  /** `none`: a packet whose changes nobody would notice (RFC 9580 §5.7). */
+  /** `none`: modifications cannot be detected (RFC 9580 §5.7). */
   readonly integrity: 'mdc' | 'aead' | 'none';
   /** SEIPDv2 only: numbers of cipher and AEAD mode. */
   readonly cipher: number | null;
@@ -126,9 +126,9 @@ export interface OwnKey {
 }
 
 export interface OpenRequest {
-  /** Armoured or binary. An array that is given again, for another recipient, must not have changed: it is read once. */
+  /** Armoured or binary. The parsed form is cached per array, so it must not change between recipients. */
   readonly message: Uint8Array;
-  /** Keys of the recipient this is opened for, and of no one else. */
+  /** Only the keys of the recipient that the message is decrypted for. */
   readonly ownKeys: readonly OwnKey[];
   readonly keys: Pick<PrivateKeyOperations, 'openPgpSessionKey'>;
   readonly findSigners: FindSigners;
@@ -148,7 +148,7 @@ export type Opening =
 
 type EncryptedReport = Extract<LayerReport, { kind: 'encrypted' }>;
 
-/** Never throws for what the mail brings. Rejects with the `keys` process's error when that is not there. */
+/** Never throws because of the message. Rejects if the `keys` process is unavailable. */
 export async function openOpenPgp(request: OpenRequest): Promise<Opening> {
   let read: ReadMessage;
   try {
@@ -248,7 +248,7 @@ async function decrypted(
     if (parts.data.tag === TAG.seipd && hasNativeAead(parts.cipher ?? 0, parts.aead ?? 0)) {
       return await packetsInside(decryptAead(bodyOf(binary, parts.data), sessionKey.key));
     }
-    const data = binary.subarray(parts.data.start); // The library would read the entry of each recipient.
+    const data = binary.subarray(parts.data.start); // Otherwise the library would parse every recipient's entry.
     const message = await readMessage({ binaryMessage: plainOctets(data), config: OPENING });
     const decrypt = message as unknown as DecryptingMessage;
     const key = { data: Uint8Array.from(sessionKey.key), algorithm: sessionKey.algorithm };
@@ -261,7 +261,7 @@ async function decrypted(
 const packetsOfMessage = (message: Message<Uint8Array>): Promise<unknown[]> =>
   allPackets((message as unknown as { packets: unknown }).packets);
 
-/** Message.decrypt of openpgp.js, which its declarations leave out. */
+/** Message.decrypt of openpgp.js, which its typings omit. */
 interface DecryptingMessage {
   decrypt(
     decryptionKeys: undefined,
@@ -272,7 +272,7 @@ interface DecryptingMessage {
   ): Promise<Message<Uint8Array>>;
 }
 
-/** A message that is only signed, or only packed. */
+/** Reads a message that is only signed or only compressed. */
 async function openSigned(binary: Uint8Array, request: OpenRequest): Promise<Opening> {
   let packets: unknown[];
   try {
@@ -284,7 +284,7 @@ async function openSigned(binary: Uint8Array, request: OpenRequest): Promise<Ope
   return inside(packets, request, null);
 }
 
-/** The literal data and the signature in an opened message. */
+/** Extracts the literal data from decrypted packets and verifies the signature. */
 async function inside(
   outer: unknown[],
   request: OpenRequest,
@@ -324,7 +324,7 @@ async function inside(
 
 const notOpened = (report: LayerReport): Opening => ({ kind: 'not-opened', layers: [report] });
 
-/** Of an encryption that nothing came out of. */
+/** The report for a failed decryption. */
 export function failedReport(reason: string): EncryptedReport {
   return {
     kind: 'encrypted',

@@ -1,6 +1,4 @@
-/**
- * How OpenPGP operations fail in an expected way; `message` is for operators and the trace, never for strangers.
- */
+/** Expected failures of OpenPGP operations. `message` is for operators and the trace, never for outsiders. */
 type OpenPgpErrorCode =
   | 'malformed'
   | 'too-large'

@@ -1,8 +1,8 @@
 /**
- * How octets go into openpgp.js and come out of it.
+ * Passes data into and out of openpgp.js.
  *
- * Packets behind literal data and contents of packets come out as streams of its own, which are all in memory already;
- * they are read to the end here.
+ * The library returns packet contents, and the packets after literal data, as its own streams. These are already in
+ * memory and are drained here.
  */
 
 interface Stream {
@@ -20,15 +20,15 @@ export async function allPackets(list: unknown): Promise<unknown[]> {
   return [...(list as StreamedList), ...(stream ? await restOf(stream) : [])];
 }
 
-/** Octets that may be a stream of them. */
+/** Collects data that may be an array or a stream. */
 export async function allOctets(data: unknown): Promise<Uint8Array> {
   if (data instanceof Uint8Array) return data;
   return plainOctets(Buffer.concat((await restOf(data as Stream)) as Uint8Array[]));
 }
 
 /**
- * The same octets as a plain Uint8Array. A Buffer must not reach the library: its `slice` shares memory where a
- * Uint8Array's copies, and OCB then writes into its own input.
+ * A plain Uint8Array view. A Buffer must never reach the library: its `slice` shares memory instead of copying, so OCB
+ * would overwrite its own input.
  */
 export function plainOctets(octets: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Uint8Array(octets.buffer as ArrayBuffer, octets.byteOffset, octets.length);

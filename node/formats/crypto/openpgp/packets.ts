@@ -1,8 +1,7 @@
 /**
- * Packet headers of OpenPGP (RFC 9580 §4.2): where each packet of a sequence lies, without looking into it.
+ * Parses OpenPGP packet headers (RFC 9580 §4.2) to locate packets without reading their bodies.
  *
- * Cheap enough to be done before anything hostile is given to the library: counting, splitting, refusing.
- * Throws `malformed`.
+ * This is cheap enough to count, split and reject untrusted input before the library sees it. Throws `malformed`.
  */
 import { OpenPgpError } from './openpgp-error.ts';
 
@@ -90,7 +89,7 @@ function newFormat(bytes: Uint8Array, start: number, tag: number): PacketPlace {
   }
 }
 
-/** The body of a packet in one piece, partial lengths taken out. */
+/** The packet body as one array, with partial length headers removed. */
 export function bodyOf(bytes: Uint8Array, { start, body, end }: PacketPlace): Uint8Array {
   const isNewFormat = ((bytes[start] as number) & 0x40) !== 0;
   const pieces: Uint8Array[] = [];
@@ -116,7 +115,7 @@ function numberAt(bytes: Uint8Array, at: number, octets: number): number {
   return value;
 }
 
-/** A packet of known length, new format with a five-octet length: simple, and allowed for every length. */
+/** Writes a packet in the new format with a five-octet length, which is valid for any size. */
 export function packet(tag: number, ...body: Uint8Array[]): Buffer {
   const head = Buffer.alloc(6);
   head[0] = 0xc0 | tag;

@@ -1,4 +1,4 @@
-/** What the log keeps of a partner's OpenPGP key. */
+/** The facts about a partner's OpenPGP key that the event log records. */
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
 import type { OpenPgpKeyDescription } from './public-key.ts';

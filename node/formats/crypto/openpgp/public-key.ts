@@ -1,8 +1,8 @@
 /**
- * Public keys as they come in and go out: files with one or many, what each says of itself, export.
+ * Imports, describes and exports OpenPGP public keys.
  *
- * Each key of a file is judged alone: a bad one does not stop the good ones. What a key says counts
- * only as far as its own valid signatures bind it. Trust is not decided here.
+ * Each key in a file is validated separately, so a bad one does not block the others. Only data bound by a valid
+ * self-signature counts. Trust is decided elsewhere.
  */
 import type { Key } from 'openpgp';
 import { publicKeyName, READING } from './algorithms.ts';
@@ -14,8 +14,8 @@ import { packetsOf, TAG } from './packets.ts';
 import { issuersOf } from './subpackets.ts';
 import { boundUserIds } from './user-ids.ts';
 
-const FILE_BYTES_MAX = 64 * 1024 * 1024; // A mass import of some ten thousand keys.
-const FLOODED_BYTES_MAX = 16 * KEY_BYTES_MAX; // What is looked at at all before foreign signatures are dropped.
+const FILE_BYTES_MAX = 64 * 1024 * 1024; // Allows for a bulk import of tens of thousands of keys.
+const FLOODED_BYTES_MAX = 16 * KEY_BYTES_MAX; // The size limit before third-party signatures are dropped.
 
 export interface OpenPgpKeyDescription {
   /** Hex, lower case, primary key. */
@@ -30,10 +30,10 @@ export interface OpenPgpKeyDescription {
   readonly userIds: readonly string[];
   readonly addresses: readonly string[];
   readonly createdAtMs: number;
-  /** When it can no longer be encrypted to, or signs no more; null = never. */
+  /** When it expires for encryption or signing; null for never. */
   readonly expiresAtMs: number | null;
   readonly status: 'valid' | 'expired' | 'revoked' | 'unusable';
-  /** What it can be used for now, by strong algorithms only as far as encryption goes. */
+  /** Its current usages. Encryption requires a strong algorithm. */
   readonly usages: readonly ('sign' | 'encrypt')[];
   /** Binary transferable public key. */
   readonly publicKey: Uint8Array;
@@ -93,7 +93,7 @@ function* blocksOf(file: Uint8Array): Generator<readonly Uint8Array[] | 'secret-
   }
 }
 
-/** Cuts a sequence of keys at each primary key (RFC 9580 §10.1). */
+/** Splits a sequence of keys at each primary key (RFC 9580 §10.1). */
 function keysIn(binary: Uint8Array): readonly Uint8Array[] | 'secret-key' {
   const starts: number[] = [];
   for (const { tag, start } of packetsOf(binary)) {
@@ -148,8 +148,8 @@ export function armourKeys(publicKeys: readonly Uint8Array[]): Buffer {
 }
 
 /**
- * Drops from a key every signature that it did not make itself, without the library: a flooded key becomes small again
- * before anything looks at it in earnest. Whether the remaining ones are right is checked later.
+ * Drops third-party signatures without using the library, so a flooded key shrinks before it is parsed. The remaining
+ * signatures are verified later.
  */
 function withoutForeignSignatures(publicKey: Uint8Array): Uint8Array {
   const kept: Uint8Array[] = [];
@@ -157,7 +157,7 @@ function withoutForeignSignatures(publicKey: Uint8Array): Uint8Array {
   for (const { tag, start, body, end } of packetsOf(publicKey)) {
     const content = publicKey.subarray(body, end);
     if (tag === TAG.publicKey) own = keyIdOf(fingerprintOf(content));
-    // An image id is not shown anywhere, and its packet may be of any size.
+    // Photo ids are never displayed and can be of any size.
     if (tag === TAG.userAttribute) continue;
     if (tag === TAG.signature && !issuersOf(content).includes(own)) continue;
     kept.push(publicKey.subarray(start, end));

@@ -1,8 +1,8 @@
 /**
- * What a key of ours says of itself anew: that it lasts longer, that partners shall encrypt to another subkey, or that it is
- * revoked (RFC 9580 §5.2.3.13, §5.2.1.12, §5.2.1.11).
+ * Updates one of our keys with new self-signatures: extends its expiry, replaces its encryption subkey, or revokes it
+ * (RFC 9580 §5.2.3.13, §5.2.1.12, §5.2.1.11).
  *
- * Partners who know the key go on with it; a new one they would have to compare again.
+ * Partners can keep using an updated key, whereas they would have to verify a new one.
  */
 import { enums } from 'openpgp';
 import type { KeyRevocationReason } from '#domain/pki/keys/key-record.ts';
@@ -22,7 +22,7 @@ import {
 } from './signature-packet.ts';
 import { hashedSubpacketsOf, SUBPACKET, secondsOctets, subpacket } from './subpackets.ts';
 
-/** Said anew by each signature, or of the signature that said it before. */
+/** Subpackets that belong to one signature and are not copied to its successor. */
 const REPLACED_SUBPACKETS: readonly number[] = [
   SUBPACKET.created,
   SUBPACKET.signatureExpires,
@@ -39,7 +39,7 @@ const REASONS: Readonly<Record<KeyRevocationReason, number>> = {
   'owner-left': 3,
 };
 
-/** All parts that have an end get this one; what never ends stays so. */
+/** Sets the expiry of every part that has one. Parts that never expire are unchanged. */
 export async function withExtendedExpiry(
   signer: OpenPgpSigner,
   expiresAtMs: number,
@@ -72,7 +72,7 @@ export async function withExtendedExpiry(
       ...kept,
       subpacket(SUBPACKET.keyExpires, seconds),
     ]);
-    // Those before it stay: sq judges a signature by what the key said of itself when it was made.
+    // Keep the old signatures: sq validates a signature against the self-signature that was current when it was made.
     renewed.push({ ...part, signatures: [packet, ...part.signatures] });
   }
   return joinParts(renewed);
@@ -89,7 +89,7 @@ export async function revokedKey(
   return joinParts([{ ...primary, signatures: [revocation, ...primary.signatures] }, ...others]);
 }
 
-/** The signature that revokes the key, alone: programs that know the key import it (a revocation certificate). */
+/** A standalone revocation signature (a revocation certificate). */
 export async function revocationOf(
   signer: OpenPgpSigner,
   why: KeyRevocationReason,
@@ -102,8 +102,8 @@ export async function revocationOf(
 }
 
 /**
- * `subkey`: packets of a new one to encrypt to, with the signature that binds it. Those before it say that it has taken their
- * place, since some programs encrypt to all that are valid.
+ * `subkey` is a new encryption subkey with its binding signature. Previous ones are revoked as superseded, since some
+ * programs encrypt to every valid subkey.
  */
 export async function keyWithSubkey(
   signer: OpenPgpSigner,
@@ -126,7 +126,7 @@ export async function keyWithSubkey(
   return Buffer.concat([joinParts(all), subkey]);
 }
 
-/** Fingerprints of those that partners encrypt to now, and that do nothing else. */
+/** The fingerprints of the currently valid encryption-only subkeys. */
 async function encryptingSubkeys(publicKey: Uint8Array, atMs: number): Promise<string[]> {
   const key = await parsedKey(publicKey);
   const date = validationTime(atMs);
@@ -145,7 +145,7 @@ async function encryptingSubkeys(publicKey: Uint8Array, atMs: number): Promise<s
   return found;
 }
 
-/** An ended key may still speak for itself. */
+/** An expired key can still make self-signatures. */
 async function keyToRenew(
   signer: OpenPgpSigner,
   atMs: number,

@@ -1,8 +1,8 @@
 /**
- * The packet that brings a session key to one recipient (RFC 9580 §5.1).
+ * Builds the session key packet for one recipient (RFC 9580 §5.1).
  *
- * For X25519, which most keys have today, by OpenSSL in this thread: the library asks the thread pool four times for it, which
- * costs a mail more processor time than all the rest of its encryption. Other keys are left to the library.
+ * X25519, which most keys use today, is done synchronously with OpenSSL. The library makes four thread pool calls for
+ * it, which costs more CPU time than the rest of a message's encryption. Other key types are left to the library.
  */
 import {
   createCipheriv,
@@ -19,13 +19,13 @@ import { packet, TAG } from './packets.ts';
 
 export interface SessionKey {
   readonly data: Buffer;
-  /** Number of the cipher. */
+  /** The cipher's algorithm id. */
   readonly cipher: number;
-  /** Of SEIPDv2, whose session key packets have version 6; else null, and version 3. */
+  /** The AEAD mode for SEIPDv2, which uses version 6 session key packets. Null means version 3. */
   readonly aead: number | null;
 }
 
-/** What openpgp.js has in a public key packet and does not declare. */
+/** Members of an openpgp.js public key packet that its typings omit. */
 interface ShownKey {
   getFingerprintBytes(): Uint8Array;
   readonly publicParams: EcdhParams | { readonly A: Uint8Array };
@@ -33,7 +33,7 @@ interface ShownKey {
 
 interface EcdhParams {
   readonly oid: { write(): Uint8Array; getName(): string };
-  /** The point, behind an octet 0x40 that says that it is native. */
+  /** The point, prefixed with 0x40 for the native encoding. */
   readonly Q: Uint8Array;
   readonly kdfParams: { readonly hash: number; readonly cipher: number; write(): Uint8Array };
 }
@@ -62,7 +62,7 @@ const KDF_HASHES: Readonly<Record<number, string>> = {
   [enums.hash.sha512]: 'sha512',
 };
 
-/** `hidden`: the key id must not be readable from it. Rejects when the key is malformed. */
+/** `hidden` omits the key id. Rejects if the key is malformed. */
 export async function sessionKeyPacket(
   key: AnyKeyPacket,
   sessionKey: SessionKey,
@@ -96,7 +96,7 @@ function recipientOf(key: AnyKeyPacket, { aead }: SessionKey, hidden: boolean): 
 const shown = (key: AnyKeyPacket): ShownKey => key as unknown as ShownKey;
 const fingerprintOf = (key: AnyKeyPacket): Uint8Array => shown(key).getFingerprintBytes();
 
-/** Null: another kind of key. */
+/** Returns null for other key types. */
 function nativeValue(key: AnyKeyPacket, sessionKey: SessionKey): Uint8Array[] | null {
   const { publicParams } = shown(key);
   if (key.algorithm === enums.publicKey.x25519 && 'A' in publicParams) {
@@ -107,7 +107,7 @@ function nativeValue(key: AnyKeyPacket, sessionKey: SessionKey): Uint8Array[] | 
     : null;
 }
 
-/** §5.1.6, with HKDF and AES-128 as the key says nothing of its own. */
+/** §5.1.6: always HKDF and AES-128. */
 function x25519Value(recipient: Uint8Array, { data, cipher, aead }: SessionKey): Uint8Array[] {
   const { ephemeral, shared } = agreeWith(recipient);
   const secret = Buffer.concat([ephemeral, recipient, shared]);
@@ -117,7 +117,7 @@ function x25519Value(recipient: Uint8Array, { data, cipher, aead }: SessionKey):
   return [ephemeral, Buffer.from([named.length + wrapped.length]), named, wrapped];
 }
 
-/** §5.1.5 and §11.5, for Curve25519 of RFC 6637's time; null for other curves, and for what the key asks for in vain. */
+/** §5.1.5 and §11.5, for legacy Curve25519 (RFC 6637). Returns null for other curves and unsupported KDF parameters. */
 function ecdhValue(
   { oid, Q, kdfParams }: EcdhParams,
   fingerprint: Uint8Array,
@@ -156,7 +156,10 @@ function wrap(cipher: number, key: Buffer, data: Uint8Array): Buffer {
   return Buffer.concat([wrapping.update(data), wrapping.final()]);
 }
 
-/** With a key of this mail alone; `recipient`: the point, behind an octet that says what it is or alone. Throws for a point that makes no secret (RFC 7748 §6.1). */
+/**
+ * Key agreement with a fresh ephemeral key. `recipient` is the point, with or without its prefix octet. Throws for a
+ * low-order point (RFC 7748 §6.1).
+ */
 function agreeWith(recipient: Uint8Array): { ephemeral: Buffer; shared: Buffer } {
   const { publicKey, privateKey } = generateKeyPairSync('x25519');
   return {
@@ -165,7 +168,7 @@ function agreeWith(recipient: Uint8Array): { ephemeral: Buffer; shared: Buffer }
   };
 }
 
-/** By the point as the parsed key holds it, which is kept for the next mail. */
+/** Keyed by the point's array in the parsed key, which is itself cached. */
 const publicKeys = new WeakMap<Uint8Array, KeyObject>();
 
 function publicKeyOf(point: Uint8Array): KeyObject {

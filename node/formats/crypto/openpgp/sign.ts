@@ -1,7 +1,7 @@
 /**
  * Signs with one of our OpenPGP keys: detached for PGP/MIME (RFC 3156 §5), cleartext for inline PGP (RFC 9580 §7).
  *
- * Throws `signing-key-unusable`, or what the `keys` process answered.
+ * Throws `signing-key-unusable`, or an error from the `keys` process.
  */
 import { enums } from 'openpgp';
 import { writeArmour } from './armour.ts';

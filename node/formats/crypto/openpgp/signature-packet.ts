@@ -10,7 +10,7 @@ import { OpenPgpError } from './openpgp-error.ts';
 import { packet, TAG } from './packets.ts';
 import { SUBPACKET, secondsOctets, subpacket, subpacketArea } from './subpackets.ts';
 
-/** One of our keys, and the way to its private part. */
+/** One of our keys, with access to its private key operations. */
 export interface OpenPgpSigner {
   readonly keyId: string;
   /** Binary transferable public key. */
@@ -26,15 +26,18 @@ export interface ChosenSigner {
   readonly atMs: number;
 }
 
-/** Larger data is hashed here, so that only its digest goes through the socket. An RSA key signs smaller data beside other keys. */
+/**
+ * Larger data is hashed here, so that only its digest goes through the socket. With smaller data, an RSA key can sign
+ * in parallel with other keys.
+ */
 const THROUGH_SOCKET_MAX = 256 * 1024;
-/** What they sign is the digest, whoever has made it (RFC 9580 §5.2.3.3 ff.). */
+/** These algorithms always sign the digest, so it can be computed here (RFC 9580 §5.2.3.3 ff.). */
 const SIGN_DIGESTS: ReadonlySet<number> = new Set([
   enums.publicKey.eddsaLegacy,
   enums.publicKey.ed25519,
   enums.publicKey.ed448,
 ]);
-/** ECDSA in the `keys` process hashes by itself; a frame of the socket carries 64 MiB. */
+/** For ECDSA the `keys` process must hash the data itself, and a socket frame holds 64 MiB. */
 const ECDSA_BYTES_MAX = 60 * 1024 * 1024;
 
 export const HASHES = {
@@ -44,7 +47,7 @@ export const HASHES = {
 } as const;
 type SigningHash = keyof typeof HASHES;
 
-/** As strong as the key (RFC 9580 §5.2.3.3 ff.); SHA-256 is what every program reads. */
+/** A hash that matches the key's strength (RFC 9580 §5.2.3.3 ff.). Every program supports SHA-256. */
 export function hashFor(key: AnyKeyPacket): SigningHash {
   const { algorithm, curve } = key.getAlgorithmInfo();
   if (algorithm === 'ed448') return 'sha512';
@@ -60,7 +63,10 @@ interface MadeSignature {
   readonly salt: Buffer;
 }
 
-/** `data`: what goes into the hash first, by the kind (§5.2.4). `fields`: hashed subpackets beside time and issuer. */
+/**
+ * `data` is hashed first and depends on the signature type (§5.2.4). `fields` are hashed subpackets in addition to time
+ * and issuer.
+ */
 export async function makeSignature(
   { signer, packet: key, hash, atMs }: ChosenSigner,
   kind: enums.signature,
@@ -102,7 +108,7 @@ export async function makeSignature(
   return { packet: packet(TAG.signature, hashed, unhashed, digest.subarray(0, 2), saltField, value), salt };
 }
 
-/** What a signature over a part of a key is made of, before its own fields (RFC 9580 §5.2.4). `version`: of the signature. */
+/** A key packet as it is hashed for a signature (RFC 9580 §5.2.4). `version` is the signature's version. */
 export function signedKeyOctets(version: number, body: Uint8Array): Buffer {
   return Buffer.concat([version === 6 ? lengthAfter(0x9b, body, 4) : lengthAfter(0x99, body, 2), body]);
 }

@@ -8,8 +8,8 @@ import { type ChosenSigner, HASHES, hashFor, makeSignature, type OpenPgpSigner }
 const signingPart = oncePerMinute(async (key, date) => ({ part: await key.getSigningKey(undefined, date) }));
 
 /**
- * The valid signing key or subkey of our key at that time; `signing-key-unusable` when there is none. A key made at the
- * first need is younger than the mail that needs it: its own time counts then.
+ * Chooses the key or subkey that is valid for signing, or throws `signing-key-unusable`. A key generated on demand is
+ * newer than the message, so its creation time is used instead.
  */
 export async function chooseSigner(signer: OpenPgpSigner, atMs: number): Promise<ChosenSigner> {
   const key = await parsedKey(signer.publicKey);
@@ -46,7 +46,7 @@ export async function signedMessage(chosen: ChosenSigner, content: Uint8Array): 
   return [onePass, literalPacket(content), signature];
 }
 
-/** Binary, without a file name and without a date: both would stand outside the signature (RFC 9580 §5.9). */
+/** Binary, with no file name or date, since the signature would not cover them (RFC 9580 §5.9). */
 export function literalPacket(content: Uint8Array): Buffer {
   return packet(TAG.literal, Buffer.from([0x62, 0, 0, 0, 0, 0]), content);
 }

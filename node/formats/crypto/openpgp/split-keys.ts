@@ -1,4 +1,4 @@
-/** Cuts a sequence of packets into the keys that it consists of, private and public ones, each judged alone afterwards. */
+/** Splits a packet sequence into its public and private keys, so that each can be validated separately. */
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetsOf, TAG } from './packets.ts';
 
@@ -8,7 +8,7 @@ export interface OneKey {
   readonly octets: Uint8Array;
 }
 
-/** `damage`: why what comes after the last key could not be read. */
+/** `damage` explains why the data after the last key is unreadable. */
 export function splitKeys(binary: Uint8Array): { keys: OneKey[]; damage: string | null } {
   const starts: { at: number; isSecret: boolean }[] = [];
   let end = 0;
@@ -28,6 +28,6 @@ export function splitKeys(binary: Uint8Array): { keys: OneKey[]; damage: string 
     isSecret,
     octets: binary.subarray(at, starts[i + 1]?.at ?? end),
   }));
-  // The key that the damage is in would be read without its last packets: without a subkey, or a revocation.
+  // Drop the damaged key, which could be missing a subkey or a revocation.
   return { keys: damage === null ? keys : keys.slice(0, -1), damage };
 }

@@ -1,4 +1,4 @@
-/** What a signature packet says beside its value (RFC 9580 §5.2.3.7): its subpackets, read and written. */
+/** Reads and writes signature subpackets (RFC 9580 §5.2.3.7). */
 import { keyIdOf } from './fingerprint.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 
@@ -13,7 +13,7 @@ export const SUBPACKET = {
   issuerFingerprint: 33,
 } as const;
 
-const CRITICAL = 0x80; // A program that does not know the subpacket must not believe the signature.
+const CRITICAL = 0x80; // A program that does not know the subpacket must reject the signature.
 
 interface Subpacket {
   readonly type: number;
@@ -21,7 +21,7 @@ interface Subpacket {
   readonly content: Buffer;
 }
 
-/** Of the body of a signature packet, version 4 or 6. Throws `malformed`. */
+/** Parses the body of a version 4 or 6 signature packet. Throws `malformed`. */
 function subpacketsOf(body: Uint8Array): {
   readonly hashed: readonly Subpacket[];
   readonly unhashed: readonly Subpacket[];
@@ -95,7 +95,7 @@ export function subpacketArea(version: number, ...subpackets: readonly Uint8Arra
   return Buffer.concat([length, content]);
 }
 
-/** Seconds, as times and lifetimes stand in signatures. */
+/** A time or lifetime as four octets of seconds. */
 export function secondsOctets(ms: number): Buffer {
   const octets = Buffer.alloc(4);
   octets.writeUInt32BE(Math.floor(ms / 1000));

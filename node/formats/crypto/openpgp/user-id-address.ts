@@ -1,7 +1,7 @@
-/** The address in a user id, by the strict parser. Whether the key binds it is another question (user-ids.ts). */
+/** Extracts the address from a user id with the strict parser. user-ids.ts checks whether the key binds it. */
 import { parseMailbox } from '#domain/formats/address/address.ts';
 
-/** `Name (comment) <local@domain>`, with a note behind it or none, or a bare address; anything else binds no address. */
+/** Accepts `Name (comment) <local@domain>` with an optional trailing note, or a bare address. */
 export function addressOfUserId(userId: string): string | null {
   const angle = /^[^<>]*<([^<>]+)>[^<>]*$/.exec(userId);
   const parsed = parseMailbox(angle ? (angle[1] as string) : userId.trim());

@@ -1,12 +1,10 @@
-/**
- * User ids that a key really binds, and the addresses in them by the strict parser.
- */
+/** The user ids that a key validly binds, and their strictly parsed addresses. */
 import type { Key } from 'openpgp';
 import { READING } from './algorithms.ts';
 import { validationTime } from './key-cache.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
-const USER_IDS_MAX = 100; // Each costs a signature check; the rest of a key with more is not looked at.
+const USER_IDS_MAX = 100; // Each costs a signature check; any further ones are ignored.
 
 interface BoundUserIds {
   /** The primary one first; cleaned of control characters, for display. */

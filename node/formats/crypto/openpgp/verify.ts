@@ -1,9 +1,9 @@
 /**
- * Judges one OpenPGP signature: is it mathematically right, by a key that was allowed to sign then and is good now?
+ * Verifies one OpenPGP signature: it must be cryptographically correct, from a key that could sign at the time and is
+ * not revoked now.
  *
- * Not judged here, since it needs the mail: whether the signer's address is the From address, and whether the signature
- * covers the whole message. More than one signature is never valid. Only what the library
- * verified is reported, never its texts.
+ * The caller checks that the signer matches the From address and that the signature covers the whole message. Multiple
+ * signatures are never valid. The library's error messages are never reported.
  */
 import { createMessage, enums, type Key, LiteralDataPacket, PacketList, SignaturePacket } from 'openpgp';
 import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
@@ -18,7 +18,7 @@ export interface VerificationKey {
   readonly publicKey: Uint8Array;
   /** Trusted by an operator, or our own. */
   readonly trusted: boolean;
-  /** The mail domain whose gateway has it; absent: a person's. */
+  /** Set for a domain key: the mail domain whose gateway owns it. */
   readonly gatewayOf?: string;
 }
 
@@ -27,20 +27,20 @@ export type FindSigners = (keyIds: readonly string[]) => Promise<readonly Verifi
 
 type SignedReport = Extract<LayerReport, { kind: 'signed' }>;
 
-const SIGNATURE_BYTES_MAX = 256 * 1024; // A signature packet has below 2 KB; a flood of them is none.
+const SIGNATURE_BYTES_MAX = 256 * 1024; // A signature packet is below 2 KB.
 
 interface DetachedVerification {
-  /** The signed octets, as they stand in the mail. */
+  /** The signed octets, exactly as in the message. */
   readonly content: Uint8Array;
   /** Armoured or binary. */
   readonly signature: Uint8Array;
   readonly findSigners: FindSigners;
   readonly atMs: number;
-  /** The caller's knowledge: nothing of the message stands outside. */
+  /** The caller knows that the signature covers the whole message. */
   readonly whole: boolean;
 }
 
-/** Never throws for what the mail brings: the report says what is wrong with it. */
+/** Never throws because of the message; problems are in the report. */
 export async function verifyDetached(request: DetachedVerification): Promise<SignedReport> {
   const { whole } = request;
   const signatures = await signaturesIn(request.signature);
@@ -73,7 +73,7 @@ async function literalOf(content: Uint8Array): Promise<LiteralDataPacket> {
 }
 
 export interface VerificationRequest {
-  /** Signature packets; what the library could not read is there as another class. */
+  /** Signature packets. Those that the library could not parse have a different class. */
   readonly signatures: readonly unknown[];
   readonly literal: LiteralDataPacket;
   readonly detached: boolean;
@@ -175,7 +175,7 @@ async function mathematicalProblem(
   if (algorithm.startsWith('rsa') && (bits < READING.minRSABits || bits > RSA_BITS_MAX))
     return 'forbidden-algorithm';
   try {
-    // Without a date: times are judged below, each with its own word.
+    // Times are checked separately in `keyProblem`, which reports a specific problem for each.
     const noDate = null as unknown as undefined;
     await signature.verify(
       packet,
@@ -193,9 +193,9 @@ async function mathematicalProblem(
   }
 }
 
-const RSA_BITS_MAX = 8192; // Verification of larger ones takes milliseconds to seconds: a lever for whoever sends them.
+const RSA_BITS_MAX = 8192; // Larger keys take up to seconds to verify, which invites denial of service.
 
-/** Was the key allowed to sign when it says it did, and is it not revoked now? */
+/** Checks that the key could sign at the claimed time and is not revoked now. */
 async function keyProblem(
   signature: SignaturePacket,
   key: Key,
@@ -214,7 +214,7 @@ async function keyProblem(
   } catch (error) {
     const text = (error as Error).message;
     if (/revoked/.test(text)) return 'revoked';
-    // A key whose self-signature was renewed says nothing of the time before; what it says now counts then.
+    // A renewed self-signature may have replaced the one from that time, so fall back to the key's current validity.
     const existed = created.getTime() >= key.getCreationTime().getTime();
     const isValidNow = existed && (await signs(validationTime(atMs)).then(Boolean, () => false));
     return isValidNow ? null : /expired/.test(text) ? 'expired' : 'wrong-usage';

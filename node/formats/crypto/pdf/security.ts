@@ -1,8 +1,8 @@
 /**
- * Encryption of a PDF by password: AES-256 revision 6, or AES-128 revision 4 where policy asks for it.
+ * Password encryption of PDFs: AES-256 (revision 6), or AES-128 (revision 4) if the policy requires it.
  *
- * There is no owner password, only random octets in its place: with an empty one some readers open the file to anybody.
- * The permissions (print, copy, read aloud; no change) are advisory and a viewer may ignore them; only the password protects the file.
+ * The owner password entry is random, because some readers open a file with an empty owner password for anyone. The
+ * permissions (print, copy, read aloud, but no changes) are advisory; only the user password protects the file.
  */
 import { Buffer } from 'node:buffer';
 import { type Cipheriv, createCipheriv, createHash, randomBytes } from 'node:crypto';
@@ -17,7 +17,7 @@ import { legacyCipherOf } from '#node/formats/crypto/cms/legacy-cipher.ts';
 const KEY_BYTES = 32;
 const SALT_BYTES = 8;
 const NO_IV = Buffer.alloc(16);
-/** Algorithm 2.B: so many rounds at least. */
+/** The minimum number of rounds in algorithm 2.B. */
 const ROUNDS_MIN = 64;
 const REPETITIONS = 64;
 const HASHES = ['sha256', 'sha384', 'sha512'] as const;
@@ -31,10 +31,7 @@ export interface Revision6 {
   readonly permissions: Buffer;
 }
 
-/**
- * The password as octets of its SASLprep form. What stands for the owner's password is random octets: no password at all
- * fits to them, and half of the work is saved.
- */
+/** `password` is in SASLprep form. The owner entries are random, so no password matches them, which also halves the work. */
 function makeRevision6(password: Buffer, permissions: number): Revision6 {
   const fileKey = randomBytes(KEY_BYTES);
   const user = wrap(fileKey, password);
@@ -48,7 +45,7 @@ function makeRevision6(password: Buffer, permissions: number): Revision6 {
   };
 }
 
-/** Algorithm 8: what proves the password, and the file key under it. */
+/** Algorithm 8: the password verifier and the wrapped file key. */
 function wrap(fileKey: Buffer, password: Buffer): { check: Buffer; wrapped: Buffer } {
   const salts = randomBytes(2 * SALT_BYTES);
   const check = hash(password, salts.subarray(0, SALT_BYTES));
@@ -67,7 +64,7 @@ function hash(password: Buffer, salt: Buffer): Buffer {
     const cipher = createCipheriv('aes-128-cbc', key.subarray(0, 16), key.subarray(16, 32));
     const output = cipher.setAutoPadding(false).update(input);
     last = output.at(-1)!;
-    let sum = 0; // 256 ≡ 1 (mod 3): the number that the first 16 octets are has the remainder of their sum.
+    let sum = 0; // Since 256 ≡ 1 (mod 3), the first 16 octets as a number have the same remainder as their sum.
     for (let i = 0; i < 16; i += 1) sum += output[i]!;
     key = createHash(HASHES[sum % 3]!)
       .update(output)
@@ -104,8 +101,8 @@ export interface Revision4 {
 }
 
 /**
- * The password in PDFDocEncoding; only the first 32 octets count, for every reader. What stands for the owner's password is
- * random octets: the user's cannot be had from them.
+ * `password` is in PDFDocEncoding, and readers use only its first 32 octets. The owner entry is random, so the user
+ * password cannot be recovered from it.
  */
 function makeRevision4(password: Buffer, permissions: number, fileId: Buffer): Revision4 {
   const owner = randomBytes(PASSWORD_BYTES);
@@ -139,23 +136,23 @@ function cipherRounds(key: Buffer, text: Buffer): Buffer {
 
 export type PdfAlgorithm = 'aes-256' | 'aes-128';
 
-/** ISO 32000-2 §7.6.4.3.3: a reader looks at no more. */
+/** ISO 32000-2 §7.6.4.3.3: readers ignore any further bytes. */
 const PASSWORD_BYTES_MAX = 127;
-/** ISO 32000-1 §7.6.3.3: a reader of AES-128 looks at no more. */
+/** ISO 32000-1 §7.6.3.3: with AES-128, readers ignore any further bytes. */
 const OLD_PASSWORD_BYTES_MAX = 32;
 const IV_BYTES = 16;
 /** ISO 32000-2 table 22: print (3, 12), copy (5), read aloud (10); reserved bits as they must be. */
 const PERMISSIONS = -1324;
 
-/** `too-long`, or characters that revision 4 cannot know (`not-latin`), or what RFC 4013 refuses. */
+/** `not-latin`: revision 4 cannot encode the password. The first three come from SASLprep (RFC 4013). */
 export type SecurityRefusal = 'empty' | 'prohibited' | 'mixed-direction' | 'too-long' | 'not-latin';
 
 export interface PdfSecurity {
   readonly algorithm: PdfAlgorithm;
   readonly fileId: Buffer;
-  /** Entries of the encryption dictionary beside the constant ones. */
+  /** The variable entries of the encryption dictionary. */
   readonly entries: Readonly<Record<string, Buffer | number>>;
-  /** A cipher for the stream of an object, and the initialisation vector that stands before its output. */
+  /** A cipher for an object's stream, and the initialisation vector to write before its output. */
   cipher(objectNumber: number): { readonly iv: Buffer; readonly cipher: Cipheriv };
 }
 

@@ -1,9 +1,9 @@
 /**
- * The ways in which programs write one password down before they derive a key from it.
+ * The encodings that programs apply to a password before deriving a key from it.
  *
- * RFC 7292 §B.1 wants UTF-16 for its own derivation, RFC 8018 §3 leaves the octets for PBKDF2 open. Windows does the
- * first right. OpenSSL before 1.1 and many others took each octet that the terminal gave as one character; OpenSSL 3
- * gives PBKDF2 those octets as they are. The file's own integrity check tells which of them it was.
+ * RFC 7292 §B.1 requires UTF-16 for its own derivation, while RFC 8018 §3 leaves the encoding for PBKDF2 open. Windows
+ * follows RFC 7292. OpenSSL before 1.1 and many others treated each octet from the terminal as one character, and
+ * OpenSSL 3 passes those octets to PBKDF2 unchanged. The file's integrity check identifies the right encoding.
  */
 export interface PasswordForm {
   /** For the derivation of PKCS#12 itself. */
@@ -12,7 +12,7 @@ export interface PasswordForm {
   readonly octets: Buffer;
 }
 
-/** The likeliest one first; a single one for a password that is ASCII. */
+/** Most likely encoding first. An ASCII password has only one. */
 export function passwordForms(text: string): PasswordForm[] {
   if (/^[\x00-\x7f]*$/.test(text)) return [{ text, octets: Buffer.from(text) }];
   // Windows types composed letters, macOS gives decomposed ones.

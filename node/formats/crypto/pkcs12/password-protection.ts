@@ -11,7 +11,7 @@ import { rc2Library } from '#node/formats/crypto/rc2-library.ts';
 import type { PasswordForm } from './password-encodings.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
 
-/** A file of an attacker must not keep the process busy: half a second for the old derivation, as much for PBKDF2. */
+/** Limits the CPU time that a malicious file can take to about half a second per derivation. */
 const OLD_ITERATIONS_MAX = 1_000_000;
 const PBKDF2_ITERATIONS_MAX = 10_000_000;
 
@@ -47,7 +47,7 @@ const PRFS: Readonly<Record<string, string>> = {
 
 const rc4 = () => legacyCipherOf({ oid: OID.rc4, parameters: null })!;
 
-/** Throws Pkcs12Error: `wrong-password` when the padding does not fit, `unsupported` for other schemes. */
+/** Throws Pkcs12Error: `wrong-password` for invalid padding, `unsupported` for other schemes. */
 export function decryptWithPassword(
   { oid, parameters }: AlgorithmIdentifier,
   password: PasswordForm,
@@ -120,7 +120,7 @@ function unpadded(decrypt: () => Buffer): Buffer {
   }
 }
 
-// The key derivation of PKCS#12 itself (RFC 7292 appendix B): for its MAC, and for the ciphers of before PBES2.
+// A hash for the PKCS#12 key derivation (RFC 7292 appendix B), which is used for the MAC and for pre-PBES2 ciphers.
 
 export type Pkcs12Hash = 'md5' | 'sha1' | 'sha224' | 'sha256' | 'sha384' | 'sha512';
 
@@ -159,7 +159,7 @@ function pkcs12Kdf(request: Pkcs12KdfRequest): Buffer {
   return Buffer.concat(made).subarray(0, length);
 }
 
-/** As often as it takes to fill whole blocks; nothing of nothing. */
+/** Repeats the octets to fill whole blocks. Empty input stays empty. */
 function repeated(octets: Uint8Array, blockBytes: number): Buffer {
   const length = Math.ceil(octets.length / blockBytes) * blockBytes;
   return octets.length === 0 ? Buffer.alloc(0) : Buffer.alloc(length, octets);
@@ -197,7 +197,7 @@ const HMACS: Readonly<Record<string, string>> = {
   [OID.hmacWithSha512]: 'sha512',
 };
 
-/** MacData: whether `content` was sealed under this password. */
+/** Verifies MacData over `content` with this password. */
 export function verifyMac(macData: BerCursor, content: Uint8Array, password: PasswordForm): boolean {
   const digestInfo = macData.sequence();
   const algorithm = readAlgorithm(digestInfo);
@@ -209,7 +209,7 @@ export function verifyMac(macData: BerCursor, content: Uint8Array, password: Pas
   if (algorithm.oid === OID_PBMAC1) return equals(pbmac1(algorithm, content, password));
   const hash = HASHES[algorithm.oid];
   if (!hash) throw new Pkcs12Error('unsupported', `MAC ${algorithm.oid}`);
-  // No password at all is written in two ways: as an empty text with its zero, and as nothing.
+  // An empty password has two encodings: a lone terminator, or no octets at all.
   const passwords = password.text === '' ? [bmpPassword(''), Buffer.alloc(0)] : [bmpPassword(password.text)];
   limited(iterations, OLD_ITERATIONS_MAX);
   return passwords.some((octets) => equals(oldMac({ hash, salt, iterations, password: octets }, content)));

@@ -1,8 +1,8 @@
 /**
- * What reading of a PKCS#12 file answers when it cannot give what is in it.
+ * Why a PKCS#12 file cannot be read.
  *
- * `wrong-password`: a PKCS#12 indeed, but not under this password. `malformed`: none, or a damaged one.
- * `unsupported`: protected in a way that is not read here; the message names it.
+ * `wrong-password`: the file is PKCS#12, but the password is wrong. `malformed`: it is damaged or not PKCS#12.
+ * `unsupported`: it uses an unsupported protection, which the message names.
  */
 export type Pkcs12ErrorCode = 'wrong-password' | 'malformed' | 'unsupported';
 

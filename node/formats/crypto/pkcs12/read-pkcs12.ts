@@ -1,7 +1,7 @@
 /**
- * Reads PKCS#12 files (RFC 7292) of any program: modern and legacy protection, several keys, keys of any type.
+ * Reads PKCS#12 files (RFC 7292) with modern or legacy protection and any number and type of keys.
  *
- * What it returns is as it stood in the file, not interpreted: PKCS#8 octets and certificates.
+ * Returns the raw PKCS#8 keys and certificates without interpreting them.
  */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -23,7 +23,7 @@ const OID_SAFE_CONTENTS_BAG = '1.2.840.113549.1.12.10.1.6';
 interface Pkcs12Key {
   /** PrivateKeyInfo, DER. Secret: zero it after use. */
   readonly pkcs8: Buffer;
-  /** As the file names it; empty when it does not. For people only. */
+  /** For display only; may be empty. */
   readonly friendlyName: string;
   /** The certificate for this key, DER; null when the file has none. */
   readonly certificate: Uint8Array | null;
@@ -31,7 +31,7 @@ interface Pkcs12Key {
 
 export interface Pkcs12Content {
   readonly keys: readonly Pkcs12Key[];
-  /** All of them, DER: those of the keys first, then the rest as the file has them. */
+  /** All certificates in DER: those of the keys first, then the rest in file order. */
   readonly certificates: readonly Uint8Array[];
 }
 
@@ -74,7 +74,7 @@ interface Bags {
   count: number;
 }
 
-/** AuthenticatedSafe: contents in clear and encrypted ones. */
+/** AuthenticatedSafe: unencrypted and encrypted contents. */
 function readSafe(safe: Uint8Array, password: PasswordForm): Bags {
   const bags: Bags = { keys: [], certificates: [], count: 0 };
   const contents = readBer(safe, TAG.sequence).children();
@@ -97,7 +97,7 @@ function dataOf(contentInfo: BerCursor): Uint8Array {
   return contentInfo.next().children().octets();
 }
 
-/** EncryptedData (RFC 5652 §8). A wrong password in a file without MAC is found by what comes out. */
+/** EncryptedData (RFC 5652 §8). In a file without a MAC, a wrong password is detected by parsing the plaintext. */
 function decryptedOf(contentInfo: BerCursor, password: PasswordForm): Uint8Array {
   contentInfo.oid();
   const encrypted = contentInfo.next().children().sequence();
@@ -155,7 +155,7 @@ function readBag(bag: BerCursor, password: PasswordForm, into: Bags, depth: numb
   }
 }
 
-/** For people: control characters are left out. */
+/** Control characters are removed, since the name is displayed. */
 function friendlyNameOf(attributes: BerElement | null): string {
   const all = attributes?.children();
   while (all && !all.atEnd) {
@@ -172,7 +172,7 @@ function friendlyNameOf(attributes: BerElement | null): string {
   return '';
 }
 
-/** A certificate belongs to a key by its public key: local key ids are missing or wrong in too many files. */
+/** Matches certificates to keys by public key, because local key ids are too often missing or wrong. */
 function assigned({ keys, certificates }: Bags): Pkcs12Content {
   const spkis = certificates.map((der) => Buffer.from(readCertificate(der).spki));
   const found = keys.map(({ pkcs8, friendlyName }) => {
@@ -184,7 +184,7 @@ function assigned({ keys, certificates }: Bags): Pkcs12Content {
   return { keys: found, certificates: [...new Set([...own, ...certificates])] };
 }
 
-/** Null for what is no key that Node knows; the importer says so with its own words. */
+/** Returns null if Node cannot parse the key; the importer reports that itself. */
 function publicKeyOf(pkcs8: Buffer): Buffer | null {
   try {
     const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });

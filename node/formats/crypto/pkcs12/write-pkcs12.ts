@@ -1,6 +1,6 @@
 /**
- * Writes PKCS#12 files as today's programs do (OpenSSL 3, NSS, Windows, macOS read them): AES-256-CBC under PBKDF2 with
- * HMAC-SHA-256 (PBES2) for key and certificates, and a MAC with SHA-256.
+ * Writes PKCS#12 files that OpenSSL 3, NSS, Windows and macOS can read: PBES2 with AES-256-CBC and PBKDF2-HMAC-SHA-256
+ * for keys and certificates, and a SHA-256 MAC.
  */
 import { createCipheriv, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -20,16 +20,16 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { bmpPassword, oldMac } from './password-protection.ts';
 
-/** Both derivations alike, since the weaker one is what an attacker would try: about 0.1 s for the whole file. */
+/** The same for both derivations, since an attacker would target the weaker one. The whole file takes about 0.1 s. */
 const ITERATIONS = 100_000;
 const SALT_BYTES = 16;
-/** A key and its certificates find each other by one octet. Nobody has had more keys in a life. */
+/** The local key id that links a key to its certificates is one octet. */
 export const KEYS_MAX = 255;
 
 interface Pkcs12Entry {
   /** PrivateKeyInfo, DER. */
   readonly pkcs8: Uint8Array;
-  /** Of this key: the present one first, those that it had before behind it; DER. */
+  /** This key's certificates in DER, the current one first. */
   readonly certificates: readonly Uint8Array[];
   /** What programs show in their lists. */
   readonly friendlyName: string;
@@ -37,7 +37,7 @@ interface Pkcs12Entry {
 
 export interface Pkcs12Request {
   readonly keys: readonly Pkcs12Entry[];
-  /** Who issued the certificates; DER. */
+  /** The issuing CAs' certificates, in DER. */
   readonly authorities: readonly Uint8Array[];
   readonly password: string;
 }

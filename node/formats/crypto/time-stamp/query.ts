@@ -1,6 +1,4 @@
-/**
- * Asks an authority for a time stamp and reads its answer: TimeStampReq and TimeStampResp (RFC 3161 §2.4).
- */
+/** Writes a TimeStampReq and reads the TimeStampResp (RFC 3161 §2.4). */
 import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
@@ -18,13 +16,13 @@ import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 export interface TimeStampQuery {
   /** SHA-256 of what is stamped. */
   readonly imprint: Uint8Array;
-  /** At random: an old answer does not fit. */
+  /** Random, so that an old response cannot be replayed. */
   readonly nonce: bigint;
-  /** Dotted; null: the authority's own choice. */
+  /** A dotted object identifier, or null to let the time-stamping authority choose. */
   readonly policy: string | null;
 }
 
-/** Asks for the authority's certificate, too, so that the stamp proves itself. */
+/** Also requests the signer's certificate, so that the token can be verified on its own. */
 export function writeTimeStampQuery({ imprint, nonce, policy }: TimeStampQuery): Buffer {
   return encodeDer(
     sequence(
@@ -54,12 +52,12 @@ const FAILURES: Readonly<Record<number, string>> = {
 };
 const STATUS_TEXT_MAX = 200;
 
-/** What is no answer at all is refused, too. */
+/** A malformed response counts as a rejection. */
 export function readTimeStampResponse(der: Uint8Array): TimeStampResp {
   try {
     const fields = readBer(der, TAG.sequence).children();
     const status = fields.sequence();
-    const isGranted = status.number() <= 1; // 1: with modifications, which the check of the token finds.
+    const isGranted = status.number() <= 1; // 1: granted with modifications, which token validation detects.
     if (isGranted && !fields.atEnd) return { kind: 'granted', token: fields.next(TAG.sequence).raw };
     return { kind: 'refused', why: rejectionReason(status) };
   } catch (error) {

@@ -1,7 +1,7 @@
 /**
- * A time stamp (RFC 3161 §2.4.2): SignedData over TSTInfo, which says that some octets existed at some time.
+ * A time stamp token (RFC 3161 §2.4.2): SignedData over TSTInfo, proving that some data existed at some time.
  *
- * Says whether the stamp is right, and over these octets. Whether its authority is trusted is decided elsewhere.
+ * Verifies the signature and that it covers the given data. Trust in the signer is decided elsewhere.
  */
 import { createHash } from 'node:crypto';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -13,22 +13,22 @@ import { digestOf } from '#node/formats/crypto/cms/digest-algorithm.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 
-/** Real ones have some hundred octets. */
+/** Real ones are a few hundred octets. */
 const INFO_BYTES_MAX = 64 * 1024;
 
 export interface TimeStamp {
   /** Whole seconds. */
   readonly atMs: number;
-  /** Of the authority, dotted. */
+  /** The signer's policy, as a dotted object identifier. */
   readonly policy: string;
   readonly nonce: bigint | null;
-  /** Who signed it. */
+  /** The signer's certificate. */
   readonly certificate: X509Certificate;
-  /** DER, all that came with it. */
+  /** All certificates included in the token, in DER. */
   readonly certificates: readonly Uint8Array[];
 }
 
-/** Null when it is none, is over other octets, was altered, or was made with a weak algorithm. */
+/** Returns null if the token is malformed, covers other data, was altered, or uses a weak algorithm. */
 export function readTimeStamp(token: Uint8Array, over: Uint8Array): TimeStamp | null {
   const pieces: Uint8Array[] = [];
   let bytes = 0;

@@ -1,6 +1,6 @@
 /**
- * The rules for certificates of authorities (CA/Browser Forum S/MIME Baseline Requirements 1.0, §7.1.2.1 and §7.1.2.2), as
- * a check of a finished certificate before it is signed.
+ * Checks a CA certificate against its profile before it is signed (CA/Browser Forum S/MIME Baseline Requirements 1.0,
+ * §7.1.2.1 and §7.1.2.2).
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -13,7 +13,6 @@ import { commonViolations, sameKeyId, violated } from './profile-rules.ts';
 const ROOT_VALIDITY_DAYS_MAX = 9132; // §6.1.7.1
 const ROOT_VALIDITY_DAYS_MIN = 2922;
 
-/** What a self-signed authority breaks. */
 export function rootProfileViolations(certificate: X509Certificate): string[] {
   const { extensions, subject } = certificate;
   const days = (certificate.notAfterMs - certificate.notBeforeMs + 1_000) / DAY_MS;
@@ -37,7 +36,7 @@ const USAGE: Readonly<Record<AuthorityPurpose, string>> = {
   servers: OID.serverAuth,
 };
 
-/** What an authority below another one breaks. An authority for mail must not be one for servers, too (§7.1.2.2 g). */
+/** A CA for email must not also issue server certificates (§7.1.2.2 g). */
 export function subordinateProfileViolations(
   certificate: X509Certificate,
   issuer: X509Certificate,
@@ -64,7 +63,7 @@ export function subordinateProfileViolations(
   return [...commonViolations(certificate), ...violated(rules)];
 }
 
-/** What keeps an authority that somebody else certified from issuing people's certificates. `issuer`: when it is known. */
+/** Why an externally certified CA cannot issue user certificates. `issuer` is null if unknown. */
 export function externalCaViolations(
   certificate: X509Certificate,
   issuer: X509Certificate | null,

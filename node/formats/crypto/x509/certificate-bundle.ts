@@ -1,6 +1,4 @@
-/**
- * Reads what people bring as "the certificates": any number of them, alone or in a P7B; a report for each entry.
- */
+/** Reads any number of certificates, on their own or in P7B files, with a result for each entry. */
 
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -8,11 +6,11 @@ import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificate, reading, type X509Certificate } from './certificate.ts';
 import { tryParse, X509Error } from './x509-error.ts';
 
-const ENTRIES_MAX = 10_000; // A CA bundle of a whole country has some hundred.
+const ENTRIES_MAX = 10_000; // A national CA bundle has a few hundred.
 
 export type BundleEntry =
   | { readonly ok: true; readonly certificate: X509Certificate }
-  /** `entry` counts from 1 as the file gives them. */
+  /** `entry` is the 1-based position in the file. */
   | { readonly ok: false; readonly entry: number; readonly reason: string };
 
 /** `ders`: certificates and P7B files. A bad entry among good ones is only reported. */
@@ -29,7 +27,7 @@ export function readCertificateBundle(ders: readonly Uint8Array[]): BundleEntry[
   });
 }
 
-/** Without the bad ones. */
+/** Skips unreadable entries. */
 export const readableCertificates = (ders: readonly Uint8Array[]): X509Certificate[] =>
   readCertificateBundle(ders).flatMap((entry) => (entry.ok ? [entry.certificate] : []));
 

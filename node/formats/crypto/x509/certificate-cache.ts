@@ -1,12 +1,9 @@
-/**
- * Certificates that mails use again and again, read once per thread: reading one and importing its key costs as much as
- * a signature of RSA-2048.
- */
+/** A per-thread cache of parsed certificates. Parsing one and importing its key costs as much as an RSA-2048 signature. */
 import { LRUCache } from 'lru-cache';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 
-const REMEMBERED_MAX = 1200; // More than the recipients of one mail, or each would push out the next before its turn.
-const REMEMBERED_BYTES_MAX = 8192; // Usual ones have one or two KB; strangers cannot fill the memory with large ones.
+const REMEMBERED_MAX = 1200; // More than one message's recipients, to avoid thrashing.
+const REMEMBERED_BYTES_MAX = 8192; // Most are 1–2 KB. The limit keeps outsiders from filling memory with large ones.
 
 /** Keyed by the full encoding, so that no lookup can return another certificate. */
 const remembered = new LRUCache<string, X509Certificate>({ max: REMEMBERED_MAX });

@@ -1,6 +1,6 @@
 /**
- * What all certificates that are issued here have in common: their content, validity, serial, and the way they are
- * signed: checked before, verified after.
+ * Building blocks for all certificates issued here: content, validity and serial number. Each certificate is checked
+ * against its profile before signing and verified afterwards.
  */
 
 import type { KeyObject } from 'node:crypto';
@@ -33,7 +33,7 @@ import { X509Error } from './x509-error.ts';
 const SERIAL_BYTES = 16; // 127 random bits; S/MIME BR §7.1 asks for 64.
 export const BACKDATE_MS = 3_600_000; // A partner's clock may be behind ours.
 
-/** A wrong key or a faulty signing device is found here, not by the partner. */
+/** Catches a wrong key or a faulty signing device before a partner does. */
 export function verified(certificate: X509Certificate, issuer: X509Certificate): X509Certificate {
   if (certificate.isSignedBy(issuer)) return certificate;
   throw new X509Error('profile-violation', "the signature does not verify with the authority's key");
@@ -44,7 +44,7 @@ interface Validity {
   readonly notAfterMs: number;
 }
 
-/** Whole seconds; the end is inclusive, so a second less than the days asked for. */
+/** In whole seconds. The end is inclusive, so it is one second short of the requested days. */
 export function validityFrom(atMs: number, days: number, endMs: number): Validity {
   const notBeforeMs = Math.floor((atMs - BACKDATE_MS) / 1_000) * 1_000;
   return { notBeforeMs, notAfterMs: Math.min(notBeforeMs + days * DAY_MS - 1_000, endMs) };
@@ -148,7 +148,7 @@ export function keyIdentifier(publicKey: Uint8Array): Uint8Array {
   return createHash('sha256').update(fields.bits().bytes).digest().subarray(0, 20);
 }
 
-/** Where the issuer's certificate is, and who answers OCSP (RFC 5280 §4.2.2.1); no extension where nothing is known. */
+/** The URLs of the issuer's certificate and OCSP responder (RFC 5280 §4.2.2.1). The extension is omitted if there are none. */
 export function issuerAccess({
   issuerUrl,
   ocspUrl,
@@ -167,7 +167,7 @@ export function distributionPoint(url: string): DerNode {
   return sequence(explicit(0, explicit(0, implicit(6, ia5String(url)))));
 }
 
-// How an authority signs: the scheme that its key asks for (CA/Browser Forum S/MIME BR §7.1.3.2).
+// A CA's signature scheme depends on its key (CA/Browser Forum S/MIME BR §7.1.3.2).
 
 const ECDSA_HASH = { prime256v1: 'sha256', secp384r1: 'sha384', secp521r1: 'sha512' } as const;
 

@@ -1,6 +1,4 @@
-/**
- * What the log records of a certificate, read out of it once.
- */
+/** Extracts the facts about a certificate that the event log records. */
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { CertificateFacts, CertificateUsage } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from './certificate.ts';

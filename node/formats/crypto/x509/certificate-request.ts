@@ -1,6 +1,4 @@
-/**
- * Certificate requests (PKCS#10, RFC 2986) for authorities of others: name, key, and the extensions that are wished for.
- */
+/** Certificate signing requests (PKCS#10, RFC 2986) for external CAs: subject, public key and requested extensions. */
 import {
   bitString,
   type Der,
@@ -24,11 +22,11 @@ export interface CertificateRequest {
   readonly publicKey: Uint8Array;
   /** As `extension()` writes them; RFC 2985 §5.4.2. */
   readonly extensions: readonly DerNode[];
-  /** Binds the request to a TLS connection (RFC 7030 §3.5), or is a password that the authority gave. */
+  /** Binds the request to a TLS connection (RFC 7030 §3.5), or is a password issued by the CA. */
   readonly challengePassword?: string | undefined;
 }
 
-/** DER. `scheme`: what the key signs with. */
+/** Returns DER. */
 export async function writeCertificateRequest(
   { subject, publicKey, extensions, challengePassword }: CertificateRequest,
   scheme: SignatureScheme,

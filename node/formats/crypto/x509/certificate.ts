@@ -1,7 +1,8 @@
 /**
- * An X.509 certificate (RFC 5280 §4.1), read once into what paths, policy and people ask of it.
+ * A parsed X.509 certificate (RFC 5280 §4.1).
  *
- * Reading says nothing about trust. Names are hostile text until they were compared or shown by the functions here.
+ * Parsing implies no trust. Names are untrusted text, and must be compared and displayed only through the functions in
+ * this folder.
  */
 import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -22,7 +23,7 @@ export function readCertificate(der: Uint8Array): X509Certificate {
   return reading('certificate', () => new X509Certificate(der));
 }
 
-/** Gives bad ASN.1 the error of this folder. */
+/** Converts an Asn1Error into an X509Error. */
 export function reading<T>(what: string, read: () => T): T {
   try {
     return read();
@@ -75,7 +76,7 @@ export class X509Certificate {
       throw malformed('invalid serial number');
     }
     this.serial = serialText(this.serialOctets);
-    // RFC 5280 §4.1.1.2: the algorithm inside must be the one outside.
+    // RFC 5280 §4.1.1.2: the inner and outer algorithms must match.
     if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0)
       throw malformed('mismatched signature algorithms');
     this.issuer = readName(fields.next(TAG.sequence));
@@ -93,7 +94,7 @@ export class X509Certificate {
     this.extensions = extensions ? readExtensions(extensions.children().sequence()) : NO_EXTENSIONS;
   }
 
-  /** Null when the key is of a type that is not known here. */
+  /** Null if the key type is unsupported. */
   get publicKey(): KeyObject | null {
     if (this.#publicKey === undefined) this.#publicKey = importPublicKey(this.spki);
     return this.#publicKey;
@@ -110,7 +111,7 @@ export class X509Certificate {
     return this.subject.key === this.issuer.key;
   }
 
-  /** Remembered by key: the CA certificates of a pool are verified once, not for every mail. */
+  /** Cached by issuer key, so that a pool's CA certificates are not verified again for every message. */
   isSignedBy(issuer: X509Certificate): boolean {
     const known = this.#verifiedBy.get(issuer.publicKeySha256);
     if (known !== undefined) return known;
@@ -123,12 +124,12 @@ export class X509Certificate {
   }
 }
 
-const ISSUERS_REMEMBERED_MAX = 16; // A stranger can send any number of issuers with the right name.
+const ISSUERS_REMEMBERED_MAX = 16; // An outsider can send any number of issuers with the right name.
 
 /** RFC 5280 §4.1.2.2 asks for at most 20; some old ones have a few more. */
 const SERIAL_BYTES_MAX = 40;
 
-/** As `serial`, of INTEGER content octets. */
+/** Formats INTEGER content octets like `serial`. */
 export function serialText(octets: Uint8Array): string {
   const hex = Buffer.from(octets.buffer, octets.byteOffset, octets.byteLength).toString('hex');
   return hex.length > 2 && hex.startsWith('00') ? hex.slice(2) : hex;

@@ -1,8 +1,8 @@
 /**
- * What CRLs say together about one certificate (RFC 5280 §6.3.3).
+ * Determines a certificate's revocation status from a set of CRLs (RFC 5280 §6.3.3).
  *
- * It is `good` only when current lists that speak about it cover every reason. Revoked is what any list says, also an
- * outdated one: only its silence has lost its worth.
+ * It is `good` only if current CRLs in scope cover every reason. It is revoked if any CRL lists it, even an outdated
+ * one; an outdated CRL just cannot prove that it is good.
  */
 import type { X509Certificate } from './certificate.ts';
 import type { Crl } from './crl.ts';
@@ -11,25 +11,25 @@ import type { Revocation } from './revocation.ts';
 
 const CLOCK_SKEW_MS = 5 * 60_000; // A CRL issued this minute by a server whose clock is ahead of ours.
 
-/** A list whose signature is that of the CA that issued the certificate, or of one that may sign lists for it. */
+/** A CRL signed by the certificate's issuer, or by a signer authorised to sign CRLs for it. */
 export interface VerifiedCrl {
   readonly crl: Crl;
   /** SHA-256 of the public key that signed it. */
   readonly signerKey: string;
   /**
-   * Set when another key than the CA's signed it: it speaks only about certificates that name this address. A CA with a
-   * new key may publish a list for each, which does not know the certificates of the other.
+   * Set if it was signed with a key other than the CA's, in which case it covers only certificates that name this URL.
+   * A rekeyed CA may publish one CRL per key, each without the other's certificates.
    */
   readonly onlyAt: string | null;
 }
 
-/** Who signed a list, where that is not the key that signed the certificates. The caller has found that he may. */
+/** The signer of a CRL, if that is not the certificates' issuer. The caller has checked that it is authorised. */
 export interface CrlOrigin {
   readonly signer: X509Certificate;
   readonly url: string;
 }
 
-/** Null when the signature is not the signer's. `issuer` issued the certificates that it is asked about. */
+/** Returns null if the signature is invalid. `issuer` issued the certificates that will be checked. */
 export function verifiedCrl(crl: Crl, issuer: X509Certificate, origin?: CrlOrigin): VerifiedCrl | null {
   const signer = origin?.signer ?? issuer;
   if (crl.issuer.key !== signer.subject.key || !crl.isSignedBy(signer)) return null;
@@ -42,7 +42,7 @@ export type CrlVerdict =
   | Revocation
   | { readonly kind: 'unknown' };
 
-/** `known`: in any order, also several editions of one list. */
+/** `known` may be in any order and contain several editions of one CRL. */
 export function crlVerdict(
   known: readonly VerifiedCrl[],
   certificate: X509Certificate,
@@ -54,7 +54,7 @@ export function crlVerdict(
   let covered = 0;
   let untilMs = Number.POSITIVE_INFINITY;
   for (const list of lists) {
-    // Either may name a hold that was lifted since.
+    // A superseded CRL may list a hold that has since been lifted.
     if (lists.some((other) => replaces(other, list) || holdsChangesOf(other, list))) continue;
     const later = lists.find(
       (other) => isDeltaOf(other, list) && !lists.some((newer) => replaces(newer, other)),
@@ -62,11 +62,11 @@ export function crlVerdict(
     const { crl } = list;
     const newest = later && vouches(later.crl, nowMs) ? later.crl : crl;
     const change = later?.crl.find(certificate) ?? null;
-    // The hold that changes of the past lift may be back.
+    // A hold that an outdated delta CRL lifts may have been reinstated.
     const isKnown = change?.kind === 'revoked' || newest !== crl;
     const entry = (isKnown ? change : null) ?? crl.find(certificate);
     if (entry?.kind === 'revoked') return entry;
-    // §6.3.3 a: changes of today bring a complete list up to date that has ended.
+    // §6.3.3 a: a current delta CRL brings an expired complete CRL up to date.
     if (crl.deltaBase !== null || !vouches(newest, nowMs)) continue;
     const reasons = reasonsCovered(crl, certificate);
     covered |= reasons;
@@ -75,7 +75,7 @@ export function crlVerdict(
   return covered === ALL_REASONS ? { kind: 'good', untilMs } : { kind: 'unknown' };
 }
 
-/** Whether its silence means something now. */
+/** Whether absence from this CRL currently proves that a certificate is not revoked. */
 function vouches({ scope, thisUpdateMs, nextUpdateMs }: Crl, nowMs: number): boolean {
   const isCurrent = thisUpdateMs <= nowMs + CLOCK_SKEW_MS && nowMs <= (nextUpdateMs ?? 0);
   return isCurrent && (scope.users || scope.authorities);
@@ -85,39 +85,39 @@ function namesAddress({ extensions }: X509Certificate, url: string): boolean {
   return extensions.crlUrls.includes(url) || extensions.deltaUrls.includes(url);
 }
 
-/** Same issuer, key and scope: what RFC 5280 §6.3.3 c asks of a list of changes, too. */
+/** Same issuer, key and scope, as RFC 5280 §6.3.3 c also requires of a delta CRL. */
 function isOfOneKind(a: VerifiedCrl, b: VerifiedCrl): boolean {
   return (
     a.signerKey === b.signerKey && a.crl.issuer.key === b.crl.issuer.key && a.crl.scopeKey === b.crl.scopeKey
   );
 }
 
-/** A later edition of the same list. */
+/** Whether `later` is a newer edition of the same CRL. */
 function replaces(later: VerifiedCrl, list: VerifiedCrl): boolean {
   const isSameForm = (later.crl.deltaBase === null) === (list.crl.deltaBase === null);
   return isSameForm && later.crl.thisUpdateMs > list.crl.thisUpdateMs && isOfOneKind(later, list);
 }
 
-/** What changed since a list that is not newer than this one. */
+/** Whether `changes` is a newer delta CRL whose base is no newer than `complete`. */
 function isDeltaOf(changes: VerifiedCrl, complete: VerifiedCrl): boolean {
   const { deltaBase, number } = changes.crl;
   if (deltaBase === null || complete.crl.deltaBase !== null || !isOfOneKind(changes, complete)) return false;
   return deltaBase <= (complete.crl.number ?? -1n) && (number ?? 0n) > (complete.crl.number ?? 0n);
 }
 
-/** A complete list that is as new as the changes holds them already. */
+/** A complete CRL that is at least as new as a delta CRL already includes it. */
 function holdsChangesOf(complete: VerifiedCrl, changes: VerifiedCrl): boolean {
   if (changes.crl.deltaBase === null || complete.crl.deltaBase !== null) return false;
   return isOfOneKind(changes, complete) && (complete.crl.number ?? -1n) >= (changes.crl.number ?? 0n);
 }
 
-/** RFC 5280 §6.3.3 b: the reasons for which the list's silence about this certificate means something. */
+/** RFC 5280 §6.3.3 b: the revocation reasons that this CRL covers for this certificate. */
 function reasonsCovered(crl: Crl, certificate: X509Certificate): number {
   const { scope } = crl;
   const isAuthority = certificate.extensions.basicConstraints?.ca === true;
   if (isAuthority ? !scope.authorities : !scope.users) return 0;
   let covered = 0;
-  // Behind the points that it names, the certificate stands for one more: the list of its own issuer.
+  // In addition to its explicit distribution points, a certificate is covered by its own issuer's CRL.
   for (const point of [...certificate.extensions.distributionPoints, OWN_ISSUER]) {
     const isIssuer =
       point.crlIssuers.length === 0

@@ -1,6 +1,4 @@
-/**
- * Issues CRLs of our own authority (RFC 5280 §5, version 2): number, authority key identifier, a reason for each line.
- */
+/** Issues our CAs' CRLs (RFC 5280 §5, version 2) with a CRL number, an authority key identifier and a reason for each entry. */
 
 import type { RevokedSerial } from '#domain/pki/certificates/authority.ts';
 import {
@@ -42,10 +40,7 @@ export async function issueCrl(request: CrlRequest, sign: Signer): Promise<Uint8
   return der;
 }
 
-/**
- * The same octets as when it was issued. Lists that were signed are rebuilt by this from the log: what it writes for a
- * request must never change.
- */
+/** Rebuilds a signed CRL from the event log, so the encoding of a given request must never change. */
 export function signedCrl(request: CrlRequest, signature: Uint8Array): Uint8Array {
   const algorithm = writeSignatureAlgorithm(schemeFor(request.issuer));
   return encodeDer(sequence(contentOf(request), algorithm, bitString(signature)));
@@ -73,7 +68,7 @@ function contentOf({ issuer, lines, number, thisUpdateMs, nextUpdateMs }: CrlReq
 
 function crlLine({ serial, reason, revokedAt }: RevokedSerial): DerNode {
   const fields = [integer(Buffer.from(serial, 'hex')), time(revokedAt)];
-  // RFC 5280 §5.3.1: `unspecified` is said by silence.
+  // RFC 5280 §5.3.1: omit the reason code for `unspecified`.
   if (reason === 'unspecified') return sequence(...fields);
   return sequence(...fields, sequence(extension(OID.reasonCode, enumerated(reasonNumber(reason)))));
 }

@@ -1,8 +1,8 @@
 /**
- * A certificate revocation list (RFC 5280 §5): read, verified, and indexed so that half a million entries cost milliseconds.
+ * Parses, verifies and indexes a CRL (RFC 5280 §5). Half a million entries take milliseconds.
  *
- * The index has the place of each entry; date and reason are read only for one that is asked for.
- * What a list speaks about is in its scope; what several lists say together is in `crl-verdict.ts`.
+ * The index holds only each entry's offset; its date and reason are parsed on lookup. `crl-verdict.ts` combines several
+ * CRLs into a verdict.
  */
 
 import { randomInt } from 'node:crypto';
@@ -21,24 +21,24 @@ import type { Revocation } from './revocation.ts';
 import { readSignatureAlgorithm, type SignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
 import { malformed, X509Error } from './x509-error.ts';
 
-// Finds the entries of a revocation list by serial number: four octets a slot, so that half a million entries cost some
-// milliseconds and four megabytes. A string for each would take half a second and sixty megabytes.
+// The index is an open-addressing hash table of entry offsets, keyed by serial number. At four octets per slot, half a
+// million entries take a few milliseconds and 4 MB; one string each would take half a second and 60 MB.
 //
-// An open hash table of offsets into the list. Whoever issues a list chooses its serial numbers: the hash has a secret, and
-// a table that fills badly all the same is given up (PROBES_PER_ENTRY_MAX).
+// The issuer chooses the serial numbers, so the hash is keyed with a secret, and a CRL that still causes too many
+// collisions is rejected.
 
-const PROBES_PER_ENTRY_MAX = 32; // Half full, it needs one or two.
+const PROBES_PER_ENTRY_MAX = 32; // A half-full table needs one or two.
 const PRIME = 0x01000193;
 const secret = randomInt(2 ** 32);
-/** How a critical extension says that it is one. Other octets may look so, by chance. */
+/** The encoding of an extension's critical flag. The same octets may also occur elsewhere by chance. */
 const CRITICAL = Buffer.from([TAG.boolean, 1, 0xff]);
 
 class CrlIndex {
   readonly count: number;
-  /** An entry has a critical extension. Only lists about several issuers have some that are known here. */
+  /** Some entry has a critical extension. The only known one occurs in indirect CRLs. */
   readonly hasCritical: boolean;
   readonly #der: Uint8Array;
-  /** 0: free; no entry begins where the list does. */
+  /** 0 marks a free slot, since no entry is at offset 0. */
   readonly #slots: Uint32Array;
 
   /** The entries lie from `start` to `end`. Throws X509Error and Asn1Error. */
@@ -71,7 +71,7 @@ class CrlIndex {
     }
   }
 
-  /** Offset of the entry; null: the list does not have it. */
+  /** The entry's offset, or null if the serial number is not listed. */
   find(serial: Uint8Array): number | null {
     const last = this.#slots.length - 1;
     let slot = hashOf(serial, 0, serial.length) & last;
@@ -105,13 +105,13 @@ function hashOf(octets: Uint8Array, start: number, end: number): number {
   return (hash ^ (hash >>> 13)) >>> 0;
 }
 
-/** Of the serial's content; its length stands in the octet before. */
+/** The offset of the serial number's content. Its length is in the preceding octet. */
 function serialStart(der: Uint8Array, entry: number): number {
   const length = der[entry + 1]!;
   return entry + 4 + (length < 0x80 ? 0 : length & 0x7f);
 }
 
-/** By the lengths alone where an entry is as most are; an element object for each would cost ten times as much. */
+/** Has a fast path for typical entries, because creating an element object for each would be ten times slower. */
 function entryEnd(der: Uint8Array, at: number, end: number): number {
   const length = der[at + 1]!;
   const next = at + 2 + length;
@@ -125,7 +125,7 @@ function entryEnd(der: Uint8Array, at: number, end: number): number {
   return cursor.position;
 }
 
-/** The largest public ones have near 10 MB (a million entries would have 40). */
+/** The largest public CRLs are about 10 MB; a million entries would take 40 MB. */
 const CRL_BYTES_MAX = 64 * 1024 * 1024;
 
 /** RFC 5280 §5.3.1, by number; 7 is not used, 8 occurs in delta CRLs only. */
@@ -146,10 +146,10 @@ const REASONS: readonly (RevocationReason | null)[] = [
 export const reasonNumber = (reason: RevocationReason): number => REASONS.indexOf(reason);
 export const reasonOf = (number: number): RevocationReason => REASONS[number] ?? 'unspecified';
 
-/** Lifts a hold: only in lists of changes. */
+/** Lifts a hold; used only in delta CRLs. */
 const REMOVE_FROM_CRL = 8;
 
-/** Which certificates a CRL speaks about, and for which reasons (RFC 5280 §5.2.5). */
+/** The certificates and reasons that a CRL covers (RFC 5280 §5.2.5). */
 export interface CrlScope {
   readonly users: boolean;
   readonly authorities: boolean;
@@ -180,7 +180,7 @@ interface CrlExtensions {
 
 export type CrlEntry =
   | Revocation
-  /** Of a list of changes: it was on hold, and is not any more. */
+  /** In a delta CRL: the hold was lifted. */
   | { readonly kind: 'released' };
 
 /** Throws X509Error. `der` must not change afterwards. */
@@ -200,14 +200,14 @@ export class Crl {
   readonly scope: CrlScope;
   /** Equal for lists that replace one another. */
   readonly scopeKey: string;
-  /** Number of the complete list whose changes this one tells; null: it is complete itself (RFC 5280 §5.2.4). */
+  /** For a delta CRL, the number of its base CRL; null for a complete CRL (RFC 5280 §5.2.4). */
   readonly deltaBase: bigint | null;
-  /** Where lists of changes to this one are. */
+  /** The URLs of this CRL's delta CRLs. */
   readonly deltaUrls: readonly string[];
   readonly #tbs: Uint8Array;
   readonly #algorithm: SignatureAlgorithm;
   readonly #signature: Uint8Array;
-  /** Of an indirect list, whose entries are named by issuer and serial. */
+  /** The index of an indirect CRL, keyed by issuer and serial number. */
   readonly #byIssuer: ReadonlyMap<string, number> | null;
   readonly #entries: CrlIndex;
   readonly #verifiedBy = new Map<string, boolean>();
@@ -244,7 +244,7 @@ export class Crl {
       entries && read.scope.indirect ? indexByIssuer(entries.children(), this.issuer.key) : null;
     this.#byIssuer = byIssuer?.places ?? null;
     this.#entries = new CrlIndex(der, start, byIssuer ? start : end);
-    // RFC 5280 §5.3: what such an entry says is not known, so that the others' silence means nothing.
+    // RFC 5280 §5.3: a CRL with an unknown critical entry extension cannot prove that any certificate is good.
     const isUnclear = byIssuer?.hasUnknownCritical || this.#entries.hasCritical;
     this.scope = isUnclear ? { ...read.scope, users: false, authorities: false } : read.scope;
   }
@@ -253,7 +253,7 @@ export class Crl {
     return this.#byIssuer?.size ?? this.#entries.count;
   }
 
-  /** By the issuer's key, which must be allowed to sign CRLs (RFC 5280 §6.3.3 f). Remembered by key. */
+  /** The issuer's key must be allowed to sign CRLs (RFC 5280 §6.3.3 f). The result is cached by key. */
   isSignedBy(issuer: X509Certificate): boolean {
     const { keyUsage } = issuer.extensions;
     if (keyUsage && !keyUsage.has('cRLSign')) return false;
@@ -275,7 +275,7 @@ export class Crl {
       return readEntry(this.der, at);
     } catch (error) {
       if (!(error instanceof Asn1Error || error instanceof X509Error)) throw error;
-      // It is in the list, whatever cannot be read of it: revoked since ever.
+      // The certificate is listed but its entry is unreadable, so treat it as always revoked.
       return { kind: 'revoked', atMs: 0, reason: 'unspecified' };
     }
   }
@@ -286,7 +286,10 @@ const octetsKey = (octets: Uint8Array, start: number, end: number): string =>
 
 const indirectKey = (issuerKey: string, serial: string): string => `${issuerKey}\n${serial}`;
 
-/** RFC 5280 §5.3.3: an entry names its certificate's issuer, or has that of the entry before it, the first the list's own. */
+/**
+ * RFC 5280 §5.3.3: an entry without a certificate issuer inherits that of the previous entry, or the CRL's issuer if it
+ * is the first.
+ */
 function indexByIssuer(
   entries: BerCursor,
   listIssuer: string,
@@ -354,7 +357,7 @@ function readCrlExtensions(from: BerCursor | undefined): CrlExtensions {
       found.scopeKey = octetsKey(value, 0, value.length);
     } else if (type === OID.deltaCrlIndicator) found.deltaBase = readBer(value, TAG.integer).integer();
     else if (type === OID.freshestCrl) found.deltaUrls = pointUrls(value);
-    // RFC 5280 §5.2: with an unknown critical extension it says nothing about any certificate.
+    // RFC 5280 §5.2: a CRL with an unknown critical extension covers no certificates.
     else if (critical) return { ...found, scope: NO_SCOPE, scopeKey: type };
   }
   return found;

@@ -1,6 +1,4 @@
-/**
- * Distinguished names (RFC 5280 §4.1.2.4): reading, a key to compare them by (§7.1), text for people, writing.
- */
+/** Reads, compares (RFC 5280 §7.1), formats and writes distinguished names (§4.1.2.4). */
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
 import {
@@ -49,7 +47,7 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
   [OID.emailAddress]: 'emailAddress',
 };
 
-const ATTRIBUTES_MAX = 64; // Real names have below 12; each is normalised, which costs.
+const ATTRIBUTES_MAX = 64; // Real names have fewer than 12, and normalising each is expensive.
 
 export function readName(from: BerElement): DistinguishedName {
   const relative: NameAttribute[][] = [];
@@ -67,7 +65,7 @@ export function readName(from: BerElement): DistinguishedName {
   return { der: from.raw, relative, keys, key: keys.join(',') };
 }
 
-/** Of one relative name: behind the key of the name above it and a comma it is the key of the whole. */
+/** The key of one relative name. Appending it to the parent's key after a comma gives the full name's key. */
 export function relativeKeyOf(set: BerCursor): string {
   const attributes: NameAttribute[] = [];
   while (!set.atEnd) attributes.push(readAttribute(set.sequence()));
@@ -85,7 +83,7 @@ function readAttribute(reader: BerCursor): NameAttribute {
   return { oid: type, value: stringOrHex(value) };
 }
 
-/** What is no string becomes hex, which equals only itself. */
+/** A non-string value becomes hex, which equals only itself. */
 function stringOrHex(value: BerElement): string {
   try {
     return value.text();
@@ -101,7 +99,7 @@ function attributeKey({ oid: type, value }: NameAttribute): string {
   return `${type}=${JSON.stringify(plain.toLowerCase())}`;
 }
 
-/** Most specific part first (RFC 4514 §2.1), control characters shown as `?`: for people, never for decisions. */
+/** For display only, never for decisions. Most specific part first (RFC 4514 §2.1), with control characters shown as `?`. */
 export function nameText(name: DistinguishedName): string {
   return name.relative
     .map((attributes) => attributes.map(attributeText).join('+'))
@@ -118,7 +116,7 @@ export function attributeValues(name: DistinguishedName, type: string): string[]
   return name.relative.flat().flatMap((attribute) => (attribute.oid === type ? [attribute.value] : []));
 }
 
-/** What we write: one attribute per relative name; the string type that RFC 5280 appendix A asks for. */
+/** Writes one attribute per relative name, with the string type that RFC 5280 appendix A requires. */
 export function writeName(attributes: readonly NameAttribute[]): DerNode {
   return sequence(
     ...attributes.map(({ oid: type, value }) => setOf([sequence(oid(type), attributeString(type, value))])),

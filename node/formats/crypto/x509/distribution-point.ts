@@ -1,6 +1,4 @@
-/**
- * Distribution points (RFC 5280 §4.2.1.13, §5.2.5): which list speaks about which certificates, and for which reasons.
- */
+/** CRL distribution points (RFC 5280 §4.2.1.13, §5.2.5): which CRL covers which certificates, and for which reasons. */
 import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DistinguishedName, relativeKeyOf } from './distinguished-name.ts';
 import { readGeneralNames } from './general-name.ts';
@@ -8,18 +6,18 @@ import { readGeneralNames } from './general-name.ts';
 /** ReasonFlags as a mask, `keyCompromise` = 1 << 1; bit 0 is not used. */
 export const ALL_REASONS = 0b1_1111_1110;
 
-/** Names to compare a point of a certificate with that of a CRL: equal when any is. */
+/** A distribution point's names. A certificate's point matches a CRL's if they share any name. */
 export interface PointName {
   readonly urls: readonly string[];
-  /** Given a CRL's issuer, which a relative name is completed by. */
+  /** `crlIssuer` is needed to complete a relative name. */
   keys(crlIssuer: DistinguishedName): readonly string[];
 }
 
 export interface DistributionPoint {
-  /** Null: the list is named by its issuer alone. */
+  /** Null if the CRL is identified only by its issuer. */
   readonly name: PointName | null;
   readonly reasons: number;
-  /** Who signs the list, where that is not who signed the certificate; empty = it is. */
+  /** The CRL's signers; empty if the certificate's issuer signs it. */
   readonly crlIssuers: readonly DistinguishedName[];
 }
 
