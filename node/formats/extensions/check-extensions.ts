@@ -1,4 +1,4 @@
-/** Before a gateway starts: each extension is what the settings say, and works without any right. */
+/** Checks at startup that each extension matches its configured hash and works without any permissions. */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
@@ -7,7 +7,7 @@ import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { settingPlace } from '#node/platform/config/start-problem.ts';
 
 const TRIAL = fileURLToPath(new URL('./trial.ts', import.meta.url));
-/** It takes a tenth of a second. */
+/** The check normally takes a tenth of a second. */
 const TRIAL_MS = 20_000;
 
 /** Throws SettingsError, which names the line. */

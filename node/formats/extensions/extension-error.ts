@@ -1,2 +1,2 @@
-/** An extension that must not be used; the message says why, to an operator. */
+/** An extension is unusable. The message is for the operator. */
 export class ExtensionError extends Error {}

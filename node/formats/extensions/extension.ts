@@ -1,25 +1,25 @@
 /**
- * What a file that `sealgate.yaml` names under `extensions` may add to the gateway (docs/development/adr/0010-extensions.md).
+ * The interface of a file listed under `extensions` in `sealgate.yaml` (docs/development/adr/0010-extensions.md).
  *
- * Shape:  one ES module without imports but those of Node, such as `node:crypto`; its default export is an `Extension`.
- * Reach:  the file runs where mails are open: in the workers of `protect`, and in `web` for its names. It must start without any
- *         right to files, network or other programs, which is tried before the gateway starts.
- * Errors: whatever is wrong with it stops the start. `encrypt` and `decrypt` never throw for octets of the right length.
+ * An extension is a single ES module that imports only Node built-ins, such as `node:crypto`, and whose default export
+ * is an `Extension`. It runs in the `protect` workers, which see plaintext, and in `web`, which needs its names. It
+ * must load without file, network or child process permissions. This is checked at startup, and any error prevents the
+ * gateway from starting. `encrypt` and `decrypt` must not throw for input of the right length.
  */
 import type { AddedCipher } from '#node/formats/crypto/cms/extension-registry.ts';
 
 export interface Extension {
-  /** This contract; a later one keeps what this one promises. */
+  /** The version of this interface. Later versions will be backward compatible. */
   readonly version: 1;
   /** Content ciphers of S/MIME. */
   readonly contentCiphers?: readonly AddedCipher[];
-  /** Algorithms to choose for partners, beside the ready-made profiles. */
+  /** Algorithm profiles for partners, in addition to the built-in ones. */
   readonly profiles?: readonly AddedProfile[];
 }
 
 export interface AddedProfile {
   /** Begins with `own-`: `sealgate certs profile bob@partner.example own-chacha`. */
   readonly name: `own-${string}`;
-  /** What mail to the partner may use: object identifiers, or words of the gateway. Order says nothing. */
+  /** The algorithms allowed for messages to the partner, as object identifiers or built-in names, in any order. */
   readonly algorithms: readonly string[];
 }

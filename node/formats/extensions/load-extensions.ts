@@ -1,8 +1,8 @@
 /**
- * Loads the extensions that `sealgate.yaml` names into this process or thread.
+ * Loads the extensions listed in `sealgate.yaml` into this process or thread.
  *
- * What runs are the octets whose sum was compared, not whatever the file holds a moment later. As a `data:` module they
- * can import parts of Node only: no package and no file beside them.
+ * The bytes that were hashed are imported as a `data:` module, so a later change to the file has no effect. Such a
+ * module can import only Node built-ins, not packages or other files.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -17,7 +17,6 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { AddedProfile, Extension } from './extension.ts';
 import { ExtensionError } from './extension-error.ts';
 
-// Checks what an extension gives, cipher by cipher, with a trial of each: a fault is found at the start, never in a mail.
 
 const OID = /^[0-2](?:\.(?:0|[1-9]\d{0,15})){2,20}$/;
 const isFunction = z.custom((value) => typeof value === 'function', 'a function');
@@ -49,7 +48,10 @@ const schema = z.strictObject({
     .optional(),
 });
 
-/** `given`: the default export. Throws ExtensionError. */
+/**
+ * Validates the default export and tests each cipher, so that faults appear at startup rather than in a message. Throws
+ * ExtensionError.
+ */
 function readExtension(given: unknown): Extension {
   const read = schema.safeParse(given);
   if (!read.success) {
@@ -65,7 +67,7 @@ function readExtension(given: unknown): Extension {
 }
 
 const BLOCK_BYTES = 16;
-/** Nothing, less than a block, whole blocks, and more than one piece. */
+/** Empty, less than a block, exactly one block, and many blocks. */
 const SIZES = [0, 5, BLOCK_BYTES, 1000];
 
 function trialProblem(cipher: AddedCipher): string | null {

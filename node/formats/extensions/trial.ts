@@ -1,4 +1,4 @@
-/** The trial of extensions before the gateway starts: a process that may touch nothing but their files. Its last word is why not. */
+/** Tests extensions before the gateway starts, in a process that can only read their files. Errors go to standard error. */
 import { type ExtensionSettings, loadExtensions } from './load-extensions.ts';
 
 try {

@@ -1,7 +1,6 @@
 /**
- * Attachments inside the encryption (ISO 32000-2 §7.11.4), as associated files with names and types (§14.13).
- *
- * Their content passes in pieces; nothing of it is kept.
+ * Embeds attachments in the encrypted PDF (ISO 32000-2 §7.11.4) as associated files with names and types (§14.13).
+ * Their content is streamed.
  */
 import { Buffer } from 'node:buffer';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
@@ -22,13 +21,13 @@ import { name, type PdfRef } from './write/values.ts';
 export interface AttachedFile {
   readonly name: string;
   readonly type: string;
-  /** About, for the reader's eye. */
+  /** Approximate; for display only. */
   readonly sizeBytes: number;
   readonly relationship: 'Unspecified' | 'Source' | 'Alternative';
   content(): Iterable<Uint8Array>;
 }
 
-/** Where the mail gives no name. */
+/** File extensions for unnamed attachments. */
 const ENDINGS: Readonly<Record<string, string>> = {
   'application/pdf': '.pdf',
   'image/jpeg': '.jpg',
@@ -45,11 +44,11 @@ const ENDINGS: Readonly<Record<string, string>> = {
   'text/vcard': '.vcf',
 };
 export const endingOf = (type: string): string => ENDINGS[type] ?? '.bin';
-/** Compresses well, and is small enough to be held meanwhile. */
+/** Types that compress well. They are deflated if small enough to buffer. */
 const DEFLATED = /^(?:text\/|message\/|application\/(?:json|xml|rtf|postscript))|[+/]xml$/;
 const DEFLATED_OCTETS_MAX = 2_000_000;
 
-/** A part of the mail as a file; `fallback` is its name where the mail gives none. */
+/** A MIME part as a file. `fallback` is used if it has no name. */
 function fileOfPart(octets: Octets, entity: MimeEntity, given: string, fallback: string): AttachedFile {
   const type = entity.contentType.value;
   const encoded = entity.end - entity.bodyStart;
@@ -67,11 +66,11 @@ export function withDistinctNames(files: readonly AttachedFile[]): AttachedFile[
   return files.map((file, i) => ({ ...file, name: names[i]! }));
 }
 
-/** Writes the file; its specification is by name in the result. */
+/** Writes the file and returns a reference to its file specification. */
 export function* writeAttachment(file: PdfFile, attached: AttachedFile): Generator<Uint8Array, PdfRef> {
   const content = file.reserve();
   const parameters = file.reserve();
-  // Even its type is kept out of the readable dictionary of the stream.
+  // The stream dictionary is not encrypted, so even the type is kept out of it.
   const Subtype = file.add(name(typeName(attached.type)));
   const dictionary = { Type: name('EmbeddedFile'), Subtype, Params: parameters };
   let sizeBytes: number;
@@ -96,19 +95,21 @@ export function* writeAttachment(file: PdfFile, attached: AttachedFile): Generat
 const typeName = (type: string): string =>
   /^[\w.+-]+\/[\w.+-]+$/.test(type) ? type : 'application/octet-stream';
 
-/** For readers that know the old entry only. */
+/** For readers that support only the legacy F entry. */
 const asciiName = (text: string): string =>
   text
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')
     .replace(/[^\x20-\x7e]/g, '_');
 
-// Which files go into the PDF of a mail, and how its heading names them.
 
-/** More names than this make the heading a list of its own; all are in the document's list of attachments. */
+/** The heading lists no more names than this. The document's attachment list has them all. */
 const NAMES_SHOWN_MAX = 12;
 
-/** The mail's own, then what the pages could not show, then the message itself; so nothing is lost. */
+/**
+ * The files to embed, so that nothing is lost: the attachments, anything that the pages could not show, and the
+ * original message.
+ */
 export function attachedFiles(
   request: Pick<PdfRequest, 'octets' | 'entity' | 'attachOriginal'>,
   content: MailContent,
@@ -139,7 +140,7 @@ export function attachedFiles(
   return withDistinctNames(files);
 }
 
-/** Exchange and others give a forwarded mail no name; mail programs show its subject. */
+/** Exchange and others leave a forwarded message unnamed, and mail clients show its subject instead. */
 function subjectAsName({ contentType, children: [inner] }: MimeEntity): string {
   const subject = contentType.value === 'message/rfc822' && inner ? subjectOf(inner.header) : '';
   return subject && `${subject}.eml`;

@@ -1,7 +1,7 @@
 /**
- * One PDF document under way: pages, what they share, tags, bookmarks, attachments' entries; written by `finish`.
+ * Builds one PDF document: pages, shared resources, tags, bookmarks and attachment entries. `finish` writes it.
  *
- * No script, no form, no action but the links given to `link`: nothing else that acts can be expressed here.
+ * It cannot contain scripts, forms or any action other than the links passed to `link`.
  */
 import { randomBytes } from 'node:crypto';
 import type { PdfImage } from './image/image.ts';
@@ -67,7 +67,7 @@ export class PdfDocument implements Resources {
     return known;
   }
 
-  /** A drawing of its own, to be shown by `Painter.form`; `box` in its own points. */
+  /** Adds a form XObject, to be drawn with `Painter.form`. `box` is in the form's own coordinates. */
   addForm(
     content: Uint8Array,
     box: readonly [number, number],
@@ -100,7 +100,7 @@ export class PdfDocument implements Resources {
     node.kids.push({ page, annotation: ref });
   }
 
-  /** Writes what is left; `attachments` are file specifications by name. Returns the last pieces of the file. */
+  /** Writes the remaining objects and returns the last chunks of the file. `attachments` are file specifications by name. */
   finish(facts: DocumentFacts, attachments: ReadonlyMap<string, PdfRef>): Uint8Array[] {
     const file = this.#file;
     const pages = this.#writePages();
@@ -168,7 +168,7 @@ export class PdfDocument implements Resources {
       const mask = { ...common, ColorSpace: name('DeviceGray'), BitsPerComponent: 8 };
       SMask = this.#file.addStream(mask, image.mask);
     }
-    // A palette is a string; in the stream's own dictionary it would have to be encrypted by itself.
+    // A palette is a string, which would need separate encryption inside the stream's dictionary.
     const { ColorSpace } = image.dictionary;
     const space = Array.isArray(ColorSpace) ? this.#file.add(ColorSpace) : ColorSpace;
     const dictionary = { ...common, ...image.dictionary, ColorSpace: space, SMask };
@@ -176,12 +176,12 @@ export class PdfDocument implements Resources {
   }
 }
 
-/** One leaf is enough for the thousand parts a mail may have. */
+/** One leaf is enough for the thousand parts that a message may have. */
 function nameTree(names: readonly string[], specifications: ReadonlyMap<string, PdfRef>): PdfDictionary {
   return { Names: names.flatMap((key): PdfValue[] => [key, specifications.get(key)!]) };
 }
 
-/** ISO 32000-2 §9.9.2: six letters; different in every document, so that a merged file does not mix two subsets up. */
+/** ISO 32000-2 §9.9.2: six letters. They differ between documents, so that merging files does not confuse two subsets. */
 function subsetTag(index: number): string {
   const letters = [...randomBytes(4)].map((octet) => String.fromCharCode(65 + (octet % 26)));
   return `${letters.join('')}${String.fromCharCode(65 + (Math.floor(index / 26) % 26), 65 + (index % 26))}`;

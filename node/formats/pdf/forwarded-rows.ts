@@ -1,11 +1,11 @@
-/** The heading of a mail that another one forwards. */
+/** The heading of a forwarded message. */
 
 import type { Language } from '#domain/kernel/language.ts';
 import { formatDateField } from '#domain/partners/pdf/date-format.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 
-/** Its attachments are named in the heading of the whole. */
+/** Its attachments are listed in the outer message's heading. */
 export function forwardedRows(
   { heading }: MailContent,
   language: Language,

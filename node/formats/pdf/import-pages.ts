@@ -1,7 +1,9 @@
 /**
- * Pages of another program into our document: each is drawn on a page of ours, inside the margins, with its tags.
+ * Imports pages from another renderer into our document. Each is drawn inside the margins of one of our pages, with its
+ * tags.
  *
- * What comes is of a closed kind (imported-pages.ts); names, texts and numbers are written by our own writer.
+ * The input has a restricted form (imported-pages.ts), and all names, strings and numbers are serialised by our own
+ * writer.
  */
 
 import type {
@@ -16,14 +18,14 @@ import type { PdfFile } from './write/pdf-file.ts';
 import type { StructureNode, Tag, TaggedForm } from './write/structure.ts';
 import { name, type PdfDictionary, PdfNumeral, type PdfRef, type PdfValue } from './write/values.ts';
 
-/** What readers know to say; all else is a group. */
+/** The tags that screen readers understand. Any other is treated as a group. */
 const TAGS: ReadonlySet<string> = new Set<Tag>([
   ...(['Document', 'Part', 'Sect', 'Div', 'Aside', 'BlockQuote', 'P', 'Span'] as const),
   ...(['H1', 'H2', 'H3', 'H4', 'H5', 'H6', 'L', 'LI', 'Lbl', 'LBody'] as const),
   ...(['Table', 'TR', 'TH', 'TD', 'Caption', 'Code', 'Figure'] as const),
 ]);
 
-/** Lines of tables reach this far over their place, in points. */
+/** How far table borders may extend beyond the content area, in points. */
 const EDGE = 1.5;
 
 export interface ImportPlacement {
@@ -31,13 +33,13 @@ export interface ImportPlacement {
   readonly file: PdfFile;
   readonly format: PageFormat;
   readonly node: StructureNode;
-  /** How much larger they were printed than they are shown. */
+  /** The ratio of printed size to displayed size. */
   readonly scale: number;
-  /** Where the first one begins on the page that is open; null: it has a page of its own. */
+  /** Where the first page starts on the current page, or null to start a new page. */
   readonly firstY: number | null;
 }
 
-/** False when some were left out. */
+/** Returns false if some pages were omitted. */
 export function importPages(foreign: ForeignPages, place: ImportPlacement): boolean {
   const { document, format, node, scale, firstY } = place;
   const refs = writeObjects(foreign, place.file);
@@ -65,7 +67,7 @@ function addNode(
   foreign: ForeignNode,
   forms: readonly (TaggedForm & { readonly page: number })[],
 ): void {
-  // The mail is a part of our document, below its subject.
+  // The message is nested in our document, below its subject.
   const isGroup = foreign.tag === 'Document' || !TAGS.has(foreign.tag);
   const node = isGroup && foreign.alt === null ? parent : parent.add(isGroup ? 'Div' : tagOf(foreign.tag));
   if (node !== parent) node.alt = foreign.alt;
@@ -90,7 +92,7 @@ function tagOf(tag: string): Tag {
   return (level === undefined ? tag : `H${Math.min(6, Number(level) + 1)}`) as Tag;
 }
 
-/** Writes what the pages need; references to what is not there become null. */
+/** Writes the objects that the pages need. Dangling references become null. */
 function writeObjects({ objects }: ForeignPages, file: PdfFile): ReadonlyMap<number, PdfRef> {
   const refs = new Map(objects.map(({ number }) => [number, file.reserve()]));
   for (const { number, value, stream } of objects) {
@@ -102,7 +104,7 @@ function writeObjects({ objects }: ForeignPages, file: PdfFile): ReadonlyMap<num
   return refs;
 }
 
-/** The dictionary of a stream stays readable in the file: what holds text becomes an object of its own. */
+/** A stream's dictionary is not encrypted, so any entry that contains a string becomes a separate object. */
 function readable(value: PdfValue, file: PdfFile): PdfDictionary {
   if (!isDictionary(value)) throw new TypeError('a stream without a dictionary');
   const entries = Object.entries(value).map(([key, entry]) => [

@@ -1,18 +1,18 @@
 /**
- * What an invitation says, for people without a calendar at hand: what, when, where, who asks (RFC 5545 §3.6.1).
+ * Summarises a calendar invitation: event, time, location and organiser (RFC 5545 §3.6.1).
  *
- * The clock is the one it was written by. The file itself stays attached, for the calendar.
+ * Times are shown in the invitation's own time zone. The file also stays attached.
  */
 import ICAL from 'ical.js';
 import type { Language } from '#domain/kernel/language.ts';
 import { formatDateRange } from '#domain/partners/pdf/date-format.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 
-/** One meeting has some kilobytes; what is larger is a calendar. */
+/** One meeting takes a few kilobytes; anything larger is a whole calendar. */
 const CHARS_MAX = 200_000;
 const TEXT_CHARS_MAX = 500;
 
-/** Rows of a table, its labels first; empty for what is no invitation. */
+/** Returns label and value rows, or none if the text is not an invitation. */
 export function invitationRows(text: string, language: Language, labels: PdfLabels): [string, string][] {
   if (text.length > CHARS_MAX) return [];
   try {
@@ -35,7 +35,7 @@ export function invitationRows(text: string, language: Language, labels: PdfLabe
     ];
     return rows.filter(([, value]) => value !== '');
   } catch {
-    return []; // Broken: it is attached as it is.
+    return []; // Malformed; it is still attached.
   }
 }
 
@@ -58,7 +58,7 @@ function timesOf(component: ICAL.Component, language: Language): string {
   return zone === '' ? words : `${words} (${zone})`;
 }
 
-/** As the date of the mail has it; by name where the file does not say what the name means. */
+/** A UTC offset, as for the message date, or the zone's name if the file does not define it. */
 function zoneOf(start: ICAL.Time, event: ICAL.Component): string {
   if (start.zone === ICAL.Timezone.utcTimezone) return 'UTC';
   if (start.zone === ICAL.Timezone.localTimezone || !start.zone)

@@ -1,6 +1,6 @@
 /**
- * What a mail shows, as blocks: its texts, pictures between them, an invitation, mails that it forwards. Also returned:
- * which pictures they show, and which texts were too long to be shown whole.
+ * Converts a message's visible content to blocks: texts, inline images, an invitation and forwarded messages. Also
+ * reports which images were shown and which texts were truncated.
  */
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
@@ -21,7 +21,6 @@ import { BODY, GREY, LIGHT, paragraph, QUOTE_BOX, words } from './layout/styles.
 import { MailPictures } from './mail-pictures.ts';
 import { headingTable } from './template-pages.ts';
 
-// Plain text to blocks: paragraphs, quotations by their `>` signs, the signature.
 
 const TAB_COLUMNS = 8;
 const PARAGRAPH_GAP = 8;
@@ -60,7 +59,7 @@ function blocksOf(lines: readonly TextLine[], depth: number, style: TextStyle): 
   return blocks;
 }
 
-/** Spaces at the start of a line are kept by no-break ones. */
+/** Expands tabs, and preserves leading and repeated spaces as no-break spaces. */
 function withoutTabs(line: string): string {
   let out = '';
   for (const part of line.split(/(\t)/)) {
@@ -78,10 +77,10 @@ export interface MailBody {
 /** Three hundred pages. */
 const PLAIN_CHARS_MAX = 600_000;
 const PART_GAP = 10;
-/** Behind an invitation. */
+/** The background of an invitation. */
 const PALE: Colour = [0.95, 0.96, 0.98];
 
-/** Pictures that are attached as well are in the file twice; many mail servers take 25 MB. */
+/** An image that is both shown and attached is stored twice, and many mail servers accept only 25 MB. */
 const SHOWN_FILES_OCTETS_MAX = 10_000_000;
 
 export interface BodyStyle {
@@ -145,7 +144,7 @@ class BodyWriter {
   }
 
   #picture(entity: MimeEntity): Block[] {
-    if (this.pictures.shown.has(entity)) return []; // The text has it.
+    if (this.pictures.shown.has(entity)) return []; // Already shown in the text.
     this.#fileOctets += entity.end - entity.bodyStart;
     if (this.#fileOctets > SHOWN_FILES_OCTETS_MAX) return [];
     const image = this.pictures.ofPart(entity);
@@ -168,7 +167,7 @@ class BodyWriter {
     ];
   }
 
-  /** Its heading and its text below a line, as a mail program shows it. */
+  /** A forwarded message's heading and text below a rule, as in a mail client. */
   #forwarded(content: MailContent): Block[] {
     const { language, labels } = this.#style;
     const title = { ...BODY, sizePt: 13.5, bold: true };
@@ -186,7 +185,7 @@ class BodyWriter {
   }
 }
 
-/** The targets of links, by their numbers in the text. */
+/** The list of link targets, numbered as in the text. */
 export function linkList(targets: readonly string[], labels: PdfLabels): Block[] {
   if (targets.length === 0) return [];
   const style = { ...BODY, sizePt: 8.5, colour: GREY };

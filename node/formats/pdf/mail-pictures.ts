@@ -1,6 +1,4 @@
-/**
- * Pictures that a text names, from the mail itself: by Content-ID, or written into the address. Nothing is ever fetched.
- */
+/** Resolves the images that a text references, by Content-ID or `data:` URL. Nothing is ever fetched. */
 import { Buffer } from 'node:buffer';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
@@ -9,11 +7,11 @@ import { namedPart } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfImage } from './image/image.ts';
 import { readImage } from './image/read-image.ts';
 
-/** A photograph from a telephone; what is larger stays an attachment. */
+/** Enough for a phone photo. Larger images are only attached. */
 const PICTURE_OCTETS_MAX = 12_000_000;
-/** All together are in memory at once. */
+/** All images are in memory at once. */
 export const PICTURES_OCTETS_MAX = 40_000_000;
-/** Signatures repeat theirs; a gallery has some dozens. */
+/** Signatures repeat their images, and a gallery has a few dozen. */
 export const PICTURES_MAX = 300;
 const DATA = /^data:image\/[\w.+-]+;base64,/i;
 
@@ -27,7 +25,7 @@ export class MailPictures {
     this.#octets = octets;
   }
 
-  /** Null: not in the mail, of a format that a PDF cannot hold, damaged, or too large. `byId` are the parts it may name. */
+  /** Returns null if the image is missing, unsupported, damaged or too large. `byId` holds the parts that `source` may refer to. */
   find(source: string, byId: ReadonlyMap<string, MimeEntity>): PdfImage | null {
     const text = source.trim();
     if (DATA.test(text))
@@ -55,14 +53,14 @@ export class MailPictures {
   }
 }
 
-/** The octets of a picture; null when it is too large to be shown. */
+/** Returns null if the image is too large to show. */
 export function pictureOctets(octets: Octets, entity: MimeEntity): Buffer | null {
   const pieces: Uint8Array[] = [];
   let sizeBytes = 0;
   for (const piece of decodedBody(octets, entity)) {
     sizeBytes += piece.length;
     if (sizeBytes > PICTURE_OCTETS_MAX) return null;
-    pieces.push(Uint8Array.from(piece)); // A piece is only lent.
+    pieces.push(Uint8Array.from(piece)); // The source may reuse the chunk.
   }
   return Buffer.concat(pieces);
 }

@@ -1,6 +1,6 @@
 /**
- * One mail to one encrypted PDF: cover, mail, last page, attachments. The built-in renderer of the port; what another
- * one has printed of the mail (`print-mail.ts`) comes in as pages.
+ * The built-in renderer: turns a message into an encrypted PDF with a cover, the message, a last page and attachments.
+ * Pages from another renderer (`print-mail.ts`) can replace the message body.
  */
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
@@ -37,10 +37,10 @@ import { PdfFile } from './write/pdf-file.ts';
 import type { StructureNode } from './write/structure.ts';
 import type { PdfRef } from './write/values.ts';
 
-/** A third of what a mail has by default (`protect.mailTimeoutMs`); three hundred pages take a few seconds. */
+/** A third of the default `protect.mailTimeoutMs`. Three hundred pages take a few seconds. */
 const DRAWING_MS_MAX = 40_000;
 
-/** By the mail: how long its texts were drawn so far. */
+/** The drawing time spent so far on each message. */
 const drawnMs = new WeakMap<MimeEntity, number>();
 
 export interface TextPlace {
@@ -49,11 +49,11 @@ export interface TextPlace {
   readonly width: number;
   readonly node: StructureNode;
   readonly entity: MimeEntity;
-  /** Milliseconds that only grow. */
+  /** A monotonic clock in milliseconds. */
   readonly clock?: () => number;
 }
 
-/** False when the rest was left out; the first portion is always there. */
+/** Returns false if the output was truncated. The first portion is always placed. */
 export function placeBlocks(blocks: readonly Block[], place: TextPlace): boolean {
   const { flow, context, width, node, entity, clock = () => performance.now() } = place;
   let startedMs = clock();
@@ -74,16 +74,15 @@ export function placeBlocks(blocks: readonly Block[], place: TextPlace): boolean
   return true;
 }
 
-/** Until the end of a day that is whole. */
-/** Typefaces stay open from mail to mail. */
+/** Typefaces are cached across messages. */
 const typefaces = new TypefaceCache();
 
-/** The mail's pages by another renderer. */
+/** The message's pages from another renderer. */
 export interface PrintedBody {
-  /** What stands behind the pages, and which pictures they show. */
+  /** The content that follows the pages, and the images that they show. */
   readonly body: MailBody;
   readonly pages: ForeignPages;
-  /** How much larger they were printed than they are to be shown. */
+  /** The ratio of printed size to displayed size. */
   readonly scale: number;
   /** The first page has left room for the heading. */
   readonly belowHeading: boolean;
@@ -99,7 +98,7 @@ export function makePdf(request: PdfRequest, printed: PrintedBody | null = null)
     : { pieces: piecesOf(request, security, printed), notRendered: null };
 }
 
-/** What cover, heading and last page are made of. */
+/** The shared inputs of the cover, heading and last page. */
 function bodyStyleOf({ template, language, recipient, reply }: PdfRequest, { heading }: MailContent) {
   const format = PAGE_FORMATS[template.page];
   const labels = PDF_LABELS[language];
@@ -114,7 +113,7 @@ function bodyStyleOf({ template, language, recipient, reply }: PdfRequest, { hea
   return { template, format, labels, values, context: layoutContext(typefaces, roomHeight(format)) };
 }
 
-/** How much room the heading of the mail takes, in points. */
+/** The height of the message's heading, in points. */
 export function headingRoom(request: PdfRequest, content: MailContent, body: MailBody): number {
   const bodyStyle = bodyStyleOf(request, content);
   const names = namesOf(attachedFiles(request, content, body, bodyStyle.labels), request);
@@ -147,7 +146,7 @@ function* piecesOf(
   lastPage(pages, reply);
   footPages(pages);
   const specifications = new Map<string, PdfRef>();
-  // Only when pages are full is it known that a text was cut there.
+  // Truncation by the page limit is known only after layout.
   const texts = isWhole || body.cutTexts.length > 0 ? [] : textFiles(request, content.texts, labels);
   const all = texts.length === 0 ? attached : withDistinctNames([...attached, ...texts]);
   for (const item of all) specifications.set(item.name, yield* writeAttachment(file, item));
@@ -165,7 +164,7 @@ interface PlacedMail {
   readonly printed: PrintedBody | null;
 }
 
-/** False when it was cut; a remark says so. */
+/** Returns false if the message was truncated, and adds a note that says so. */
 function placeMail(
   pages: OwnPages & { readonly document: PdfDocument },
   mail: PlacedMail,

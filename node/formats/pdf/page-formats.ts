@@ -1,6 +1,4 @@
-/**
- * Sizes of pages. The small one is A5: a telephone shows its text about as large as an app's.
- */
+/** Page sizes. The small one is A5, whose text appears at about the usual size on a phone. */
 import type { PageFormat } from './layout/page-flow.ts';
 
 export const PAGE_FORMATS: Readonly<Record<'phone' | 'a4', PageFormat>> = {

@@ -1,7 +1,8 @@
 /**
- * What the mail line asks for: one mail as one encrypted PDF.
+ * The mail pipeline's interface for turning one message into an encrypted PDF.
  *
- * The PDF comes in pieces, made as they are taken: a mail of any size passes with little memory. Pieces can be taken once.
+ * The PDF is generated lazily in chunks, so a message of any size needs little memory. The chunks can be iterated only
+ * once.
  */
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
@@ -12,26 +13,26 @@ import type { PdfAlgorithm, SecurityRefusal } from '#node/formats/crypto/pdf/sec
 export interface PdfButton {
   readonly address: string;
   readonly untilMs: number;
-  /** The letter itself is there, and not only a form for the answer. */
+  /** The link opens the message itself, not just a reply form. */
   readonly opensLetter?: true;
 }
 
 export interface PdfRequest {
-  /** The mail, opened, and its structure. */
+  /** The decrypted message and its MIME structure. */
   readonly octets: Octets;
   readonly entity: MimeEntity;
   readonly template: PdfTemplate;
   readonly language: Language;
-  /** As a person types it; SASLprep is applied here. */
+  /** As typed; SASLprep is applied here. */
   readonly password: string;
   readonly algorithm: PdfAlgorithm;
-  /** Who reads it, as the cover says it. */
+  /** The recipient named on the cover. */
   readonly recipient: string;
-  /** An https address; null: no button, as in the copy of an own reply. */
+  /** An HTTPS link, or null for no button, as in a partner's copy of their own reply. */
   readonly reply: PdfButton | null;
-  /** The reader wrote this mail: the copy of an answer in the portal. */
+  /** This is the partner's copy of their own reply from the portal. */
   readonly isOwnCopy?: boolean;
-  /** The message itself as one more attachment. */
+  /** Also attach the original message. */
   readonly attachOriginal: boolean;
   readonly nowMs: number;
 }
@@ -39,7 +40,7 @@ export interface PdfRequest {
 export type PdfResult =
   | {
       readonly pieces: Iterable<Uint8Array>;
-      /** Why the other renderer did not make its pages and the built-in one did; null: all is as it was asked for. */
+      /** Why the built-in renderer was used as a fallback, or null if it was not. */
       readonly notRendered: string | null;
     }
   /** The password cannot be used; a new one is needed. */

@@ -1,8 +1,8 @@
 /**
- * A mail to a PDF whose pages Chromium prints; cover, heading, last page, attachments and encryption are ours. When it
- * cannot, the built-in renderer does it all, and the result says why.
+ * Creates a PDF whose message pages are printed by Chromium; the cover, heading, last page, attachments and encryption
+ * are ours. If printing fails, the built-in renderer takes over and the result says why.
  *
- * Mails that are plain text only go by the built-in renderer: nothing of them is lost there.
+ * Plain-text messages always use the built-in renderer, which loses nothing for them.
  */
 
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
@@ -29,9 +29,9 @@ import { headingRoom, makePdf } from './make-pdf.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 
-/** A browser shows them; none can hold a script that runs there. */
+/** Image types that a browser displays and that cannot contain scripts. */
 const PICTURE = /^image\/(?:jpeg|png|gif|webp|bmp|avif)$/;
-/** A heading with more than this share of the page stands alone. */
+/** A heading taller than this fraction of the page gets its own page. */
 const HEADING_SHARE_MAX = 0.5;
 
 interface PrintableBody {
@@ -40,7 +40,7 @@ interface PrintableBody {
   readonly body: MailBody;
 }
 
-/** Recipients of one mail share its pages as long as these look the same. */
+/** Recipients of one message share its printed pages if their layout is the same. */
 export function mailPrinter(print: PrintPages): (request: PdfRequest) => Promise<PdfResult> {
   const printed = new WeakMap<MimeEntity, Map<string, Promise<PrintEnd>>>();
 
@@ -74,7 +74,7 @@ export function mailPrinter(print: PrintPages): (request: PdfRequest) => Promise
 
 const isHtml = (entity: MimeEntity): boolean => entity.contentType.value === 'text/html';
 
-/** Also in a mail that it forwards. */
+/** Includes forwarded messages. */
 const holdsHtml = ({ shown }: MailContent): boolean =>
   shown.some((part) =>
     part.kind === 'mail' ? holdsHtml(part.content) : part.kind === 'text' && isHtml(part.entity),
@@ -124,7 +124,7 @@ function printableBody(octets: Octets, content: MailContent, language: Language)
   return { html, pictures: pictures.all, body };
 }
 
-/** Pictures of the mail under names that the page asks for. */
+/** Assigns the message's images the names by which the page requests them. */
 class PagePictures {
   readonly all: PrintPicture[] = [];
   readonly #octets: Octets;

@@ -1,6 +1,4 @@
-/**
- * Certificate extensions (RFC 5280 §4.2): each read once, duplicates refused, unknown critical ones remembered.
- */
+/** Parses certificate extensions (RFC 5280 §4.2). Duplicates are rejected and unknown critical extensions are recorded. */
 import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { numberOf } from '#node/formats/crypto/asn1/ber-values.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -26,7 +24,7 @@ export type KeyUsageBit = (typeof KEY_USAGE)[number];
 export interface NameConstraints {
   readonly permitted: readonly GeneralName[];
   readonly excluded: readonly GeneralName[];
-  /** One has a minimum or maximum, which RFC 5280 does not use: what that permits is not known here. */
+  /** A subtree has a minimum or maximum, which RFC 5280 does not use and this code cannot evaluate. */
   readonly hasDistances: boolean;
 }
 
@@ -51,15 +49,15 @@ export interface Extensions {
   readonly policyConstraints: PolicyConstraints | null;
   readonly inhibitAnyPolicy: number | null;
   readonly distributionPoints: readonly DistributionPoint[];
-  /** http and ldap addresses where CRLs are. */
+  /** The HTTP and LDAP URLs of CRLs. */
   readonly crlUrls: readonly string[];
-  /** Where lists are that say what came after these CRLs (RFC 5280 §4.2.1.15). */
+  /** The URLs of delta CRLs (RFC 5280 §4.2.1.15). */
   readonly deltaUrls: readonly string[];
   readonly ocspUrls: readonly string[];
   readonly issuerUrls: readonly string[];
-  /** Of an OCSP responder: nobody need ask whether it is revoked (RFC 6960 §4.2.2.2.1). */
+  /** This OCSP responder needs no revocation check (RFC 6960 §4.2.2.2.1). */
   readonly ocspNoCheck: boolean;
-  /** Critical and not understood here: the certificate is good for nothing (RFC 5280 §4.2). */
+  /** Unsupported critical extensions, which make the certificate unusable (RFC 5280 §4.2). */
   readonly unknownCritical: readonly string[];
 }
 
@@ -211,7 +209,7 @@ function readAll<T>(from: BerCursor, read: (from: BerCursor) => T): T[] {
   return items;
 }
 
-/** §4.2.1.4: whoever makes the policies critical wants their qualifiers understood, too. Both known ones are texts. */
+/** §4.2.1.4: if the policies are critical, their qualifiers must be understood too. Both known qualifiers are informational. */
 function qualifiersAreKnown(value: Uint8Array): boolean {
   const qualifiers = readAll(parts(value), (policies) => {
     const policy = policies.sequence();
@@ -228,7 +226,7 @@ interface Subtree {
   readonly hasDistance: boolean;
 }
 
-/** RFC 5280 §4.2.1.10: minimum is always 0, which some write down, and maximum absent. */
+/** RFC 5280 §4.2.1.10: minimum is always 0, though some issuers encode it, and maximum is absent. */
 function readSubtrees(from: BerCursor | undefined): Subtree[] {
   if (!from) return [];
   return readAll(from, (subtrees) => {
@@ -248,6 +246,6 @@ function skipCount(from: BerCursor, tag: number): number | null {
 const readPoints = (value: Uint8Array): DistributionPoint[] =>
   readAll(parts(value), (points) => readDistributionPoint(points.sequence()));
 
-/** Addresses in CRLDistributionPoints. */
+/** The URLs in CRLDistributionPoints. */
 export const pointUrls = (value: Uint8Array): string[] =>
   readPoints(value).flatMap((point) => point.name?.urls ?? []);

@@ -1,6 +1,4 @@
-/**
- * GeneralName (RFC 5280 §4.2.1.6) with SmtpUTF8Mailbox (RFC 9598): what alternative names and constraints are made of.
- */
+/** GeneralName (RFC 5280 §4.2.1.6) with SmtpUTF8Mailbox (RFC 9598), as used in alternative names and name constraints. */
 import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { CONSTRUCTED, contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
@@ -11,10 +9,10 @@ export type GeneralName =
   | { readonly kind: 'rfc822' | 'smtp-utf8' | 'dns' | 'uri'; readonly value: string }
   | { readonly kind: 'ip'; readonly octets: Uint8Array }
   | { readonly kind: 'directory'; readonly name: DistinguishedName }
-  /** A form that is not read here; `value` tells which. */
+  /** An unsupported form, identified by `value`. */
   | { readonly kind: 'other'; readonly value: string };
 
-const NAMES_MAX = 1000; // Certificates for mail bind a handful; a list of this length is an attack on the reader.
+const NAMES_MAX = 1000; // Email certificates have a handful; the limit prevents denial of service.
 
 export function readGeneralNames(from: BerCursor): GeneralName[] {
   const names: GeneralName[] = [];

@@ -1,8 +1,8 @@
 /**
- * Issues certificates of authorities: a self-signed root, and one below another authority.
+ * Issues root and subordinate CA certificates.
  *
- * The finished content goes through `authority-profile.ts` before it is signed, and the signature is verified before the
- * certificate is given out.
+ * The content is checked by `authority-profile.ts` before signing, and the signature is verified before the certificate
+ * is returned.
  */
 import { createPublicKey } from 'node:crypto';
 import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
@@ -50,7 +50,7 @@ export interface RootRequest extends AuthorityName {
 export interface SubordinateRequest extends RootRequest {
   readonly issuer: X509Certificate;
   readonly purpose: AuthorityPurpose;
-  /** Of the issuer: its list, and its certificate. */
+  /** The URLs of the issuer's CRL and certificate. */
   readonly crlUrl: string;
   readonly issuerUrl: string;
 }
@@ -83,12 +83,12 @@ export async function issueSubordinate(request: SubordinateRequest, sign: Signer
   return issueBelow(issuer, parts, sign, (draft) => subordinateProfileViolations(draft, issuer, purpose));
 }
 
-/** What an authority of this purpose may do; no further authority below it. */
+/** Restricts a CA to its purpose, with a path length of zero. */
 export function subordinateExtensions(purpose: AuthorityPurpose): DerNode[] {
   const usage = purpose === 'people' ? OID.emailProtection : OID.serverAuth;
   return [
     extension(OID.basicConstraints, sequence(boolean(true), integer(0)), 'critical'),
-    // The first for OCSP answers (S/MIME BR §7.1.2.2 e).
+    // digitalSignature is for OCSP responses (S/MIME BR §7.1.2.2 e).
     extension(OID.keyUsage, usageBits('digitalSignature', 'keyCertSign', 'cRLSign'), 'critical'),
     extension(OID.extendedKeyUsage, sequence(oid(usage))),
     ...(purpose === 'people'

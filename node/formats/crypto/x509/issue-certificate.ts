@@ -1,8 +1,8 @@
 /**
- * Issues certificates of people, for signature, encryption or both.
+ * Issues user certificates for signing, encryption or both.
  *
- * Right by construction and checked all the same: the finished content goes through `mail-profile.ts` before it is
- * signed, and the signature is verified before the certificate is given out.
+ * The content is checked by `mail-profile.ts` before signing, and the signature is verified before the certificate is
+ * returned.
  */
 import { createPublicKey } from 'node:crypto';
 import {
@@ -24,10 +24,10 @@ import { mailProfileViolations } from './mail-profile.ts';
 import { exchangeBit } from './profile-rules.ts';
 import { MAIL_POLICIES } from './subject-profile.ts';
 
-/** Stands in the names of its people's certificates (S/MIME BR §7.1.4.2.4). */
+/** The organisation named in its users' certificates (S/MIME BR §7.1.4.2.4). */
 export interface CertifiedOrganization {
   readonly name: string;
-  /** As in the register: `NTRNL-12345678`, `VATDE-123456789`, `LEIXG-…`. */
+  /** The registration number: `NTRNL-12345678`, `VATDE-123456789`, `LEIXG-…`. */
   readonly identifier: string;
   readonly country: string;
 }
@@ -36,7 +36,7 @@ export interface MailCertificateRequest {
   readonly issuer: X509Certificate;
   /** Canonical. */
   readonly address: string;
-  /** Other names of the same holder. */
+  /** The holder's other addresses. */
   readonly alsoNamed?: readonly string[];
   readonly publicKey: Uint8Array;
   readonly usage: 'sign' | 'encrypt' | 'both';
@@ -44,9 +44,8 @@ export interface MailCertificateRequest {
   readonly validityDays: number;
   readonly atMs: number;
   readonly crlUrl: string;
-  /** Where the certificate of `issuer` is; absent for a root, which nobody looks for. */
+  /** The URL of the issuer's certificate; absent for a root, which is never fetched. */
   readonly issuerUrl?: string | undefined;
-  /** Where to ask by OCSP whether it is revoked. */
   readonly ocspUrl?: string | undefined;
 }
 
@@ -64,7 +63,7 @@ export async function issueMailCertificate(
 ): Promise<X509Certificate> {
   const { issuer, address, publicKey, usage, organization, validityDays, atMs, crlUrl } = request;
   const names = [address, ...(request.alsoNamed ?? [])].map(mailboxName);
-  // Without an organisation the mailbox and nothing else; too long a name for the field is left out.
+  // Without an organisation, the subject is just the address. An address too long for the common name is omitted.
   const name = [...organizationName(organization), ...commonNameOf(address)];
   const policy = MAIL_POLICIES[organization ? 'organization' : 'mailbox'].strict;
   const extensions = [
@@ -81,7 +80,7 @@ export async function issueMailCertificate(
   return issueBelow(issuer, parts, sign, (draft) => mailProfileViolations(draft, issuer, atMs));
 }
 
-/** Key separation: each certificate allows what it is for, and nothing else. */
+/** Key separation: each certificate allows only its own usage. */
 function bitsFor(usage: 'sign' | 'encrypt' | 'both', publicKey: Uint8Array): KeyUsageBit[] {
   const exchange = exchangeBit(createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' }));
   if (usage === 'sign') return ['digitalSignature'];

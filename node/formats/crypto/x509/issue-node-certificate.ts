@@ -1,6 +1,6 @@
 /**
- * Certificates between gateways and of their engine: small authorities of the cluster's own, and what they issue. They
- * have nothing to do with mail and stand in no trust store but the cluster's.
+ * The cluster's internal CAs, and the certificates that they issue for gateways and etcd. They are unrelated to mail
+ * and trusted only within the cluster.
  */
 import { createPublicKey } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -40,7 +40,7 @@ export interface NodeAuthorityRequest {
   readonly atMs: number;
 }
 
-/** Self-signed; issues end certificates only. */
+/** Self-signed; can issue only end-entity certificates. */
 export async function issueNodeAuthority(
   { commonName, publicKey, validityDays, atMs }: NodeAuthorityRequest,
   sign: Signer,
@@ -60,9 +60,9 @@ export async function issueNodeAuthority(
 
 export interface NodeCertificateRequest {
   readonly issuer: X509Certificate;
-  /** The engine's user name; null for certificates of servers: a name there would lend its rights. */
+  /** The etcd user name. Null for server certificates, which would otherwise gain that user's privileges. */
   readonly commonName: string | null;
-  /** Host names and addresses it is dialled by. */
+  /** The host names and IP addresses that peers connect to. */
   readonly hosts: readonly string[];
   readonly uris: readonly string[];
   readonly usages: readonly ('server' | 'client')[];
@@ -100,7 +100,7 @@ function ipv4Octets(address: string): Uint8Array {
   return Uint8Array.from(address.split('.'), Number);
 }
 
-/** RFC 4291 §2.2, also with an IPv4 address at its end. */
+/** RFC 4291 §2.2, including a trailing IPv4 address. */
 function ipv6Octets(address: string): Uint8Array {
   const plain = address.split('%')[0]!.replace(/[\d.]+\.[\d.]+$/, (v4) => {
     const [a = 0, b = 0, c = 0, d = 0] = ipv4Octets(v4);

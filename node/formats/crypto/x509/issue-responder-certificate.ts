@@ -1,9 +1,8 @@
 /**
- * Issues a certificate for signing OCSP answers in the name of one of our authorities (RFC 6960 §4.2.2.2), and for nothing
- * else.
+ * Issues a delegated OCSP signing certificate for one of our CAs (RFC 6960 §4.2.2.2).
  *
- * Nobody can ask whether the one who answers is revoked himself. So it says that nobody need try
- * (id-pkix-ocsp-nocheck), and ends soon.
+ * A responder cannot vouch for its own revocation status, so the certificate has id-pkix-ocsp-nocheck and a short
+ * lifetime.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -14,11 +13,11 @@ import type { X509Certificate } from './certificate.ts';
 import { extension, issueBelow, usageBits } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
 
-const VALIDITY_DAYS_MAX = 45; // A stolen key could deny revocations for so long.
+const VALIDITY_DAYS_MAX = 45; // How long a stolen key could hide revocations.
 
 export interface ResponderCertificateRequest {
   readonly issuer: X509Certificate;
-  /** For people only. */
+  /** For display only. */
   readonly commonName: string;
   /** SubjectPublicKeyInfo, DER. */
   readonly publicKey: Uint8Array;

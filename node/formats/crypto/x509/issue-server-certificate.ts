@@ -1,8 +1,8 @@
 /**
- * Issues a certificate for a TLS server of the gateway itself, or for a device that connects to it: a name, and nothing else.
+ * Issues a certificate for one of the gateway's TLS servers, or for a device that connects to it. It names only a host.
  *
- * It never leaves the own network's trust: mail servers take any certificate for opportunistic TLS, and who verifies has
- * the own root.
+ * It needs no public trust: mail servers accept any certificate for opportunistic TLS, and peers that verify it have
+ * our root.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -14,7 +14,7 @@ import { distributionPoint, extension, issueBelow, issuerAccess, usageBits } fro
 import { writeName } from './distinguished-name.ts';
 import { X509Error } from './x509-error.ts';
 
-const VALIDITY_DAYS_MAX = 398; // What mail servers and browsers take of public authorities.
+const VALIDITY_DAYS_MAX = 398; // The limit that browsers and mail servers apply to public CAs.
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 
 export interface ServerCertificateRequest {
@@ -27,11 +27,11 @@ export interface ServerCertificateRequest {
   readonly atMs: number;
   readonly crlUrl: string;
   readonly issuerUrl?: string | undefined;
-  /** For a device that connects to the gateway; absent: for a server. */
+  /** Issue a client certificate for a device instead of a server certificate. */
   readonly isForClient?: true;
 }
 
-/** RFC 1123 §2.1; no wildcard, no address. */
+/** RFC 1123 §2.1; no wildcards or IP addresses. */
 export function isHostName(text: string): boolean {
   return (
     text.length <= 253 &&

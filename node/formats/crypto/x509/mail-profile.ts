@@ -1,6 +1,6 @@
 /**
- * The rules for certificates of people (CA/Browser Forum S/MIME Baseline Requirements 1.0.10, strict and multipurpose), as a
- * check of a finished certificate: it is run before anything is signed, whoever built it.
+ * Checks a user certificate against the CA/Browser Forum S/MIME Baseline Requirements 1.0.10 (strict and multipurpose).
+ * The check runs before any such certificate is signed.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -17,7 +17,7 @@ import { MAIL_POLICIES, subjectKindOf, subjectViolations } from './subject-profi
 const MAIL_VALIDITY_DAYS_MAX = 825; // §6.3.2, strict and multipurpose
 const BACKDATE_MS_MAX = 48 * 3_600_000; // As for TLS certificates; the S/MIME rules give no number.
 
-/** What the certificate of a person breaks; empty when it may be issued. */
+/** Returns an empty list if the certificate may be issued. */
 export function mailProfileViolations(
   certificate: X509Certificate,
   issuer: X509Certificate,
@@ -63,7 +63,7 @@ const ALLOWED_USAGES: readonly string[] = [OID.emailProtection, OID.clientAuth];
 
 const isHttp = (url: string): boolean => /^http:\/\//.test(url);
 
-/** §7.1.2.3 and §7.1.2.4: whether each extension is critical; others are not issued. */
+/** §7.1.2.3 and §7.1.2.4: the allowed extensions, and whether each must be critical (null: either). */
 const CRITICAL: Readonly<Record<string, boolean | null>> = {
   [OID.keyUsage]: true,
   [OID.basicConstraints]: null,
@@ -90,7 +90,7 @@ function flagViolations(certificate: X509Certificate): string[] {
   ]);
 }
 
-/** §7.1.2.3 e: what each kind of key must and may do; RFC 9881 §5 and RFC 9935 §5 for keys that the rules do not know. */
+/** §7.1.2.3 e: the required and permitted usages for each key type; RFC 9881 §5 and RFC 9935 §5 for post-quantum keys. */
 function usageFitsKey({ publicKey, extensions }: X509Certificate): boolean {
   const type = publicKey?.asymmetricKeyType ?? '';
   const exchange = exchangeBit(publicKey);

@@ -1,6 +1,4 @@
-/**
- * What a certificate is for in mail (RFC 8550 §4.4) and which addresses it binds (§3, RFC 9598).
- */
+/** A certificate's permitted uses in email (RFC 8550 §4.4) and the addresses that it binds (§3, RFC 9598). */
 import { addressKey, canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -31,8 +29,8 @@ export function extendedUsageAllowsMail(extendedKeyUsage: readonly string[] | nu
 }
 
 /**
- * One whose key may not sign certificates issues none, whatever else it says (RFC 5280 §4.2.1.9): many programs mark each
- * self-signed certificate as a CA, that of a person, too.
+ * A certificate whose key usage excludes certificate signing is not a CA (RFC 5280 §4.2.1.9). Many programs mark every
+ * self-signed certificate as a CA, even a user's.
  */
 export function isCa(certificate: X509Certificate): boolean {
   const { basicConstraints, keyUsage } = certificate.extensions;
@@ -40,8 +38,8 @@ export function isCa(certificate: X509Certificate): boolean {
 }
 
 /**
- * Canonical addresses the certificate binds. A name that is not exactly an address by its field's rules binds nothing:
- * white space, NUL, angle brackets, non-ASCII in an IA5String, ASCII-only in SmtpUTF8Mailbox.
+ * The canonical addresses that the certificate binds. Names that are not strictly valid for their field are ignored:
+ * those with white space, NUL or angle brackets, non-ASCII in an IA5String, or only ASCII in an SmtpUTF8Mailbox.
  */
 export function addressesOf(certificate: X509Certificate): string[] {
   const bound: string[] = [];
@@ -52,8 +50,8 @@ export function addressesOf(certificate: X509Certificate): string[] {
     const address = name.kind === 'rfc822' ? rfc822Address(name.value) : smtpUtf8Address(name.value);
     if (address !== null) bound.push(address);
   }
-  // RFC 8550 §3: the subject's emailAddress counts only where there is no alternative name. Name constraints of a CA
-  // govern it only then (RFC 5280 §4.2.1.10), so that otherwise it would bind what the CA must not.
+  // RFC 8550 §3: the subject's emailAddress counts only if there is no alternative name. Name constraints apply to it
+  // only then (RFC 5280 §4.2.1.10), so using it otherwise would bypass them.
   if (!hasMailName) {
     for (const value of attributeValues(certificate.subject, OID.emailAddress)) {
       const address = rfc822Address(value);
@@ -82,14 +80,16 @@ function exactAddress(value: string): string | null {
   const parsed = parseMailbox(value);
   if (!parsed.ok) return null;
   const { text, local } = parsed.address;
-  // The local part must stand in the certificate as it stands in the canonical text; the domain may differ in case.
+  // The local part must already be canonical; only the domain may differ in case.
   return value.startsWith(`${local}@`) ? text : null;
 }
 
-// The mail domains that a certificate is of as a whole, as that of a gateway: by the names of RFC 3183, or as a host name in a
-// certificate that is for mail by its own word. That of a web server names a domain, too, and says nothing of its mail.
 
-/** Canonical. A domain below one of these is none of them, and a wildcard names none. */
+/**
+ * The canonical mail domains that a domain (gateway) certificate covers: through the addresses of RFC 3183, or through
+ * host names if the certificate is explicitly for email. A web server certificate also names a domain, but has no
+ * authority over its mail. Subdomains and wildcards do not count.
+ */
 export function domainsNamed(certificate: X509Certificate): string[] {
   const { extendedKeyUsage, subjectAltName } = certificate.extensions;
   const byAddress = addressesOf(certificate).map(domainOfKeys);

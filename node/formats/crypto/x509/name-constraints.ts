@@ -1,7 +1,7 @@
 /**
- * Name constraints (RFC 5280 §4.2.1.10): may a CA that is so constrained have issued a certificate with these names?
+ * Checks a certificate's names against a CA's name constraints (RFC 5280 §4.2.1.10).
  *
- * Mail, DNS, URI, IP and directory names are understood. A constraint on any other form refuses names of that form.
+ * Email, DNS, URI, IP and directory names are supported. A constraint on any other form rejects all names of that form.
  */
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -10,7 +10,7 @@ import { attributeValues, type DistinguishedName } from './distinguished-name.ts
 import type { NameConstraints } from './extensions.ts';
 import type { GeneralName } from './general-name.ts';
 
-/** Comparing every name with every constraint is quadratic; real paths need some hundreds (openssl has 2^20). */
+/** Comparing every name with every constraint is quadratic. Real paths need a few hundred; OpenSSL allows 2^20. */
 const COMPARISONS_MAX = 100_000;
 
 export function namesArePermitted(certificate: X509Certificate, constraints: NameConstraints): boolean {
@@ -25,7 +25,7 @@ export function namesArePermitted(certificate: X509Certificate, constraints: Nam
   });
 }
 
-/** All names of the certificate; the subject's emailAddress counts as a mail name where there is no other. */
+/** All of the certificate's names. The subject's emailAddress counts if there is no other email name. */
 function namesOf(certificate: X509Certificate): GeneralName[] {
   const names: GeneralName[] = [...certificate.extensions.subjectAltName];
   if (certificate.subject.relative.length > 0) names.push({ kind: 'directory', name: certificate.subject });
@@ -67,8 +67,8 @@ function isWithin(name: GeneralName, base: GeneralName): Within {
 const yesNo = (within: boolean): Within => (within ? 'yes' : 'no');
 
 /**
- * A mailbox, a host (`example.org`: exactly it), or a domain (`.example.org`: its subdomains). Hosts are compared as the
- * addresses that the certificate binds (mail-usage.ts): as A-labels.
+ * `base` is a mailbox, an exact host (`example.org`) or a domain (`.example.org`, matching its subdomains). Hosts are
+ * compared as A-labels, as in mail-usage.ts.
  */
 function mailWithin(mailbox: string, base: string): Within {
   const at = mailbox.lastIndexOf('@');
@@ -79,7 +79,8 @@ function mailWithin(mailbox: string, base: string): Within {
   if (host !== canonicalDomain(base.slice(baseAt + 1))) return 'no';
   const [local, baseLocal] = [mailbox.slice(0, at), base.slice(0, baseAt)];
   if (local === baseLocal) return 'yes';
-  // Two names to RFC 5280 §7.5, one person to everybody else: neither permitted nor free of what is excluded.
+  // These differ under RFC 5280 §7.5 but are the same mailbox in practice, so they are neither permitted nor clear of
+  // an exclusion.
   return local.toLowerCase() === baseLocal.toLowerCase() ? 'unknown' : 'no';
 }
 
@@ -88,7 +89,7 @@ function hostWithin(host: string, base: string): boolean {
   return wanted.startsWith('.') ? host.endsWith(wanted) && host.length > wanted.length : host === wanted;
 }
 
-/** The name itself and everything below it; a leading period is tolerated as other implementations do. */
+/** Matches the name and its subdomains. A leading period is tolerated, as in other implementations. */
 function dnsWithin(dnsName: string, base: string): boolean {
   const name = dnsName.toLowerCase();
   const wanted = base.toLowerCase();
@@ -96,7 +97,7 @@ function dnsWithin(dnsName: string, base: string): boolean {
   return wanted.startsWith('.') ? name.endsWith(wanted) : name === wanted || name.endsWith(`.${wanted}`);
 }
 
-/** One without a host that is a domain name is refused where URIs are constrained (RFC 5280 §4.2.1.10). */
+/** Where URIs are constrained, one without a domain name as its host is rejected (RFC 5280 §4.2.1.10). */
 function uriWithin(uri: string, base: string): Within {
   const host = /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#@]*@)?([^/?#:@[\]]+)(?::\d*)?(?:[/?#]|$)/i.exec(uri)?.[1];
   const domain = host === undefined ? null : canonicalDomain(host);

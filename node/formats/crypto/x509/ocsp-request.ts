@@ -1,6 +1,4 @@
-/**
- * Questions to OCSP responders (RFC 6960 §4.1): written for one certificate, read as strangers send them.
- */
+/** Writes OCSP requests for one certificate and parses untrusted ones (RFC 6960 §4.1). */
 
 import { createHash } from 'node:crypto';
 import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -22,7 +20,7 @@ import { extensionsIn } from './extensions.ts';
 import { malformed } from './x509-error.ts';
 
 const NONCE_BYTES_MAX = 128; // RFC 9654 §2.1
-const REQUESTS_MAX = 20; // A chain has five; more in one request is no client of ours.
+const REQUESTS_MAX = 20; // A chain has about five; no legitimate client needs more.
 
 export interface OcspRequest {
   readonly ids: readonly CertificateId[];
@@ -36,7 +34,7 @@ export function writeOcspRequest(id: CertificateId, nonce: Uint8Array | null): B
   return encodeDer(sequence(sequence(requests, explicit(2, extensions))));
 }
 
-/** Throws X509Error. A signature on it is not asked for, and not looked at. */
+/** Throws X509Error. A signature on the request is ignored. */
 export function readOcspRequest(der: Uint8Array): OcspRequest {
   return reading('OCSP request', () => {
     const outer = readBer(der, TAG.sequence).children();
@@ -90,7 +88,7 @@ export interface CertificateId {
   readonly serial: Uint8Array;
 }
 
-/** SHA-1 by default: the one that every responder knows (RFC 5019 §2.1.1). It names, and protects nothing. */
+/** Defaults to SHA-1, which every responder supports (RFC 5019 §2.1.1). The hash is only an identifier. */
 export function certificateIdOf(
   certificate: Pick<X509Certificate, 'issuer' | 'serialOctets'>,
   issuer: X509Certificate,
@@ -101,7 +99,7 @@ export function certificateIdOf(
   return { hash, issuerName: hashOf(certificate.issuer.der), issuerKey, serial: certificate.serialOctets };
 }
 
-/** What a KeyHash is made of: the BIT STRING of the public key without tag, length and unused bits. */
+/** The input of a KeyHash: the public key's BIT STRING without tag, length and unused bits. */
 export function keyBitsOf({ spki }: X509Certificate): Uint8Array {
   const fields = readBer(spki).children();
   fields.next();
@@ -114,7 +112,7 @@ export function writeCertificateId({ hash, issuerName, issuerKey, serial }: Cert
     algorithm(type, 'null'),
     octetString(issuerName),
     octetString(issuerKey),
-    tlv(TAG.integer, serial), // As it stands in the certificate: it is compared octet by octet.
+    tlv(TAG.integer, serial), // Copied unchanged from the certificate, since it is compared octet by octet.
   );
 }
 

@@ -1,6 +1,6 @@
 /**
- * Writes and signs answers to OCSP questions (RFC 6960 §4.2), in the form that caches and small clients expect (RFC 5019
- * §2.2).
+ * Writes and signs OCSP responses (RFC 6960 §4.2) in the lightweight profile that caches and small clients expect (RFC
+ * 5019 §2.2).
  */
 import { createHash, type KeyObject, sign } from 'node:crypto';
 import {
@@ -36,7 +36,7 @@ export interface OcspStatement {
 export interface OcspSigner {
   readonly key: KeyObject;
   readonly certificate: X509Certificate;
-  /** Issuers that the asker may not have. */
+  /** Issuer certificates that the client may not have. */
   readonly chain: readonly X509Certificate[];
 }
 

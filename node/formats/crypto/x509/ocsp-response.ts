@@ -1,6 +1,4 @@
-/**
- * Answers of OCSP responders (RFC 6960 §4.2), read and not judged: whose word counts is in `ocspVerdict`.
- */
+/** Parses OCSP responses (RFC 6960 §4.2). `ocspVerdict` validates them. */
 
 import { createHash } from 'node:crypto';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -27,7 +25,7 @@ const STATUS: readonly (string | undefined)[] = [
   'unauthorized',
 ];
 
-const ANSWERS_MAX = 100; // Some responders give a batch (RFC 5019 §2.2.1); only one of them is about our certificate.
+const ANSWERS_MAX = 100; // Some responders return a batch (RFC 5019 §2.2.1).
 const CERTIFICATES_MAX = 10;
 
 export type OcspCertStatus = { readonly kind: 'good' | 'unknown' } | Revocation;
@@ -36,11 +34,11 @@ interface OcspAnswer {
   readonly id: CertificateId;
   readonly status: OcspCertStatus;
   readonly thisUpdateMs: number;
-  /** Null: newer information is there at any time. */
+  /** Null means that newer information is always available. */
   readonly nextUpdateMs: number | null;
 }
 
-/** Who says to have signed: a name, or the SHA-1 of a key (§4.2.2.3). */
+/** The claimed signer: a name, or the SHA-1 of a key (§4.2.2.3). */
 type ResponderId = { readonly name: string } | { readonly key: Uint8Array };
 
 export interface OcspResponse {
@@ -53,7 +51,7 @@ export interface OcspResponse {
   isSignedBy(signer: X509Certificate): boolean;
 }
 
-/** The text is the responder's refusal. Throws X509Error. */
+/** Returns the status as a string if the response is unsuccessful. Throws X509Error. */
 export function readOcspResponse(der: Uint8Array): OcspResponse | string {
   return reading('OCSP response', () => {
     const outer = readBer(der, TAG.sequence).children();
@@ -121,7 +119,7 @@ function readResponder(from: BerElement): ResponderId {
   throw malformed('a responder without name and key');
 }
 
-/** Extensions of entries in revocation lists may stand here, too (§4.4.5). */
+/** CRL entry extensions may appear here too (§4.4.5). */
 function readAnswer(fields: BerCursor): { answer: OcspAnswer; hasCritical: boolean } {
   const id = readCertificateId(fields);
   let status = readStatus(fields.next());
@@ -148,25 +146,25 @@ function readStatus(from: BerElement): OcspCertStatus {
   return { kind: 'revoked', atMs, reason: reasonOf(reason ?? 0) };
 }
 
-// What an OCSP response says about one certificate, and whether that counts (RFC 6960 §3.2, §4.2.2).
+// Validation of a response for one certificate (RFC 6960 §3.2, §4.2.2).
 //
-// Only the CA that issued the certificate may answer, or whom it has certified for that itself. Whether such a delegate is
-// revoked is for the caller to find out, unless his certificate says that nobody need look.
+// Only the issuing CA or a responder that it certified directly may respond. The caller must check such a delegate for
+// revocation, unless its certificate has id-pkix-ocsp-nocheck.
 
 const CLOCK_SKEW_MS = 5 * 60_000;
-const WITHOUT_END_MS = 3_600_000; // An answer that names no end is one of the moment (§2.4); clocks and caches take some time.
+const WITHOUT_END_MS = 3_600_000; // A response without nextUpdate is valid only momentarily (§2.4); allow for clocks and caches.
 
 interface StatusFields {
   readonly thisUpdateMs: number;
   readonly nextUpdateMs: number | null;
-  /** Who signed, when that was not the CA itself and may be revoked; else null. */
+  /** The delegated signer if it needs a revocation check; otherwise null. */
   readonly delegate: X509Certificate | null;
 }
 
 export type OcspVerdict =
   | ({ readonly kind: 'good' } & StatusFields)
   | (Revocation & StatusFields)
-  /** `why`: of the response, as the end of a sentence. */
+  /** `why` completes a sentence that starts with "the response". */
   | { readonly kind: 'none'; readonly why: string };
 
 export interface OcspQuery {
@@ -196,7 +194,7 @@ export function ocspVerdict(response: OcspResponse, { id, issuer, nonce, atMs }:
   return { ...status, thisUpdateMs, nextUpdateMs, delegate } as OcspVerdict;
 }
 
-/** §4.2.2.2: the CA that issued the certificate, or the holder of one that it issued for signing answers. */
+/** §4.2.2.2: the issuing CA, or a responder that it certified for OCSP signing. */
 function signerOf(response: OcspResponse, issuer: X509Certificate, atMs: number): X509Certificate | null {
   const delegates = response.certificates.filter((item) => mayRespondFor(item, issuer, atMs));
   const named = [issuer, ...delegates].filter((item) => isNamed(response, item));

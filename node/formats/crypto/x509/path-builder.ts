@@ -1,15 +1,15 @@
 /**
- * Builds the paths from a certificate to trust anchors that hold (RFC 5280 §6, RFC 4158), revocation aside.
+ * Builds valid paths from a certificate to the trust anchors (RFC 5280 §6, RFC 4158), without checking revocation.
  *
- * Depth first over candidates by name and key identifier. A cross-certified mesh cannot make it long: depth and the number
- * of verified signatures are limited. If no path is valid, the fault of the most promising one is reported.
+ * The search is depth first, by name and key identifier. Limits on depth and signature checks keep it short even in a
+ * cross-certified mesh. If no path is valid, the fault of the most promising one is reported.
  */
 import type { X509Certificate } from './certificate.ts';
 import type { CertificatePool } from './certificate-pool.ts';
 import { type PathDemand, type PathFault, type PathProblem, validatePath } from './path-validation.ts';
 
 const PATH_CERTIFICATES_MAX = 10; // The longest in public use have five.
-const SIGNATURES_MAX = 64; // About 5 ms of verification for the worst mesh a mail may bring.
+const SIGNATURES_MAX = 64; // Bounds the worst case at about 5 ms of verification.
 
 export interface PathRequest extends PathDemand {
   readonly anchors: CertificatePool;
@@ -23,13 +23,13 @@ export type PathResult =
   | { readonly ok: true; readonly path: CertificatePath }
   | ({ readonly ok: false } & PathFault);
 
-/** The first path that holds. */
+/** Returns the first valid path. */
 export function findPath(leaf: X509Certificate, request: PathRequest): PathResult {
   const found = pathsOf(leaf, request).next();
   return found.done ? { ok: false, ...found.value } : { ok: true, path: found.value };
 }
 
-/** One after the other, for who has more to ask of them; in the end what is wrong with the others. */
+/** Yields each valid path, for callers with further checks, and finally returns the best fault among the invalid ones. */
 export function* pathsOf(leaf: X509Certificate, request: PathRequest): Generator<CertificatePath, PathFault> {
   const search = new Search(request);
   yield* search.extend([leaf]);

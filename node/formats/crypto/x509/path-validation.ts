@@ -1,9 +1,9 @@
 /**
- * Validates one candidate path (RFC 5280 §6.1, RFC 8550 §4.4): leaf first, trust anchor last. Signatures are checked by
- * the builder when it joins issuer and certificate.
+ * Validates one candidate path (RFC 5280 §6.1, RFC 8550 §4.4), leaf first and trust anchor last. The path builder has
+ * already checked the signatures.
  *
- * The anchor's own limits (validity, path length, name constraints) count too (RFC 5937 §3.2): an operator who trusts a
- * constrained root trusts it within its constraints.
+ * The anchor's own validity, path length and name constraints apply too (RFC 5937 §3.2): a constrained root is trusted
+ * only within its constraints.
  */
 
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -12,7 +12,7 @@ import { allowsMailUsage, extendedUsageAllowsMail, type MailUsage } from './mail
 import { namesArePermitted } from './name-constraints.ts';
 
 export type PathProblem =
-  | 'no-path' // nobody known issued it, up to a trust anchor
+  | 'no-path' // no known issuers lead to a trust anchor
   | 'bad-signature'
   | 'weak-algorithm'
   | 'expired'
@@ -33,7 +33,7 @@ export interface PathFault {
 export type PathUsage = MailUsage | 'time-stamp';
 
 export interface PathDemand {
-  /** Null: any (a CA, a TLS server). */
+  /** Null for any usage, as for a CA or a TLS server. */
   readonly usage: PathUsage | null;
   readonly atMs: number;
 }
@@ -59,7 +59,7 @@ export function validatePath(path: readonly X509Certificate[], demand: PathDeman
   return null;
 }
 
-/** notAfter is inclusive and has no fraction: its second counts as a whole (RFC 5280 §4.1.2.5). */
+/** notAfter is inclusive, so the whole of its last second counts (RFC 5280 §4.1.2.5). */
 const WHOLE_SECOND_MS = 1_000;
 
 export function allowsUsage(leaf: X509Certificate, usage: PathUsage): boolean {
@@ -74,7 +74,7 @@ function issuerProblem(
 ): PathProblem | null {
   const isAnchor = depth === path.length - 1;
   const { basicConstraints, keyUsage, nameConstraints, extendedKeyUsage } = issuer.extensions;
-  // §6.1.4 k. A version 1 root has no extensions; as an anchor an operator's word stands for it.
+  // §6.1.4 k. A version 1 root has no extensions, and counts as a CA because an operator made it an anchor.
   const isOldRoot = isAnchor && basicConstraints === null && keyUsage === null;
   if (!isOldRoot && basicConstraints?.ca !== true) return 'not-a-ca';
   if (keyUsage && !keyUsage.has('keyCertSign')) return 'not-a-ca'; // §6.1.4 n
@@ -83,11 +83,11 @@ function issuerProblem(
   const length = below.slice(1).filter((certificate) => !certificate.isSelfIssued).length;
   const limit = basicConstraints?.pathLength ?? null;
   if (limit !== null && length > limit) return 'path-too-long';
-  // A CA confined to other purposes does not issue for this one (as openssl and the browsers read §4.2.1.12).
+  // A CA restricted to other purposes cannot issue for this one (as OpenSSL and browsers interpret §4.2.1.12).
   const allows = usage === 'time-stamp' ? extendedUsageAllowsTimeStamps : extendedUsageAllowsMail;
   if (!isAnchor && !allows(extendedKeyUsage)) return 'wrong-usage';
   if (nameConstraints) {
-    // §6.1.3 b: self-issued certificates on the way are exempt, the leaf is not.
+    // §6.1.3 b: self-issued intermediates are exempt, but the leaf is not.
     const governed = below.filter((certificate, i) => i === 0 || !certificate.isSelfIssued);
     if (!governed.every((certificate) => namesArePermitted(certificate, nameConstraints))) {
       return 'name-constraints';
@@ -96,16 +96,16 @@ function issuerProblem(
   return null;
 }
 
-/** What a path demands of the certificates that follow; counters as in RFC 5280 §6.1.2. */
+/** The policy constraints on the remaining certificates, with counters as in RFC 5280 §6.1.2. */
 interface PolicyState {
-  /** Policies valid so far, by the names the next certificate must use. Null = none is any more. */
+  /** The policies that are still valid, mapped to the names that the next certificate must use. Null if none are left. */
   valid: Set<string> | null;
   explicitPolicy: number;
   policyMapping: number;
   inhibitAny: number;
 }
 
-/** `path` leaf first, anchor last, the anchor not counted. True when the path's own demands are met. */
+/** Whether the path satisfies its own policy constraints. The anchor is not included. */
 function policiesHold(path: readonly X509Certificate[]): boolean {
   const certificates = path.slice(0, -1).reverse();
   const n = certificates.length;
@@ -123,7 +123,8 @@ function policiesHold(path: readonly X509Certificate[]): boolean {
     if (!isLast && !prepareNext(certificate, state)) return false;
   }
   const leaf = certificates.at(-1);
-  // §6.1.5 a, b: a demand that begins behind the last CA holds for the leaf, and the leaf itself may make one.
+  // §6.1.5 a, b: a requirement that takes effect after the last CA applies to the leaf, which may also impose one
+  // itself.
   const demanded = leaf?.extensions.policyConstraints?.requireExplicitPolicy === 0;
   return !(demanded || state.explicitPolicy <= 1) || state.valid !== null;
 }
@@ -177,9 +178,7 @@ function mapped(
   return next.size > 0 ? next : null;
 }
 
-/**
- * Whether a certificate is one of an authority that makes time stamps (RFC 3161 §2.3): for that, and for nothing else.
- */
+/** Whether this is a time-stamping certificate, which may have no other purpose (RFC 3161 §2.3). */
 function allowsTimeStamps({ extensions }: X509Certificate): boolean {
   const { keyUsage, extendedKeyUsage, extendedKeyUsageCritical } = extensions;
   const signsOnly = [...(keyUsage ?? [])].every(
@@ -189,7 +188,7 @@ function allowsTimeStamps({ extensions }: X509Certificate): boolean {
   return signsOnly && extendedKeyUsageCritical && only === OID.timeStamping && others.length === 0;
 }
 
-/** Of a CA above it: one that is confined to other purposes does not issue for this one. */
+/** For an issuing CA, which must not be restricted to other purposes. */
 function extendedUsageAllowsTimeStamps(extendedKeyUsage: readonly string[] | null): boolean {
   return (
     extendedKeyUsage === null ||

@@ -1,4 +1,4 @@
-/** Keys that only new programs read (RFC 9881, RFC 9935). */
+/** Detects post-quantum keys, which only recent clients support (RFC 9881, RFC 9935). */
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -8,7 +8,6 @@ const POST_QUANTUM: ReadonlySet<string> = new Set([
   ...[OID.mlKem512, OID.mlKem768, OID.mlKem1024],
 ]);
 
-/** By the SubjectPublicKeyInfo. */
 export function isPostQuantum(spki: Uint8Array): boolean {
   try {
     return POST_QUANTUM.has(readBer(spki).children().sequence().oid());

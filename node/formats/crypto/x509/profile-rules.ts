@@ -1,30 +1,30 @@
-/** What the baseline rules ask of every certificate, an authority's or a person's (S/MIME BR §6.1.5, §7.1). */
+/** The Baseline Requirements that apply to both CA and user certificates (S/MIME BR §6.1.5, §7.1). */
 import type { KeyObject } from 'node:crypto';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from './certificate.ts';
 import type { KeyUsageBit } from './extensions.ts';
 
-const SERIAL_BYTES_MIN = 8; // §7.1: 64 bits from a generator; the first octet keeps it positive.
+const SERIAL_BYTES_MIN = 8; // §7.1: 64 random bits; the first octet keeps it positive.
 const SERIAL_BYTES_MAX = 20; // RFC 5280 §4.1.2.2
 const RSA_BITS_MIN = 2048; // §6.1.5
 const RSA_EXPONENT_MIN = 65_537n; // §6.1.6
 
-/** §7.1.3.1: the only encodings of a key's algorithm, octet by octet. */
+/** §7.1.3.1: the exact permitted encodings of a key's algorithm. */
 const KEY_ALGORITHMS: readonly string[] = [
   '300d06092a864886f70d0101010500', // RSA
   '301306072a8648ce3d020106082a8648ce3d030107', // P-256
   '301006072a8648ce3d020106052b81040022', // P-384
   '301006072a8648ce3d020106052b81040023', // P-521
   '300506032b6570', // Ed25519
-  // Not in the rules (1.0.10), since they know no keys that withstand quantum computers: RFC 9881 §2, RFC 9935 §3.
+  // Post-quantum keys are not in the Baseline Requirements (1.0.10); see RFC 9881 §2 and RFC 9935 §3.
   '300b0609608648016503040312', // ML-DSA-65
   '300b0609608648016503040313', // ML-DSA-87
   '300b0609608648016503040402', // ML-KEM-768
   '300b0609608648016503040403', // ML-KEM-1024
 ];
 
-/** What a key does that others encrypt to: RSA and ML-KEM keys take a content key, the others agree on one. */
+/** The usage bit of an encryption key: RSA and ML-KEM keys encipher a content key, and the others use key agreement. */
 export const exchangeBit = (key: KeyObject | null): KeyUsageBit =>
   /^(rsa|ml-kem)/.test(key?.asymmetricKeyType ?? '') ? 'keyEncipherment' : 'keyAgreement';
 

@@ -1,17 +1,17 @@
-/** That a certificate is revoked, as its issuer says it, and what that means for signatures of before. */
+/** A certificate's revocation as stated by its issuer, and its effect on earlier signatures. */
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 
 export interface Revocation {
   readonly kind: 'revoked';
   readonly atMs: number;
   readonly reason: RevocationReason;
-  /** Since when its key may have been lost, if the issuer says it (RFC 5280 §5.3.2). */
+  /** When the key may have been compromised, if the issuer states it (RFC 5280 §5.3.2). */
   readonly invalidFromMs?: number;
 }
 
 /**
- * Whether a signature counts that was proven to exist at this time: the revocation must be later (RFC 3161 appendix B). Of a
- * stolen key nobody knows since when it was in other hands, so that no signature of it counts.
+ * A signature that provably existed before the revocation remains valid (RFC 3161 appendix B), unless the key was
+ * compromised, since the time of a compromise is unknown.
  */
 export function isSignatureUnaffected(
   { atMs, reason, invalidFromMs = atMs }: Revocation,

@@ -13,7 +13,7 @@ import type { HashName, SignatureScheme } from '../key-operations/port.ts';
 export interface SignatureAlgorithm {
   /** For display: `RSA with SHA-256`. */
   readonly name: string;
-  /** Null: not verifiable here. */
+  /** Null if the algorithm is unsupported. */
   readonly scheme: SignatureScheme | null;
   /** MD5 and older are never accepted, SHA-1 not on a path (RFC 8550 §4.3; collisions are affordable). */
   readonly weak: boolean;
@@ -66,20 +66,20 @@ function known(name: string, scheme: SignatureScheme & { hash: HashName }): Sign
   return { name, scheme, weak: scheme.hash === 'sha1' };
 }
 
-/** RFC 4055 §3.1: all four fields have defaults, of SHA-1 times. */
+/** RFC 4055 §3.1: all four fields have defaults, based on SHA-1. */
 function readPss(parameters: Uint8Array | null): SignatureAlgorithm {
   const fields = parameters ? readBer(parameters, TAG.sequence).children() : new BerCursor(new Uint8Array());
   const hash = readHash(fields.optionalContext(0)?.children());
   const maskHash = readMaskHash(fields.optionalContext(1)?.children());
   const saltBytes = fields.optionalContext(2)?.children().number() ?? 20;
-  // OpenSSL takes one hash for message and mask; certificates with two different ones are not seen.
+  // OpenSSL uses one hash for both message and mask, as do all real certificates.
   if (!hash || maskHash !== hash || saltBytes < 0 || saltBytes > SALT_BYTES_MAX) {
     return { name: 'RSA-PSS with unusual parameters', scheme: null, weak: false };
   }
   return known(`RSA-PSS with ${hashText(hash)}`, { scheme: 'rsa-pss', hash, saltBytes });
 }
 
-const SALT_BYTES_MAX = 512; // Usually as long as the digest; `openssl cms` takes what the modulus leaves room for.
+const SALT_BYTES_MAX = 512; // Usually the digest length, but `openssl cms` uses the maximum that the modulus allows.
 
 function readHash(from: BerCursor | undefined): HashName | undefined {
   return from ? HASHES[readAlgorithm(from).oid] : 'sha1';
@@ -93,7 +93,7 @@ function readMaskHash(from: BerCursor | undefined): HashName | undefined {
 
 const hashText = (hash: HashName): string => hash.toUpperCase().replace('SHA', 'SHA-');
 
-/** False for a wrong signature and for a key of another type alike. */
+/** Returns false for an invalid signature or a key of the wrong type. */
 export function verifySignature(
   { scheme }: Pick<SignatureAlgorithm, 'scheme'>,
   key: KeyObject,
@@ -116,7 +116,7 @@ export function verifySignature(
         return verify(null, tbs, key, signature);
     }
   } catch {
-    return false; // OpenSSL throws for some malformed signatures instead of refusing them.
+    return false; // OpenSSL throws for some malformed signatures.
   }
 }
 
@@ -128,7 +128,6 @@ function fits(scheme: SignatureScheme, key: KeyObject): boolean {
   return type === (scheme.scheme === 'ecdsa' ? 'ec' : 'ed25519');
 }
 
-/** AlgorithmIdentifier of what our own authority signs with. */
 export function writeSignatureAlgorithm(scheme: SignatureScheme): DerNode {
   const named = (table: Readonly<Record<string, HashName>>, hash: HashName): string =>
     Object.keys(table).find((type) => table[type] === hash)!;

@@ -1,8 +1,8 @@
 /**
- * Which names a person's certificate may have (S/MIME BR §7.1.4.2), for the types that we issue: the mailbox alone, or the
- * organisation that it belongs to.
+ * The permitted subject names of a user certificate (S/MIME BR §7.1.4.2) for the types that we issue: mailbox-validated
+ * and organisation-validated.
  *
- * A person's own name would need proof of identity and its parts apart (sponsor-validated): that is not issued here.
+ * Sponsor-validated certificates, which name a person and require proof of identity, are not issued.
  */
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from './certificate.ts';
@@ -18,7 +18,7 @@ export const MAIL_POLICIES = {
 
 export type SubjectKind = keyof typeof MAIL_POLICIES;
 
-/** Null: not exactly one of the reserved policies. */
+/** Returns null unless there is exactly one of the reserved policies. */
 export function subjectKindOf({ extensions: { policies } }: X509Certificate): SubjectKind | null {
   const reserved = policies.filter((policy) => policy.startsWith('2.23.140.1.5.'));
   const kinds = (['mailbox', 'organization'] as const).filter((kind) =>
@@ -43,10 +43,7 @@ const ALLOWED: Readonly<Record<SubjectKind, readonly string[]>> = {
   ],
 };
 
-/**
- * §7.1.4.2.2 d: scheme, country, where it is needed a part of the country, and the reference: `NTRGB-12345678`,
- * `NTRUS+CA-12345678`.
- */
+/** §7.1.4.2.2 d: scheme, country, optional subdivision and reference, as in `NTRGB-12345678` or `NTRUS+CA-12345678`. */
 const IDENTIFIER = /^(?:(?:NTR|VAT|PSD|GOV)([A-Z]{2})(?:\+[A-Z0-9]{1,3})?|LEIXG|INTXG)-[\x21-\x7e]+$/;
 /** Country codes of VAT numbers that differ from ISO 3166-1 (Directive 2006/112/EC, Article 215). */
 const VAT_COUNTRY: Readonly<Record<string, string>> = { EL: 'GR', XI: 'GB' };

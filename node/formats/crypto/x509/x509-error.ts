@@ -1,10 +1,8 @@
-/**
- * What reading or issuing of certificates, CRLs and PKCS#12 files answers for input that is not what it should be.
- */
+/** Errors from parsing or issuing certificates, CRLs and PKCS#12 files. */
 export type X509ErrorCode =
-  | 'malformed' // not the structure it should be
+  | 'malformed'
   | 'too-large'
-  | 'profile-violation'; // refused by our own check before issuing
+  | 'profile-violation'; // rejected by our own check before issuing
 
 export class X509Error extends Error {
   readonly code: X509ErrorCode;

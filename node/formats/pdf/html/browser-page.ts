@@ -1,6 +1,6 @@
 /**
- * HTML of a mail for a browser that prints it: without what acts or fetches, with pictures of the mail by names of ours,
- * and with the numbers of its links. The browser's own rules keep the rest out (node/formats/render/print-page.ts).
+ * Sanitises a message's HTML for printing in a browser: removes active content and remote resources, renames inline
+ * images and numbers the links. The browser's own restrictions block the rest (node/formats/render/print-page.ts).
  */
 
 import { Parser } from 'htmlparser2';
@@ -10,9 +10,9 @@ import { type SymbolFont, symbolFontOf, withoutSymbolFont } from './symbol-fonts
 
 export interface BrowserPagePorts {
   readonly links: LinkNotes;
-  /** The address of a picture for the page; null for what is not in the mail. */
+  /** The URL of an image on the page, or null if it is not in the message. */
   picture(source: string): string | null;
-  /** Said where a picture is missing. */
+  /** The text shown in place of a missing image. */
   readonly pictureNotShown: string;
 }
 
@@ -21,17 +21,17 @@ const ELEMENTS_MAX = 40_000;
 const TEXT_CHARS_MAX = 600_000;
 const PIECE_CHARS = 65_536;
 const WORDS_CHARS_MAX = 2_000;
-/** In points; only for sizes that are written in letters. */
+/** In points; used only to resolve em units. */
 const EM = 12;
 
-/** Left out with what is in them. */
+/** Removed together with their content. */
 const DROPPED = new Set(
   (
     'script iframe frame frameset object embed applet template title audio video canvas portal noembed noframes ' +
     'textarea select datalist fencedframe'
   ).split(' '),
 );
-/** Left out, what is in them stays. */
+/** Removed, but their content is kept. */
 const UNWRAPPED = new Set('html head link base meta source track param form'.split(' '));
 const VOID = new Set('area br col hr img input wbr'.split(' '));
 const DROPPED_ATTRIBUTE =
@@ -55,11 +55,11 @@ export function browserPage(html: string, ports: BrowserPagePorts): { html: stri
   return { html: writer.out.join(''), isCut: writer.isCut };
 }
 
-/** A plain text for the same page. */
+/** Renders plain text for the same page. */
 export const browserText = (text: string): string =>
   `<div style="white-space:pre-wrap;overflow-wrap:anywhere">${escaped(text)}</div>`;
 
-/** Labels and values of ours; one without a value is left out. */
+/** A table of labels and values. Rows with an empty value are omitted. */
 export const browserTable = (rows: readonly (readonly [string, string])[]): string =>
   `<table style="border-spacing:0 3px">${rows
     .filter(([, value]) => value !== '')
@@ -81,11 +81,11 @@ class PageWriter {
   readonly #ports: BrowserPagePorts;
   #dropped = 0;
   #inStyle = false;
-  /** Of each open element. */
+  /** The symbol font of each open element. */
   readonly #fonts: (SymbolFont | null)[] = [];
   #elements = 0;
   #chars = 0;
-  /** The link that is open, and its words so far. */
+  /** The open link and its text so far. */
   #link: { readonly href: string; words: string } | null = null;
 
   constructor(ports: BrowserPagePorts) {
@@ -119,7 +119,7 @@ class PageWriter {
     this.isCut = this.#chars > TEXT_CHARS_MAX;
     const kept = text.slice(0, room).toWellFormed();
     if (this.#link !== null && this.#link.words.length < WORDS_CHARS_MAX) this.#link.words += kept;
-    // `</` would end the style; pages are laid out by us.
+    // `</` would end the style element, and we control the page layout.
     this.out.push(
       this.#inStyle
         ? kept.replace(/<\/|<!--|-->/g, ' ').replace(/@page\b/gi, '@x')
@@ -141,7 +141,7 @@ class PageWriter {
     return /^\s*data:image\//i.test(source) ? source.trim() : this.#ports.picture(source.trim());
   }
 
-  /** A picture without words counted readers, or was a decoration. */
+  /** An image without alternative text is a tracking pixel or decoration. */
   #missing(alt = ''): void {
     const words = alt.replace(/\s+/g, ' ').trim();
     if (words !== '')
@@ -156,7 +156,7 @@ class PageWriter {
 
   #attribute(key: string, value: string): string[] {
     if (!ATTRIBUTE_NAME.test(key)) return [];
-    // A link without an address looks like none.
+    // Without its href, a link would not be styled as one.
     if (key === 'href') return [' data-link=""'];
     if (DROPPED_ATTRIBUTE.test(key)) return [];
     if (key !== 'src' && key !== 'background') return [` ${key}="${escaped(value)}"`];
@@ -165,7 +165,7 @@ class PageWriter {
   }
 }
 
-/** What the element itself says; Word and mail programs write fonts there. */
+/** Checks only the element's own attributes, which is where Word and mail clients put fonts. */
 function symbolFontIn(
   { style, face }: Readonly<Record<string, string>>,
   parent: SymbolFont | null,
@@ -175,13 +175,13 @@ function symbolFontIn(
   return symbolFontOf(declared.replace(/^.*\d(?:p[tx]|em|%)(?:\/\S+)?\s+/i, ''));
 }
 
-/** A picture whose two sides are given keeps their ratio when the page is too narrow or too low for it. */
+/** An image with both dimensions keeps its aspect ratio when it has to shrink to fit the page. */
 function pictureStyle(attributes: Readonly<Record<string, string>>): string {
   const { style = '' } = attributes;
   const [width, height] = pictureSides(attributes, EM);
   if (width === null || height === null) return style;
   const ratio = (width / height).toFixed(4);
-  // The height of a page is known when it is laid out (node/formats/render/print-page.ts).
+  // `--page` is the page height, which is set at layout time (node/formats/render/print-page.ts).
   return `${style.replace(/;?\s*$/, '')};height:auto;aspect-ratio:${ratio};max-width:min(100%,calc(var(--page)*${ratio}))`.replace(
     /^;/,
     '',

@@ -1,7 +1,7 @@
 /**
- * How an element looks: what it inherits, what its tag means, what its attributes and style sheets say.
+ * Computes an element's style from inheritance, its tag, its attributes and the style sheets.
  *
- * Values are kept within reason: a page of paper is no screen, and a mail must stay readable whatever it asks for.
+ * Values are clamped, so that the message stays readable on paper whatever it specifies.
  */
 
 import { LINE_HEIGHT } from '#node/formats/pdf/layout/styles.ts';
@@ -15,7 +15,7 @@ import { symbolFontOf } from './symbol-fonts.ts';
 const EDGE_STYLE = /^border(?:-\w+)?-style$/;
 const BACKGROUND_ENDS = /^(?:div|p|table|td|th|li|blockquote|pre|h[1-6])$/;
 const SIZE_MIN = 7.5;
-/** Smaller is not meant to be read: the hidden first words of newsletters. */
+/** Smaller text is meant to be hidden, like the preheader of a newsletter. */
 const SIZE_HIDDEN_MAX = 1.5;
 const SIZE_MAX = 30;
 const LINK: Colour = [0.04, 0.33, 0.68];
@@ -65,7 +65,7 @@ class StyleBuilder {
       marker,
     };
     this.#style = { ...ROOT_STYLE, ...inherited, behind, isHidden, isTiny, placesBlocks };
-    // HTML Standard §15.3.10: a table does not take the alignment around it.
+    // HTML Standard §15.3.10: a table does not inherit text alignment.
     if (tag === 'table') this.#style.align = 'start';
     this.#text = BACKGROUND_ENDS.test(tag) ? { ...parent.text, background: null } : { ...parent.text };
     this.#parentSize = parent.text.sizePt;
@@ -124,7 +124,7 @@ class StyleBuilder {
   }
 
   declare(declarations: Declarations): void {
-    // What an edge is made of means nothing before there is an edge.
+    // Border styles come first, since width and colour apply only to an existing border.
     for (const [key, value] of declarations) if (EDGE_STYLE.test(key)) this.#declare(key, value);
     for (const [key, value] of declarations) if (!EDGE_STYLE.test(key)) this.#declare(key, value);
   }
@@ -264,9 +264,8 @@ class StyleBuilder {
   }
 }
 
-// What style sheets say of the box of an element: its size, place, edges, and whether it is there at all.
 
-// Edges of boxes, as style sheets write them.
+// The maximum border width, in points.
 
 const EDGE_MAX = 6;
 
@@ -285,7 +284,7 @@ function edgeOf(value: string, text: TextStyle): Edge | null {
   return isDrawn && width > 0 ? { width: Math.min(EDGE_MAX, width), colour } : null;
 }
 
-/** `border-style`, `-color` or `-width` of an edge that may be there. */
+/** Applies `border-style`, `-color` or `-width` to a border that may not exist. */
 function changedEdge(edge: Edge | null, detail: string, value: string, text: TextStyle): Edge | null {
   const now = edge ?? { width: 0.75, colour: text.colour };
   if (detail === 'style') return /^(?:none|hidden)$/i.test(value) ? null : now;
@@ -299,7 +298,7 @@ const SPACE_MAX = 48;
 
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** `width`, `margin`, `border`, `display` …; whatever else is passed over. */
+/** Applies box properties (`width`, `margin`, `border`, `display` …) and ignores unknown ones. */
 function declareBox(style: Mutable<ComputedStyle>, text: TextStyle, key: string, value: string): void {
   const word = value.toLowerCase();
   const em = text.sizePt;

@@ -1,4 +1,4 @@
-/** How an element looks, as the layout needs it; cascade.ts makes it of tags, attributes and style sheets. */
+/** An element's style as layout needs it, computed by cascade.ts. */
 
 import { BODY, LINE_HEIGHT } from '#node/formats/pdf/layout/styles.ts';
 import {
@@ -25,13 +25,13 @@ export interface ComputedStyle {
   readonly symbolFont: SymbolFont | null;
   readonly transform: 'uppercase' | 'lowercase' | 'capitalize' | 'none';
   readonly marker: string;
-  /** What is behind the text, as far as it is drawn. */
+  /** The effective background colour behind the text. */
   readonly behind: Colour;
   readonly isHidden: boolean;
   readonly isTiny: boolean;
   readonly display: 'block' | 'inline' | 'none' | null;
   readonly margin: Sides<number | null>;
-  /** Old attributes move tables, too, not only text. */
+  /** Legacy alignment attributes also position tables, not just text. */
   readonly placesBlocks: 'left' | 'center' | 'right';
   readonly isCentred: boolean;
   readonly padding: Sides<number | null>;
@@ -67,7 +67,7 @@ export const ROOT_STYLE: ComputedStyle = {
   collapses: false,
 };
 
-/** As a block is drawn; its outer space at top and bottom is the caller's. */
+/** The style of a block's box. The caller handles the top and bottom margins. */
 export function boxStyleOf(style: ComputedStyle): BoxStyle {
   const zero = (sides: Sides<number | null>): Sides<number> => ({
     top: sides.top ?? 0,

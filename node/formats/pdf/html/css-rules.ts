@@ -1,7 +1,7 @@
 /**
- * The style sheets of a mail: rules with simple selectors (tag, class, id, and ancestors of them), in order of weight.
+ * A message's style sheets: rules with simple selectors (tag, class, id and descendants), ordered by specificity.
  *
- * What is for screens of a certain width, for print or for a state of the mouse is left out; nothing is ever loaded.
+ * Media queries and pseudo-classes are ignored, and nothing is ever loaded.
  */
 import type { HtmlElement } from './html-tree.ts';
 
@@ -14,14 +14,14 @@ interface Compound {
 }
 
 interface Rule {
-  /** The element's own part last. */
+  /** The last compound matches the element itself. */
   readonly selector: readonly Compound[];
   readonly weight: number;
   readonly order: number;
   readonly declarations: Declarations;
 }
 
-/** Large newsletters have some hundreds; each is tried on the elements that share its last part. */
+/** Large newsletters have a few hundred. Rules are indexed by their last compound. */
 const RULES_MAX = 1_000;
 const DECLARATIONS_KEPT_MAX = 5_000;
 const COMPOUND = /^(\*|[a-z][a-z0-9]*)?((?:[.#][\w-]+)*)$/i;
@@ -43,7 +43,7 @@ export class StyleSheet {
           ? behindBlock(text, open)
           : text.indexOf('}', open) + 1;
       const stop = end <= open ? text.length : end;
-      // `@import …;` stands before a selector.
+      // `@import …;` may precede a selector.
       const selectors = prelude.slice(prelude.lastIndexOf(';') + 1);
       if (!selectors.trim().startsWith('@')) this.#add(selectors, text.slice(open + 1, stop - 1));
       at = stop;
@@ -74,7 +74,7 @@ export class StyleSheet {
     }
   }
 
-  /** What the sheets and the element's own `style` say, the strongest last. */
+  /** The declarations from the sheets and the `style` attribute, in increasing precedence. */
   declarationsFor(element: HtmlElement): Declarations[] {
     const classes = classesOf(element);
     const id = element.attributes.id;
@@ -105,7 +105,7 @@ export class StyleSheet {
 const classesOf = (element: HtmlElement): string[] =>
   element.attributes.class?.split(/\s+/).slice(0, 20) ?? [];
 
-/** Behind the brace that closes the one at `open`. */
+/** The position after the brace that closes the one at `open`. */
 function behindBlock(text: string, open: number): number {
   let depth = 0;
   for (let i = open; i < text.length; i += 1) {
@@ -131,7 +131,7 @@ function selectorOf(text: string): Compound[] | null {
   return compounds.every((compound) => compound !== null) ? compounds : null;
 }
 
-/** A child selector is taken for a descendant one: mails nest so deep that the difference is rare. */
+/** Child selectors are treated as descendant selectors, which rarely makes a difference in email. */
 function matches({ selector }: Rule, element: HtmlElement): boolean {
   if (!fits(selector.at(-1)!, element)) return false;
   let at: HtmlElement | null = element.parent;
@@ -151,7 +151,7 @@ function fits({ tag, id, classes }: Compound, element: HtmlElement): boolean {
   return classes.every((name) => own.includes(name));
 }
 
-/** Names in lower case; the last one of a name counts. */
+/** Property names are lower-cased, and the last declaration of each wins. */
 function declarationsOf(body: string): Declarations {
   const found = new Map<string, string>();
   for (const part of body.split(/;(?![^(]*\))/)) {

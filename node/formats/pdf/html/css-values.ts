@@ -1,6 +1,4 @@
-/**
- * Colours as CSS writes them (CSS Color 4 §4 to §7), and whether text can be read on a background.
- */
+/** Parses CSS colours (CSS Color 4 §4 to §7) and lengths, and checks text contrast. */
 import { BLACK, type Colour, WHITE } from '#node/formats/pdf/text/model.ts';
 
 /** CSS Color 4 §6.1, name and hexadecimal value. */
@@ -31,12 +29,12 @@ white ffffff whitesmoke f5f5f5 windowtext 000000 window ffffff yellow ffff00 yel
     .split(/\s+(?=[a-z]+ [0-9a-f]{6})/)
     .map((pair) => pair.split(' ') as [string, string]),
 );
-/** More transparent colours count as none. */
+/** Colours with less opacity are treated as transparent. */
 const OPACITY_MIN = 0.15;
-/** WCAG 2.2 §1.4.3 asks for 4.5; below this nobody can read, and a missing background picture is the likely reason. */
+/** WCAG 2.2 §1.4.3 requires 4.5. Below this limit text is unreadable, usually because a background image is missing. */
 const CONTRAST_MIN = 1.7;
 
-/** Mixed with white as far as it is transparent; null for `transparent`, and for what is no colour. */
+/** Translucent colours are blended with white. Returns null for `transparent` and invalid values. */
 export function cssColour(value: string): Colour | null {
   const text = value.trim().toLowerCase();
   const hex = /^#?([0-9a-f]{3,8})$/.exec(NAMES.get(text) ?? text)?.[1];
@@ -97,7 +95,7 @@ function luminance(colour: Colour): number {
   return 0.2126 * r + 0.7152 * g + 0.0722 * b;
 }
 
-// Lengths as CSS and HTML write them, in points (CSS Values 4 §6).
+// Points per CSS length unit (CSS Values 4 §6).
 
 const POINTS: Readonly<Record<string, number>> = {
   px: 0.75,
@@ -111,7 +109,7 @@ const POINTS: Readonly<Record<string, number>> = {
 export const POINTS_PER_PIXEL = 0.75;
 const NUMBER = /^([+-]?(?:\d+\.?\d*|\.\d+))\s*(px|pt|pc|in|cm|mm|q|em|rem|ex|ch|%|)$/i;
 
-/** `em` in points; `whole` what a percentage is of, null where percentages mean nothing. Null for no length. */
+/** `em` is in points. `whole` is the base for percentages, or null if they are not allowed. Returns null for an invalid length. */
 export function cssLength(value: string, em: number, whole: number | null): number | null {
   const match = NUMBER.exec(value.trim());
   if (match === null) return null;
@@ -121,11 +119,11 @@ export function cssLength(value: string, em: number, whole: number | null): numb
   if (unit === 'em') return number * em;
   if (unit === 'rem') return number * 12;
   if (unit === 'ex' || unit === 'ch') return number * em * 0.5;
-  if (unit === '') return number * POINTS_PER_PIXEL; // As old mail programs write it, and always for 0.
+  if (unit === '') return number * POINTS_PER_PIXEL; // Unitless, as for 0 and in old mail clients.
   return number * POINTS[unit]!;
 }
 
-/** A width: points, percent, or null for `auto` and what is none. */
+/** A width in points or percent, or null for `auto` and invalid values. */
 export function cssWidth(value: string, em: number): { points: number } | { percent: number } | null {
   const percent = /^\s*(\d+\.?\d*)\s*%\s*$/.exec(value);
   if (percent !== null) return { percent: Number(percent[1]) };

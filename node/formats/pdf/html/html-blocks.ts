@@ -1,6 +1,4 @@
-/**
- * HTML to blocks: the walk through the tree. Tables are in `html-table.ts`, pictures come through a port.
- */
+/** Walks an HTML tree and converts it to blocks. Tables are in `html-table.ts`, and images come through a port. */
 import { isolated } from '#domain/kernel/text/bidi.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { GREY, LIGHT, QUOTE_BOX } from '#node/formats/pdf/layout/styles.ts';
@@ -15,7 +13,7 @@ import { InlineCollector } from './inline-collector.ts';
 import type { LinkNotes } from './link-notes.ts';
 import { blockOf, boxed, gap, mirrored, paragraphOf, spaced } from './styled-blocks.ts';
 
-// What stands before the items of a list (CSS Counter Styles 3 §6).
+// List markers (CSS Counter Styles 3 §6).
 
 const BULLETS: Readonly<Record<string, string>> = { disc: '•', circle: '◦', square: '▪' };
 const ROMAN = [
@@ -65,17 +63,16 @@ function letters(number: number): string {
   return text;
 }
 
-// How large a picture is drawn: as the mail says, as it is, and never larger than a page.
 
 interface Size {
   readonly width: number;
   readonly height: number;
 }
 
-/** Pictures that count readers, and spacers: nobody sees them. */
+/** Smaller images are tracking pixels or spacers. */
 const SEEN_MIN = 2.5;
 
-/** In points; null for what is too small to be seen. */
+/** The specified or natural size in points, scaled to fit the page. Null if the image is too small to see. */
 function imageSize(
   attributes: Readonly<Record<string, string>>,
   style: ComputedStyle,
@@ -101,13 +98,13 @@ function imageSize(
 }
 
 export interface HtmlPorts {
-  /** The picture of a `cid:` or `data:` address; null for what is not in the mail. Never asks the network. */
+  /** The image for a `cid:` or `data:` URL, or null if it is not in the message. Never uses the network. */
   picture(source: string): PdfImage | null;
   readonly links: LinkNotes;
-  /** The room a page has, in points. */
+  /** The page's content area, in points. */
   readonly width: number;
   readonly height: number;
-  /** Said where a picture is missing. */
+  /** The text shown in place of a missing image. */
   readonly pictureNotShown: string;
 }
 
@@ -117,11 +114,11 @@ const BLOCKS = new Set(
     'footer main nav aside figure figcaption form fieldset details summary xmp listing plaintext tr td th thead tbody tfoot caption'
   ).split(' '),
 );
-/** Without content of their own; they may ask for a line of their own. */
+/** Void elements, which stay inline even if they are styled as blocks. */
 const ALWAYS_INLINE = new Set(['img', 'br', 'wbr', 'input']);
 const PARAGRAPH_GAP = 9;
 const HEADING_GAP = 12;
-/** Deeper quotations are not moved further right: their text would have no room. */
+/** Deeper quotations are not indented further, or there would be no room for their text. */
 const QUOTE_DEPTH_MAX = 6;
 const LIST_INDENT = 20;
 const LIST_GAP = 6;
@@ -213,7 +210,7 @@ class HtmlWalk {
     }
   }
 
-  /** `text-decoration` and links apart, the words of a button stand in the middle of their colour. */
+  /** Pads the text of an element that is styled as a button, so that it is centred on its background. */
   #button(
     element: HtmlElement,
     style: ComputedStyle,
@@ -235,7 +232,7 @@ class HtmlWalk {
     if (image !== null) {
       if (size !== null) line.image(image, size.width, size.height, alt);
     } else if (size !== null && alt !== '') {
-      // Pictures of a pixel or two count readers; they have no words either.
+      // Tracking pixels, which are tiny and have no alternative text, get no placeholder.
       const text = { ...style.text, italic: true, colour: GREY };
       line.text(`[${isolated(alt)}: ${this.#ports.pictureNotShown}]`, { ...style, text });
     }
@@ -303,7 +300,7 @@ class HtmlWalk {
     const items: { marker: Paragraph; children: Block[] }[] = [];
     for (const child of element.children) {
       if (typeof child === 'string') {
-        // Against the standard, and seen.
+        // Text directly inside a list is invalid, but occurs in practice.
         const loose = this.childrenOf({ ...element, children: [child] }, style);
         if (loose.length > 0) items.push({ marker: paragraphOf([], style, 'Lbl'), children: loose });
         continue;
@@ -328,11 +325,11 @@ class HtmlWalk {
   }
 }
 
-/** Room beside the words of a link that looks like a button. */
+/** The horizontal padding of a link that is styled as a button. */
 const BUTTON_ROOM = '\u00a0\u00a0';
 const BUTTON_PADDING_MIN = 4;
 
-/** What is behind a piece of text, only there. */
+/** Applies an inline element's background to its text only. */
 function inlineStyle(style: ComputedStyle): ComputedStyle {
   if (style.background === null) return style;
   return { ...style, text: { ...style.text, background: style.background } };
@@ -343,7 +340,7 @@ const noteStyle = (style: ComputedStyle): ComputedStyle => ({
   text: { ...style.text, rise: 0.3, underline: false, bold: false },
 });
 
-/** As far as it may be compared with an address. */
+/** The element's text, long enough to compare with a URL. */
 function textOf(element: HtmlElement): string {
   let text = '';
   for (const child of element.children) {

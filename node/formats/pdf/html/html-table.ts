@@ -1,19 +1,16 @@
-/**
- * Tables of HTML: those that hold data, and those that newsletters are arranged with.
- */
+/** Converts HTML tables, both data tables and the layout tables of newsletters. */
 import type { Block, Cell, Edge, Table } from '#node/formats/pdf/text/model.ts';
 import { ALL_SIDES } from '#node/formats/pdf/text/model.ts';
 import { boxStyleOf, type ComputedStyle } from './computed-style.ts';
 import { POINTS_PER_PIXEL } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';
 
-/** What a table needs of the walk. */
 export interface TableWalk {
   styleOf(element: HtmlElement, parent: ComputedStyle): ComputedStyle;
   childrenOf(element: HtmlElement, style: ComputedStyle): Block[];
 }
 
-/** A data table of this length is a file, not a letter. */
+/** Further rows are dropped. */
 const ROWS_MAX = 5_000;
 const SPACING_MAX = 12;
 const GREY_EDGE: Edge = { width: 0.75, colour: [0.6, 0.6, 0.6] };
@@ -23,7 +20,7 @@ interface FoundRow {
   readonly style: ComputedStyle;
 }
 
-/** The table, and before it what stands in it outside of any cell: its caption, and text of broken markup. */
+/** Returns the table, preceded by any content outside its cells: its caption, and text from broken markup. */
 export function htmlTable(element: HtmlElement, style: ComputedStyle, walk: TableWalk): Block[] {
   const rows: FoundRow[] = [];
   const before: Block[] = [];
@@ -107,7 +104,7 @@ function placeOf({ placesBlocks, direction }: ComputedStyle): Table['style']['pl
   return placesBlocks === 'left' && direction === 'rtl' ? 'right' : placesBlocks;
 }
 
-/** HTML Standard §15.3.10: two pixels where nothing is said. */
+/** HTML Standard §15.3.10: the default is two pixels. */
 function spacingOf(element: HtmlElement, style: ComputedStyle): number {
   if (style.collapses) return 0;
   return Math.min(SPACING_MAX, pixels(element.attributes.cellspacing) ?? 1.5);

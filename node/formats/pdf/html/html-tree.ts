@@ -1,7 +1,7 @@
 /**
- * HTML of a mail to a small tree of elements and text; htmlparser2 repairs what is left open.
+ * Parses a message's HTML into a small tree of elements and text. htmlparser2 closes unclosed tags.
  *
- * Every limit ends in a shorter page, never in an error; truncation is reported to the caller, which attaches the original.
+ * Exceeding a limit truncates the result rather than failing. The caller then attaches the original.
  */
 import { Parser } from 'htmlparser2';
 
@@ -19,15 +19,15 @@ export interface HtmlTree {
   readonly isCut: boolean;
 }
 
-/** Newsletters have some thousands; a thread with many quoted ones ten times as many. */
+/** Newsletters have a few thousand, and a thread that quotes many of them ten times as many. */
 const ELEMENTS_MAX = 40_000;
 /** Three hundred pages. */
 const TEXT_CHARS_MAX = 600_000;
-/** What is nested deeper stands in the element at this depth. Real mails reach sixty. */
+/** Deeper content is flattened into the element at this depth. Real messages reach 60. */
 const DEPTH_MAX = 100;
 const SHEET_CHARS_MAX = 200_000;
 
-/** Nothing in them is text for a reader. */
+/** Elements without readable text. */
 const DROPPED = new Set(
   (
     'head title template iframe object embed applet svg math audio video canvas map script noembed noframes ' +
@@ -45,7 +45,7 @@ export function htmlTree(html: string): HtmlTree {
     },
     { decodeEntities: true },
   );
-  // In pieces, so that a bomb is left when it is found.
+  // Parse in chunks, so that parsing stops as soon as a limit is reached.
   for (let at = 0; at < html.length && !builder.isCut; at += PIECE_CHARS) {
     parser.write(html.slice(at, at + PIECE_CHARS));
   }
@@ -60,7 +60,7 @@ class TreeBuilder {
   sheet = '';
   isCut = false;
   readonly #open: HtmlElement[] = [this.root];
-  /** How many elements are open below the deepest that is kept. */
+  /** The number of open elements beyond the depth limit. */
   #tooDeep = 0;
   #dropped = 0;
   #inStyle = false;

@@ -1,4 +1,4 @@
-/** The size that an `img` element asks for. */
+/** The dimensions that an `img` element specifies. */
 import { cssWidth } from './css-values.ts';
 
 /** In points; null for a side that is not given as an absolute length. The style overrides the attribute. */

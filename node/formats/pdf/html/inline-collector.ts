@@ -1,23 +1,21 @@
-/**
- * Collects what stands in one paragraph; white space is put together as HTML does it (CSS Text 3 §4.1).
- */
+/** Collects the inline content of one paragraph, collapsing white space as HTML does (CSS Text 3 §4.1). */
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import type { Inline, TextStyle } from '#node/formats/pdf/text/model.ts';
 import type { ComputedStyle } from './computed-style.ts';
 import { readableOn } from './css-values.ts';
 import { withoutSymbolFont } from './symbol-fonts.ts';
 
-/** Longer texts are whole lines, and a page is narrower than the screen they were not to be wrapped on. */
+/** `nowrap` is ignored for longer texts, since a page is narrower than the screen that they were written for. */
 const TOGETHER_CHARS_MAX = 40;
-/** A line may end behind these (break-text.ts), but not before a word joiner. */
+/** A line may break after these (break-text.ts), unless a word joiner follows. */
 const BREAK_INSIDE = /[-\u2010\u2013\u2014/](?=.)/gu;
 
 export class InlineCollector {
   #inlines: Inline[] = [];
-  /** A space was read; it is written when more comes. */
+  /** A pending space, which is written only if more content follows. */
   #space: { readonly text: string; readonly style: TextStyle } | null = null;
   #atStart = true;
-  /** Characters that no line may end in, so far. */
+  /** The length of the current `nowrap` run. */
   #together = 0;
 
   get isEmpty(): boolean {
@@ -36,7 +34,7 @@ export class InlineCollector {
       this.#atStart = false;
       return;
     }
-    // Pieces add up: a line of many short ones is a long one.
+    // Lengths accumulate, since many short pieces make a long line.
     this.#together = style.keepsTogether ? this.#together + text.length : 0;
     const isTogether = style.keepsTogether && this.#together <= TOGETHER_CHARS_MAX;
     if (!isTogether) this.#together = 0;
@@ -60,7 +58,7 @@ export class InlineCollector {
     this.#atStart = false;
   }
 
-  /** What was collected; the collector starts anew. A line break at its end ends the last line and begins none. */
+  /** Returns the content and resets the collector. A trailing line break does not start a new line. */
   take(): Inline[] {
     const inlines = this.#inlines;
     this.#inlines = [];
@@ -101,7 +99,7 @@ function transformed(text: string, { transform }: ComputedStyle): string {
 
 const drawnStyles = new WeakMap<TextStyle, TextStyle>();
 
-/** The same object for the same style, so that pieces of text join. */
+/** Cached, so that equal styles are the same object and adjacent text is merged. */
 function drawnStyle({ text, behind }: ComputedStyle): TextStyle {
   let drawn = drawnStyles.get(text);
   if (drawn === undefined) {

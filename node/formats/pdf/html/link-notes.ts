@@ -1,19 +1,19 @@
 /**
- * Links of a mail: a number beside their words, and the targets as plain text at the end.
+ * Turns a message's links into numbered notes, with the targets listed as plain text at the end.
  *
- * A link in the PDF itself would look as if the sender's company vouched for it; read as text, a target that is not what
- * its words say is seen.
+ * A clickable link would look endorsed by the sender's company, whereas plain text reveals a target that differs from
+ * its link text.
  */
 /** Newsletters have about fifty. */
 const LINKS_MAX = 300;
-/** A line on paper; what is longer is nobody's to type, and stands in the original message. */
+/** Longer targets are truncated. Nobody would type them, and the original message has them in full. */
 const TARGET_CHARS_MAX = 600;
 
 export class LinkNotes {
   readonly targets: string[] = [];
   readonly #numbers = new Map<string, number>();
 
-  /** The number to show, or null: the words show the target already, or it leads nowhere. */
+  /** The note's number, or null if the link text already shows the target or the link is unusable. */
   noteFor(href: string, words: string): number | null {
     const target = targetOf(href);
     if (target === null || bare(words) === bare(target)) return null;
@@ -30,7 +30,7 @@ function targetOf(href: string): string | null {
   const text = href
     .replace(/[\u0000-\u0020\u007f-\u009f]+/g, (space) => (space === ' ' ? '%20' : ''))
     .replace(/%20$/, '')
-    .replace(/[\u061c\u200b-\u200f\u202a-\u202e\u2060-\u206f\ufeff]/g, encodeURIComponent); // Seen, as a browser sends it.
+    .replace(/[\u061c\u200b-\u200f\u202a-\u202e\u2060-\u206f\ufeff]/g, encodeURIComponent); // Percent-encode invisible characters, as a browser would.
   if (!/^(?:https?|ftp|mailto|tel):\S/i.test(text)) return null;
   return text.length <= TARGET_CHARS_MAX ? text : `${text.slice(0, TARGET_CHARS_MAX)}…`;
 }

@@ -1,4 +1,4 @@
-/** Blocks in the look of the element that they come from: room above and below, a box where one is seen, a line as a paragraph. */
+/** Applies an element's style to blocks: vertical margins, a box if it is visible, and paragraphs for inline content. */
 import type { Block, BoxStyle, Inline, Paragraph } from '#node/formats/pdf/text/model.ts';
 import { boxStyleOf, type ComputedStyle } from './computed-style.ts';
 
@@ -13,13 +13,13 @@ export function mirrored(style: BoxStyle): BoxStyle {
   };
 }
 
-/** With room above and below: what the mail asks for, else the usual. */
+/** Adds the element's vertical margins, or the default. */
 export function spaced({ margin }: ComputedStyle, usual: number, blocks: readonly Block[]): Block[] {
   if (blocks.length === 0) return [];
   return [gap(margin.top ?? usual), ...blocks, gap(margin.bottom ?? usual)];
 }
 
-/** Only what is seen needs a box; without one, gaps of children and neighbours meet. */
+/** Only a visible box is created. Without one, the margins of children and neighbours collapse. */
 export function boxed(style: ComputedStyle, tag: 'Div' | null, children: Block[]): Block[] {
   const own: BoxStyle = boxStyleOf(style);
   const bodyStyle = { ...own, margin: { ...own.margin, top: 0, bottom: 0 } };

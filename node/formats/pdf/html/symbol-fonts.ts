@@ -1,10 +1,10 @@
 /**
- * Letters that stand for signs: Word writes the bullets of its lists, arrows and Greek letters as Latin ones in the fonts
- * Symbol and Wingdings. A reader without these fonts sees `§ Ø ü q`; here they become the characters that are meant.
+ * Word writes list bullets, arrows and Greek letters as Latin characters in the Symbol and Wingdings fonts. Without
+ * those fonts they appear as `§ Ø ü q`, so they are mapped to the intended Unicode characters.
  */
 export type SymbolFont = 'symbol' | 'wingdings' | 'other';
 
-/** Code points of the fonts' own encodings, as Unicode's mapping tables give them (ADOBE/symbol.txt). */
+/** From Unicode's mapping table for the font's encoding (ADOBE/symbol.txt). */
 const SYMBOL = pairs(
   'Α-A Β-B Χ-C Δ-D Ε-E Φ-F Γ-G Η-H Ι-I ϑ-J Κ-K Λ-L Μ-M Ν-N Ο-O Π-P Θ-Q Ρ-R Σ-S Τ-T Υ-U ς-V Ω-W Ξ-X Ψ-Y Ζ-Z ' +
     'α-a β-b χ-c δ-d ε-e φ-f γ-g η-h ι-i ϕ-j κ-k λ-l μ-m ν-n ο-o π-p θ-q ρ-r σ-s τ-t υ-u ϖ-v ω-w ξ-x ψ-y ζ-z ' +
@@ -12,7 +12,7 @@ const SYMBOL = pairs(
     '×-´ ∝-µ ∂-¶ •-· ÷-¸ ≠-¹ ≡-º ≈-» …-¼ ℵ-À ℑ-Á ℜ-Â ℘-Ã ⊗-Ä ⊕-Å ∅-Æ ∩-Ç ∪-È ⊃-É ⊇-Ê ⊄-Ë ⊂-Ì ⊆-Í ∈-Î ∉-Ï ∠-Ð ∇-Ñ ∏-Õ √-Ö ' +
     '⋅-× ¬-Ø ∧-Ù ∨-Ú ⇔-Û ⇐-Ü ⇑-Ý ⇒-Þ ⇓-ß ◊-à ∑-å ∫-ò',
 );
-/** Those that Word offers as bullets, and what it makes of `-->`, `:-)` and the like. */
+/** The bullets that Word offers, and its replacements for `-->`, `:-)` and similar. */
 const WINGDINGS = pairs(
   '☎-( ✉-* ☺-J 😐-K ☹-L ●-l ■-n □-o ❑-q ❒-r ◆-u ❖-v ⬥-w ▪-§ ○-¡ ◻-¨ ★-« ➢-Ø ➔-è ←-ß →-à ↑-á ↓-â ⇦-ï ⇨-ð ⇧-ñ ⇩-ò ✗-û ✓-ü ☒-ý ☑-þ',
 );
@@ -26,7 +26,7 @@ function pairs(text: string): Map<string, string> {
   );
 }
 
-/** The font that a list of families names first; null for one of letters. */
+/** The first font in a family list if it is a symbol font, otherwise null. */
 export function symbolFontOf(families: string): SymbolFont | null {
   const first = families.split(',')[0]!.toLowerCase();
   if (/^[\s"']*symbol\b/.test(first)) return 'symbol';
@@ -34,7 +34,7 @@ export function symbolFontOf(families: string): SymbolFont | null {
   return /^[\s"']*(?:wingdings [23]|webdings|marlett)/.test(first) ? 'other' : null;
 }
 
-/** Symbol fonts also stand at U+F020 to U+F0FF, whatever the font around them is. */
+/** Symbols also appear at U+F020 to U+F0FF, regardless of the surrounding font. */
 const PRIVATE = /[\uf020-\uf0ff]/g;
 
 export function withoutSymbolFont(text: string, font: SymbolFont | null): string {
@@ -49,7 +49,7 @@ export function withoutSymbolFont(text: string, font: SymbolFont | null): string
     .map((letter) => {
       if (/\s/.test(letter)) return letter;
       if (font === 'symbol') return table.get(letter) ?? letter;
-      // Nobody can read a sign by its letter.
+      // The raw letter would be meaningless.
       return (font === 'wingdings' ? table.get(letter) : undefined) ?? BULLET;
     })
     .join('');

@@ -1,20 +1,18 @@
-/**
- * GIF for a PDF: the first picture of it (GIF89a §20 to §22 and appendix F).
- */
+/** Converts the first frame of a GIF for a PDF (GIF89a §20 to §22 and appendix F). */
 import { Buffer } from 'node:buffer';
 import { name } from '#node/formats/pdf/write/values.ts';
 import { isDrawable, type PdfImage } from './image.ts';
 
 const CODES_MAX = 4096;
-/** Unpacked to one or two octets a pixel. */
+/** Decoding takes one or two bytes per pixel. */
 const PIXELS_MAX = 8_000_000;
 
-/** Null for what is no whole GIF. */
+/** Returns null for a malformed or truncated GIF. */
 export function readGif(octets: Buffer): PdfImage | null {
   try {
     return firstPicture(octets);
   } catch (error) {
-    if (error instanceof RangeError) return null; // Read behind the end.
+    if (error instanceof RangeError) return null; // Read past the end.
     throw error;
   }
 }
@@ -80,7 +78,7 @@ function picture(octets: Buffer, start: number, shared: Buffer | null, transpare
   };
 }
 
-/** Appendix F: LZW with codes that grow; null when it gives fewer pixels than the header says. */
+/** Appendix F: LZW with variable-length codes. Returns null if there are fewer pixels than the header declares. */
 function unpacked(data: Buffer, codeBits: number, count: number): Uint8Array | null {
   if (codeBits < 1 || codeBits > 8) return null;
   const clear = 1 << codeBits;

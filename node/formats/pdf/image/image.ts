@@ -1,34 +1,32 @@
-/**
- * A picture as a PDF can hold it; made by the readers of JPEG, PNG and GIF beside this file.
- */
+/** An image in a form that a PDF can embed, as produced by the JPEG, PNG and GIF readers. */
 
 import type { Buffer } from 'node:buffer';
 import type { PdfDictionary } from '#node/formats/pdf/write/values.ts';
 
 export interface PdfImage {
-  /** In pixels, as it is seen. */
+  /** In pixels, after applying the orientation. */
   readonly width: number;
   readonly height: number;
-  /** How its octets have to be turned for that. */
   readonly orientation: Orientation;
-  /** Entries of the image's dictionary, and its octets as they are written. */
+  /** The entries of the image dictionary, and the stream data. */
   readonly dictionary: PdfDictionary;
   readonly octets: Uint8Array;
   readonly deflate: boolean;
-  /** One octet a pixel, 255 opaque; null when nothing is transparent. */
+  /** One byte per pixel, with 255 for opaque. Null if nothing is transparent. */
   readonly mask: Uint8Array | null;
 }
 
-/** Five thousand by four thousand: a camera's. A header may claim anything; memory is only taken below this. */
+/** A 5,000 × 4,000 photo. A header can claim any size, so this is checked before allocating memory. */
 const PIXELS_MAX = 20_000_000;
 
 export const isDrawable = (width: number, height: number): boolean =>
   width > 0 && height > 0 && width * height <= PIXELS_MAX;
 
-// How a photograph is to be turned: a camera stores what its sensor saw and says which side was up (Exif 2.32 §4.6.4,
-// tag 274). Mail programs and browsers obey it; a PDF reader does not, so the page has to.
 
-/** 1 as it is stored; 2 to 4 mirrored or upside down; from 5 on rows are columns. */
+/**
+ * The Exif orientation (Exif 2.32 §4.6.4, tag 274): 1 is as stored, 2 to 4 are mirrored or upside down, and 5 to 8 swap
+ * rows and columns. Mail clients and browsers apply it but PDF readers do not, so the page must.
+ */
 export type Orientation = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
 
 export const isOnItsSide = (orientation: Orientation): boolean => orientation >= 5;
@@ -36,10 +34,10 @@ export const isOnItsSide = (orientation: Orientation): boolean => orientation >=
 const HEADER = 'Exif\0\0';
 const ORIENTATION = 0x0112;
 const ENTRY_BYTES = 12;
-/** Cameras write some dozens. */
+/** Cameras write a few dozen. */
 const ENTRIES_MAX = 500;
 
-/** `segment` is the content of an APP1 segment of a JPEG; 1 for one that says nothing readable. */
+/** `segment` is the content of a JPEG APP1 segment. Returns 1 if it has no readable orientation. */
 export function exifOrientation(segment: Buffer): Orientation {
   if (segment.toString('latin1', 0, HEADER.length) !== HEADER) return 1;
   const tiff = segment.subarray(HEADER.length);

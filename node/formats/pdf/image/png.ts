@@ -1,7 +1,7 @@
 /**
- * PNG for a PDF (ISO 15948): without transparency its data is kept as it is, with it colours and opacity are parted.
+ * Converts a PNG for a PDF (ISO 15948). Opaque data is embedded unchanged; otherwise colour and alpha are separated.
  *
- * The size in the header is compared with what the data inflates to; an image that lies is not drawn.
+ * An image whose data does not inflate to the size declared in its header is rejected.
  */
 import { Buffer } from 'node:buffer';
 import { inflateSync } from 'node:zlib';
@@ -11,7 +11,7 @@ import { isDrawable, type PdfImage } from './image.ts';
 /** By colour type (§11.2.2): grey, colour, palette, grey with opacity, colour with opacity. */
 const CHANNELS: Readonly<Record<number, number>> = { 0: 1, 2: 3, 3: 1, 4: 2, 6: 4 };
 const PALETTE = 3;
-/** Images that must be unpacked stay smaller: each pixel takes up to five octets meanwhile. */
+/** A lower limit for images that must be decoded, which takes up to five bytes per pixel. */
 const UNPACKED_PIXELS_MAX = 8_000_000;
 
 interface Chunks {
@@ -22,7 +22,7 @@ interface Chunks {
   readonly data: Buffer;
 }
 
-/** Null for what is no whole PNG. */
+/** Returns null for a malformed or truncated PNG. */
 export function readPng(octets: Buffer): PdfImage | null {
   const chunks = chunksOf(octets);
   if (chunks === null) return null;
@@ -98,14 +98,14 @@ function headerOf(body: Buffer): PngHeader | null {
   };
 }
 
-/** The filtered lines; null when they are fewer or more than the header says. */
+/** The filtered scanlines, or null if their size does not match the header. */
 function inflated({ head, data }: Chunks): Buffer | null {
   const expected = expectedBytes(head);
   try {
     const raw = inflateSync(data, { maxOutputLength: expected });
     return raw.length === expected ? raw : null;
   } catch {
-    return null; // Broken, or longer than its header says.
+    return null; // Corrupt, or longer than the header declares.
   }
 }
 
@@ -116,7 +116,7 @@ function expectedBytes(head: PngHeader): number {
   );
 }
 
-/** With the octet that names the line's filter. */
+/** Includes the filter type byte. */
 const lineBytes = ({ bits, channels }: PngHeader, width: number): number =>
   1 + Math.ceil((width * bits * channels) / 8);
 
@@ -126,7 +126,7 @@ function colourSpace(type: number, palette: Buffer | null): PdfValue {
   return name(type === 0 || type === 4 ? 'DeviceGray' : 'DeviceRGB');
 }
 
-/** Colours as octets, and opacity of its own. */
+/** Separates the colour samples from the alpha mask. */
 function parted({ head, type, transparency }: Chunks, samples: Uint8Array, ColorSpace: PdfValue): PdfImage {
   const { width, height, channels } = head;
   const pixels = width * height;
@@ -158,9 +158,6 @@ function parted({ head, type, transparency }: Chunks, samples: Uint8Array, Color
   return { width, height, orientation: 1, dictionary, octets: colours, deflate: true, mask };
 }
 
-// The samples of a PNG, one octet each: filters undone (ISO 15948 §9), interlaced passes put together (§8).
-//
-// Of sixteen bits the upper eight are kept; fewer than eight stay the numbers they are.
 
 export interface PngHeader {
   readonly width: number;
@@ -198,7 +195,10 @@ function passesOf({ width, height, isInterlaced }: PngHeader): Pass[] {
   }));
 }
 
-/** `raw` has exactly the length that the header asks for. */
+/**
+ * Decodes to one byte per sample, undoing filters (ISO 15948 §9) and interlacing (§8). 16-bit samples keep their upper
+ * byte, and samples below 8 bits are not scaled. `raw` must have exactly the length that the header implies.
+ */
 function pixelsOf(raw: Buffer, head: PngHeader): Uint8Array {
   const { bits, channels, width } = head;
   const out = new Uint8Array(width * head.height * channels);

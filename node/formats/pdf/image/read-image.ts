@@ -1,6 +1,4 @@
-/**
- * Octets of a picture, whatever the mail says they are, to a picture of a PDF.
- */
+/** Converts an image for a PDF, detecting its format from the content rather than the declared type. */
 import type { Buffer } from 'node:buffer';
 import { name } from '#node/formats/pdf/write/values.ts';
 import { readGif } from './gif.ts';
@@ -10,7 +8,7 @@ import { readPng } from './png.ts';
 
 const PNG = '\x89PNG\r\n\x1a\n';
 
-/** Null for another format, or one that is damaged. */
+/** Returns null for an unsupported or damaged image. */
 export function readImage(octets: Buffer): PdfImage | null {
   if (octets.length < 16) return null;
   const start = octets.toString('latin1', 0, 8);
@@ -19,16 +17,18 @@ export function readImage(octets: Buffer): PdfImage | null {
   return /^GIF8[79]a/.test(start) ? readGif(octets) : null;
 }
 
-// JPEG for a PDF: kept as it is (ISO 32000-2 §7.4.8); only its frame header is read (ITU-T T.81 §B.2.2), and
-// which side is up.
+// Colour spaces by a JPEG's number of components.
 
 const COLOURS: Readonly<Record<number, string>> = { 1: 'DeviceGray', 3: 'DeviceRGB', 4: 'DeviceCMYK' };
 
-/** Null for what is no JPEG that a PDF reader can draw. */
+/**
+ * A JPEG is embedded unchanged (ISO 32000-2 §7.4.8); only its frame header (ITU-T T.81 §B.2.2) and orientation are
+ * read. Returns null if a PDF reader could not draw it.
+ */
 function readJpeg(octets: Buffer): PdfImage | null {
   let at = 2;
   let orientation: Orientation = 1;
-  let isInverted = false; // Adobe writes CMYK the other way round.
+  let isInverted = false; // Adobe writes CMYK inverted.
   while (at + 9 < octets.length) {
     if (octets[at] !== 0xff) return null;
     const marker = octets[at + 1]!;
@@ -40,7 +40,7 @@ function readJpeg(octets: Buffer): PdfImage | null {
     if (marker === 0xee && octets.toString('latin1', at + 4, at + 9) === 'Adobe') isInverted = true;
     if (marker === 0xe1 && orientation === 1)
       orientation = exifOrientation(octets.subarray(at + 4, at + 2 + sizeBytes));
-    // Baseline, extended, progressive; lossless and arithmetic frames are drawn by nobody.
+    // Baseline, extended and progressive frames. No reader supports lossless or arithmetic coding.
     if (marker >= 0xc0 && marker <= 0xc2) return frame(octets, at + 4, isInverted, orientation);
     if (
       marker === 0xda ||

@@ -1,6 +1,4 @@
-/**
- * Blocks to strips of a given width, and how wide a block wants to be. Tables are in `table.ts`.
- */
+/** Measures blocks and lays them out as strips of a given width. Tables are in `table.ts`. */
 
 import type { Block, Box, List, Paragraph, Picture } from '#node/formats/pdf/text/model.ts';
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
@@ -12,7 +10,7 @@ import type { Extent, LayoutContext } from './strip.ts';
 import { gapStrip, type Strip, shifted } from './strip.ts';
 import { measureTable, tableStrips } from './table.ts';
 
-/** What is known of one document's blocks: words are shaped and widths measured once. */
+/** Per-document caches, so that words are shaped and widths measured only once. */
 interface Context extends LayoutContext {
   readonly prepared: WeakMap<Paragraph, PreparedParagraph>;
   readonly measured: WeakMap<Block, Extent>;
@@ -30,7 +28,7 @@ export function layoutContext(typefaces: TypefaceCache, pageHeight: number): Lay
   return context;
 }
 
-/** Strips of blocks one below the other; gaps that meet are as high as the highest, none at either end. */
+/** Stacks blocks vertically. Adjacent gaps collapse to the largest, and gaps at either end are dropped. */
 function stripsOf(blocks: readonly Block[], width: number, node: StructureNode, context: Context): Strip[] {
   const strips: Strip[] = [];
   let gap = 0;
@@ -99,13 +97,13 @@ function paragraphStrips(
   return lines.map((line, i): Strip => {
     const room = width - line.width;
     const dx = side === 'left' ? 0 : side === 'right' ? room : room / 2;
-    // Neither the first nor the last line of a paragraph stands alone.
+    // Avoid widows and orphans.
     const isEmpty = line.parts.length === 0;
     const keepsWithNext = isHeading || (lines.length > 1 && (i === 0 || i === lines.length - 2));
     return {
       height: line.height,
       keepsWithNext: keepsWithNext && !isEmpty,
-      isGap: isEmpty, // Neither begins a page nor makes one.
+      isGap: isEmpty, // An empty line neither starts nor forces a page.
       paint: (painter, x, y) => {
         if (isHeading && i === 0) {
           painter.headings.push({ depth: Number(paragraph.tag[1]), text: textOf(paragraph), y });
@@ -182,7 +180,7 @@ function boxStrips(box: Box, width: number, parent: StructureNode, context: Cont
   return boxed(inner, style, outer, left);
 }
 
-/** Lists nested deeper stand where the one around them does. */
+/** A nested list that would be narrower than this is not indented. */
 const LIST_WIDTH_MIN = 80;
 
 function listStrips(list: List, width: number, parent: StructureNode, context: Context): Strip[] {

@@ -1,20 +1,21 @@
-/**
- * Boxes: how wide they are, and background, border and padding around the strips within.
- */
+/** Computes box widths, and draws background, border and padding around strips. */
 import type { BoxStyle, Width } from '#node/formats/pdf/text/model.ts';
 import type { Painter } from './painter.ts';
 import { gapStrip, type Strip, shifted } from './strip.ts';
 
-/** Of what is between the outer edges. */
+/** The outer width, or null for automatic. */
 export function resolvedWidth(wanted: Width, room: number): number | null {
   if (wanted === null) return null;
   return 'points' in wanted ? Math.min(wanted.points, room) : (Math.min(100, wanted.percent) / 100) * room;
 }
 
-/** Narrower, text is one letter a line. */
+/** Any narrower, and text would have one letter per line. */
 const CONTENT_MIN = 40;
 
-/** The style without its room at the sides where that would leave none: nesting never pushes content off the page. */
+/**
+ * Drops the horizontal margins, padding and borders if they leave too little room, so nesting never pushes content off
+ * the page.
+ */
 export function fitted(style: BoxStyle, room: number): BoxStyle {
   const { margin, padding, border } = style;
   if (room - innerMargin(style) - margin.left - margin.right >= CONTENT_MIN) return style;
@@ -30,7 +31,7 @@ export function fitted(style: BoxStyle, room: number): BoxStyle {
 export const innerMargin = ({ padding, border }: BoxStyle): number =>
   padding.left + padding.right + (border.left?.width ?? 0) + (border.right?.width ?? 0);
 
-/** Background, border and padding around strips, which may still part between two of them. */
+/** Adds background, border and padding. A page may still break between the strips. */
 export function boxed(inner: readonly Strip[], style: BoxStyle, outer: number, left: number): Strip[] {
   const { padding, border, background } = style;
   const isPlain = background === null && !border.top && !border.right && !border.bottom && !border.left;

@@ -1,6 +1,4 @@
-/**
- * Strips onto pages.
- */
+/** Places strips on pages. */
 
 import type { Sides } from '#node/formats/pdf/text/model.ts';
 import type { Painter } from './painter.ts';
@@ -13,12 +11,12 @@ export interface PageFormat {
   readonly margin: Sides<number>;
 }
 
-/** A bomb of markup ends here; a book of this length is no letter. */
+/** Limits the output of malicious markup. */
 export const PAGES_MAX = 1_000;
 
-/** Only pictures are as high as half a page in one piece. */
+/** Only an image makes a strip taller than half a page. */
 const PICTURE_SHARE = 0.5;
-/** Rather this much smaller than on the next page, with nothing behind the heading. */
+/** Shrink an image this far rather than move it to the next page and leave the heading alone. */
 const PICTURE_SCALE_MIN = 0.55;
 
 export const roomWidth = ({ width, margin }: PageFormat): number => width - margin.left - margin.right;
@@ -35,7 +33,7 @@ export class PageFlow {
     this.#newPainter = newPainter;
   }
 
-  /** Where the next strip comes, on the current page. */
+  /** The position of the next strip on the current page. */
   get y(): number {
     return this.#y;
   }
@@ -48,7 +46,7 @@ export class PageFlow {
     return painter;
   }
 
-  /** False when there would be more than so many pages: the rest was left out. */
+  /** Returns false if `pagesMax` was reached and the rest was omitted. */
   place(strips: readonly Strip[], pagesMax = Number.POSITIVE_INFINITY): boolean {
     const { margin } = this.#format;
     const full = roomHeight(this.#format);
@@ -58,7 +56,7 @@ export class PageFlow {
       const left = limit - this.#y;
       const fitsSmaller = strip.height > full * PICTURE_SHARE && left > strip.height * PICTURE_SCALE_MIN;
       if (strip.isGap && !strip.keepsWithNext && strip.height > left) {
-        this.#y = limit; // Room at the end of a page begins none.
+        this.#y = limit; // A gap at the end of a page does not start a new one.
         continue;
       }
       if (heightWithKept(strips, i, full) > left && !fitsSmaller) {
@@ -77,7 +75,7 @@ export class PageFlow {
   }
 }
 
-/** A strip and those it does not leave alone, if they fit on a page together. */
+/** The height of a strip plus those that must stay with it, as far as they fit on one page. */
 function heightWithKept(strips: readonly Strip[], from: number, full: number): number {
   let height = Math.min(full, strips[from]!.height);
   for (let i = from; strips[i]!.keepsWithNext && i + 1 < strips.length; i += 1) {

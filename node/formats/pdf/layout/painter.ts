@@ -1,6 +1,4 @@
-/**
- * The content of one page, in drawing operators (ISO 32000-2 §8 and §9). Places are counted from the top left.
- */
+/** Writes the drawing operators of one page (ISO 32000-2 §8 and §9). Coordinates start at the top left. */
 import { Buffer } from 'node:buffer';
 import type { Orientation, PdfImage } from '#node/formats/pdf/image/image.ts';
 import type { DocumentFont } from '#node/formats/pdf/text/document-font.ts';
@@ -11,7 +9,7 @@ import type { Typeface } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { writtenNumber as n, type PdfRef } from '#node/formats/pdf/write/values.ts';
 
-/** What pages share: fonts and images by their name in the page's resources. */
+/** The fonts and images that pages share, with their resource names. */
 export interface Resources {
   fontFor(face: Typeface): DocumentFont;
   imageFor(image: PdfImage): { readonly resource: string; readonly ref: PdfRef };
@@ -21,7 +19,7 @@ export const SLANT = 0.2;
 const UNDERLINE = 0.1;
 const STRIKE = 0.27;
 
-/** An image is drawn into the square from 0 to 1 (ISO 32000-2 §8.9.5.1); this turns the square within itself. */
+/** An image is drawn in the unit square (ISO 32000-2 §8.9.5.1). These matrices rotate or mirror that square in place. */
 const TURNS: Readonly<Record<Orientation, readonly [number, number, number, number, number, number]>> = {
   1: [1, 0, 0, 1, 0, 0],
   2: [-1, 0, 0, 1, 1, 0],
@@ -54,7 +52,7 @@ export class Painter {
     return Buffer.from(this.#out.join('\n'), 'latin1');
   }
 
-  /** Nothing but a line at the foot is to come: one text takes a fraction of its thousands of pieces. */
+  /** Joins the operators into one string to save memory. Called when only the footer remains to be drawn. */
   settle(): void {
     this.#out = [this.content().toString('latin1')];
   }
@@ -68,14 +66,14 @@ export class Painter {
     this.#out.push('EMC');
   }
 
-  /** Decoration, which no reader reads aloud. */
+  /** Marks decoration, which screen readers skip. */
   artifact(paint: () => void): void {
     this.#out.push('/Artifact BMC');
     paint();
     this.#out.push('EMC');
   }
 
-  /** What `paint` draws at the origin, made smaller. */
+  /** Scales what `paint` draws at the origin and moves it to `x`, `y`. */
   scaled(factor: number, x: number, y: number, paint: () => void): void {
     const down = this.#heightPt * (1 - factor) - y;
     this.#out.push(`q ${n(factor)} 0 0 ${n(factor)} ${n(x)} ${n(down)} cm`);
@@ -133,7 +131,7 @@ export class Painter {
     this.#out.push(`q ${matrix.map(n).join(' ')} cm /${resource} Do Q`);
   }
 
-  /** A form with its upper left corner at the page's, made smaller; only what is in the window is seen. */
+  /** Draws a scaled form aligned with the top left of the page, clipped to `window`. */
   form(
     { resource, ref }: { readonly resource: string; readonly ref: PdfRef },
     factor: number,
@@ -174,7 +172,7 @@ export class Painter {
 
 const written = new WeakMap<Colour, string>();
 
-/** One of 255 steps is finer than the hundredths of a length. */
+/** Three decimals, since the two used for lengths cannot represent 255 steps. */
 function rgb(colour: Colour): string {
   let text = written.get(colour);
   if (text === undefined) {

@@ -1,7 +1,8 @@
 /**
- * A paragraph to lines: words are shaped once, then filled into any width; each line is put into visual order.
+ * Breaks a paragraph into lines. Words are shaped once and can then be filled into any width; each line is put into
+ * visual order.
  *
- * The bidirectional algorithm is bidi-js (UAX #9); it is asked only when a right-to-left character or base is there.
+ * bidi-js (UAX #9) runs only if there is a right-to-left character or base direction.
  */
 import bidiModule, { type Bidi } from 'bidi-js';
 import { stretchesOf } from '#node/formats/pdf/text/break-text.ts';
@@ -12,7 +13,7 @@ import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 type ImageInline = Extract<Inline, { kind: 'image' }>;
 export type Part = GlyphRun | (ImageInline & { readonly level: number });
 
-/** A part and where it stands from the line's left end. */
+/** A part and its offset from the left end of the line. */
 export interface PlacedPart {
   readonly x: number;
   readonly part: Part;
@@ -36,12 +37,12 @@ interface Word {
 
 export interface PreparedParagraph {
   readonly words: readonly Word[];
-  /** The widest word, and all in one line. */
+  /** The widths of the widest word and of the unbroken text. */
   readonly minWidth: number;
   readonly maxWidth: number;
   readonly rightToLeft: boolean;
   readonly lineHeight: number;
-  /** The paragraph's own style: the height of an empty line. */
+  /** The paragraph's own style, which determines the height of an empty line. */
   readonly style: TextStyle | null;
 }
 
@@ -49,9 +50,9 @@ const RIGHT_TO_LEFT =
   /[\u0590-\u08ff\u200f\u202b\u202e\u2067\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
 const IMAGE = '\ufffc';
 export const PICTURE_MIN = 24;
-/** Of a letter, as a share of its size, where no face tells. */
+/** The default ascent, as a fraction of the font size. */
 const ASCENT = 0.8;
-/** The package is CommonJS, its types are not. */
+/** The package is CommonJS, but its typings are not. */
 const bidiFactory = bidiModule as unknown as () => Bidi;
 let bidi: Bidi | null = null;
 let graphemes: Intl.Segmenter | null = null;
@@ -95,7 +96,7 @@ function levelsOf(
   return { levels, rightToLeft: (paragraphs[0]?.level ?? 0) % 2 === 1 };
 }
 
-/** Cuts stretches of the text at changes of inline and level. */
+/** Splits ranges of text wherever the inline or the bidirectional level changes. */
 class Cutter {
   readonly #inlines: readonly Inline[];
   readonly #starts: readonly number[];
@@ -121,7 +122,7 @@ class Cutter {
     this.#typefaces = typefaces;
   }
 
-  /** Stretches are asked for in order. */
+  /** Ranges must be requested in order. */
   partsOf(start: number, end: number): Part[] {
     const parts: Part[] = [];
     let at = start;
@@ -141,7 +142,7 @@ class Cutter {
   }
 }
 
-/** Pictures are made smaller where a column is narrow. */
+/** Images can shrink in a narrow column. */
 const narrowest = (parts: readonly Part[]): number =>
   parts.reduce(
     (sum, part) => sum + (part.kind === 'image' ? Math.min(part.width, PICTURE_MIN) : part.width),
@@ -184,7 +185,7 @@ export function fillLines(prepared: PreparedParagraph, width: number, typefaces:
   return lines;
 }
 
-/** A long address or a wide image, in pieces that fit. */
+/** Splits a long word or scales a wide image to fit. */
 function brokenToFit(parts: readonly Part[], width: number, typefaces: TypefaceCache): Part[][] {
   const pieces: Part[][] = [[]];
   let room = width;
@@ -247,7 +248,7 @@ function lineOf(parts: readonly Part[], { lineHeight, style, rightToLeft }: Prep
       continue;
     }
     const size = part.style.sizePt;
-    // Scripts that stand higher (Thai, Burmese) ask for more room.
+    // Tall scripts such as Thai and Burmese need more room.
     const ascent = Math.min(part.face.ascent, 1.3) * size - 0.2 * size;
     grow(size, Math.max(ascent, ASCENT * size), Math.min(part.face.descent, 0.6) * size);
   }

@@ -1,14 +1,14 @@
 /**
- * A long letter in portions that are laid out one after the other: what is on its page needs no memory any more.
+ * Splits a long message into portions that are laid out one after another, so that finished pages can be freed.
  *
- * Only what is longer than tens of pages is parted: a paragraph at its line ends, a table between rows, a box between its
- * children. A table that arranges a whole letter in one cell becomes that cell's box.
+ * Only blocks of tens of pages are split: paragraphs at line ends, tables between rows and boxes between children. A
+ * layout table with the whole message in one cell becomes a box.
  */
 import type { Block, Box, BoxStyle, Inline, List, Paragraph, Table } from '#node/formats/pdf/text/model.ts';
 
 /** Ten pages. */
 const PORTION_CHARS = 20_000;
-/** Thirty pages. Each part of a table finds its own widths, so a shorter one stays whole. */
+/** Thirty pages. Shorter tables stay whole, because each part of a split table computes its own column widths. */
 const WHOLE_CHARS_MAX = 60_000;
 
 type TableRow = Table['rows'][number];
@@ -21,7 +21,7 @@ export function* portionsOf(blocks: Iterable<Block>): Generator<Block[]> {
     for (const piece of partsOf(block)) {
       const more = charsOf(piece);
       if (chars > 0 && chars + more > PORTION_CHARS) {
-        // Room between two blocks belongs to the second.
+        // A gap between two blocks belongs to the second.
         const lastShown = open.findLastIndex(({ kind }) => kind !== 'gap');
         yield open.slice(0, lastShown + 1);
         open = open.slice(lastShown + 1);
@@ -44,7 +44,7 @@ function* partsOf(block: Block): Generator<Block> {
   else yield block;
 }
 
-/** At line ends; a text of this length without any, at a space. */
+/** Splits at line ends, or at a space if there are none. */
 function* partsOfParagraph(paragraph: Paragraph): Generator<Paragraph> {
   let open: Inline[] = [];
   let chars = 0;
@@ -58,7 +58,7 @@ function* partsOfParagraph(paragraph: Paragraph): Generator<Paragraph> {
       const room = Math.max(1, PORTION_CHARS - chars);
       const lineEnd = rest.lastIndexOf('\n', room);
       const end = Math.max(lineEnd === -1 ? rest.lastIndexOf(' ', room) : lineEnd, -1) + 1;
-      if (end === 0 && chars === 0) break; // No place to part it at: a word of ten pages.
+      if (end === 0 && chars === 0) break; // A single word of ten pages cannot be split.
       yield { ...paragraph, inlines: [...open, { ...inline, text: rest.slice(0, end) }] };
       open = [];
       chars = 0;
@@ -78,7 +78,7 @@ function* partsOfBox(box: Box): Generator<Box> {
   }
 }
 
-/** Without the edge and room at the end where the box goes on. */
+/** Removes the border and padding at the ends where the box continues. */
 function openStyle(style: BoxStyle, above: boolean, below: boolean): BoxStyle {
   const { padding, border } = style;
   return {
@@ -122,7 +122,7 @@ function* partsOfTable(table: Table): Generator<Block> {
   if (open.length > 0) yield { ...table, rows: open };
 }
 
-/** With what is behind them, on which their colours can be read. */
+/** Keeps the cells' effective background, which their text colours may rely on. */
 function* cellsAsBoxes(row: TableRow, table: Table): Generator<Block> {
   for (const { style, children } of row.cells) {
     const background = style.background ?? row.background ?? table.style.background;

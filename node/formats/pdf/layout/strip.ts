@@ -1,6 +1,4 @@
-/**
- * Strips: what layout makes of blocks. A page breaks only between two of them.
- */
+/** Strips are the horizontal slices that layout produces from blocks. Pages break only between strips. */
 
 import type { Block } from '#node/formats/pdf/text/model.ts';
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
@@ -9,17 +7,17 @@ import type { Painter } from './painter.ts';
 
 export interface Strip {
   readonly height: number;
-  /** Draws with the top left corner at this place. */
+  /** Draws the strip with its top left corner at `x`, `y`. */
   paint(painter: Painter, x: number, y: number): void;
-  /** Stands on the page of the next strip: a heading, the first line of a paragraph. */
+  /** Stays on the same page as the next strip, as for a heading or a paragraph's first line. */
   readonly keepsWithNext?: boolean;
-  /** Empty room, left out at the top of a page. */
+  /** Empty space, omitted at the top of a page. */
   readonly isGap?: boolean;
 }
 
 export const gapStrip = (height: number): Strip => ({ height, isGap: true, paint: () => {} });
 
-/** The strip further right, with `under` drawn below it. */
+/** Moves the strip right, and draws `under` behind it. */
 export function shifted(
   strip: Strip,
   dx: number,
@@ -39,7 +37,6 @@ export function shifted(
 export const heightOf = (strips: readonly Strip[]): number =>
   strips.reduce((sum, { height }) => sum + height, 0);
 
-// What layout needs at every depth; blocks and tables hold each other, so they reach one another through it.
 
 /** The narrowest and the widest useful width. */
 export interface Extent {
@@ -49,9 +46,12 @@ export interface Extent {
 
 export interface LayoutContext {
   readonly typefaces: TypefaceCache;
-  /** The tallest strip a page has room for. */
+  /** The maximum height of a strip on a page. */
   readonly pageHeight: number;
-  /** Strips of blocks one below the other, tagged below the node. */
+  /**
+   * Lays out blocks vertically, tagged under `node`. Blocks and tables contain each other, so they recurse through this
+   * context.
+   */
   layOut(blocks: readonly Block[], width: number, node: StructureNode): Strip[];
   measure(blocks: readonly Block[]): Extent;
 }

@@ -1,6 +1,4 @@
-/**
- * Text styles and paragraphs that the pages of ours are written in; the mail's text starts from `BODY`.
- */
+/** Text styles and paragraph helpers for our own pages. `BODY` is also the message's initial style. */
 import {
   ALL_SIDES,
   type Align,
@@ -48,7 +46,7 @@ export function paragraph(
   return { kind: 'paragraph', tag, inlines, align, direction: 'auto', lineHeight: LINE_HEIGHT };
 }
 
-/** A line at the left, as quoted text has it. */
+/** A bar on the left, for quoted text. */
 export const QUOTE_BOX: BoxStyle = {
   ...PLAIN_BOX,
   padding: { top: 0, right: 0, bottom: 0, left: 9 },

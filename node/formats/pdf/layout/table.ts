@@ -1,6 +1,4 @@
-/**
- * Tables to strips: a row is one strip where it can be; one that is too high parts where no cell's line is cut.
- */
+/** Lays out tables as strips. Each row is one strip, unless it is too tall; then it is split where no line of text is cut. */
 
 import type { BoxStyle, Cell, Colour, Table } from '#node/formats/pdf/text/model.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
@@ -10,7 +8,7 @@ import type { Painter } from './painter.ts';
 import type { Extent, LayoutContext } from './strip.ts';
 import { gapStrip, heightOf, type Strip } from './strip.ts';
 
-/** Wider tables exist in bombs only: a column would be narrower than a letter. */
+/** With more columns, each would be narrower than a character. */
 const COLUMNS_MAX = 60;
 
 export interface GridCell {
@@ -26,7 +24,7 @@ export interface Grid {
   readonly rows: readonly (readonly GridCell[])[];
 }
 
-/** Places cells beside those that reach down from the rows above. */
+/** Assigns cells to columns, skipping those occupied by row spans from above. */
 function gridOf(table: Table): Grid {
   const busyUntil: number[] = []; // By column: the first row that is free again.
   let columns = 0;
@@ -48,7 +46,7 @@ function gridOf(table: Table): Grid {
 }
 
 export interface Column extends Extent {
-  /** Asked for by the mail. */
+  /** The width that the message specifies. */
   readonly points: number | null;
   readonly percent: number | null;
 }
@@ -78,14 +76,14 @@ function columnsOf(grid: Grid, context: LayoutContext): Column[] {
   return columns;
 }
 
-/** What a cell needs more than its columns have, in equal shares. */
+/** Distributes a cell's extra width equally among its columns. */
 function spread(columns: { min: number; max: number }[], key: 'min' | 'max', need: number): void {
   const missing = need - columns.reduce((sum, column) => sum + column[key], 0);
   if (missing <= 0) return;
   for (const column of columns) column[key] += missing / columns.length;
 }
 
-/** Widths that fill `room` exactly. */
+/** Widths that add up to exactly `available`. */
 function columnWidths(columns: readonly Column[], room: number): number[] {
   const floors = columns.map(({ min }) => min);
   const floor = floors.reduce((sum, min) => sum + min, 0);
@@ -99,7 +97,7 @@ function columnWidths(columns: readonly Column[], room: number): number[] {
     const share = (room - floor) / (sum - floor);
     return wanted.map((width, i) => floors[i]! + (width - floors[i]!) * share);
   }
-  // Room that is left goes to columns whose width nobody gave.
+  // Remaining space goes to the columns without a specified width.
   const isFree = columns.map(({ points, percent }) => points === null && percent === null);
   const takers = isFree.some(Boolean) ? isFree : columns.map(() => true);
   const weight = wanted.reduce((total, width, i) => total + (takers[i] ? width + 1 : 0), 0);
@@ -107,9 +105,9 @@ function columnWidths(columns: readonly Column[], room: number): number[] {
 }
 
 const TABLE_OWNER = name('Table');
-/** Rows up to this share of a page are never parted. */
+/** Rows up to this fraction of a page are never split. */
 const WHOLE_ROW_SHARE = 0.3;
-/** Text of ten points is still read. */
+/** Ten-point text is still legible at this scale. */
 const SCALE_MIN = 0.6;
 
 interface LaidCell {
@@ -117,7 +115,7 @@ interface LaidCell {
   readonly x: number;
   readonly width: number;
   readonly strips: readonly Strip[];
-  /** Its room and edges; of edges that cells share, only `style` has one. */
+  /** `inner` has the cell's padding and borders; `style` omits the borders shared with a neighbour. */
   readonly inner: BoxStyle;
   readonly style: BoxStyle;
   readonly background: Colour | null;
@@ -134,7 +132,7 @@ export function measureTable(table: Table, context: LayoutContext): Extent {
   return { min, max: Math.max(min, wanted) };
 }
 
-/** A table of data that is too wide becomes smaller as a whole before its words are broken. */
+/** A data table that is too wide is scaled down before its words are broken. */
 export function tableStrips(
   table: Table,
   width: number,
@@ -230,7 +228,7 @@ function layRows(
   });
 }
 
-/** Where cells touch, one line between them is enough. */
+/** Adjacent cells share one border. */
 function withoutDoubledEdges(style: BoxStyle, column: number, row: number, isValid: boolean): BoxStyle {
   const { border } = style;
   const top = row > 0 && border.bottom !== null ? null : border.top;
@@ -239,7 +237,7 @@ function withoutDoubledEdges(style: BoxStyle, column: number, row: number, isVal
   return { ...style, border: isValid ? { ...border, top, right: null } : { ...border, top, left: null } };
 }
 
-/** Rows that belong together because a cell reaches over them; most often one. */
+/** Lays out a group of rows joined by row spans; usually a single row. */
 function groupStrips(
   rows: readonly (readonly LaidCell[])[],
   spacing: number,
@@ -303,7 +301,7 @@ function placeStrips(cell: LaidCell, top: number, height: number): PlacedCell {
   return { ...cell, top, bottom: top + height, lines };
 }
 
-/** Where the group parts: [from, to) one behind the other. */
+/** The consecutive [from, to) ranges into which the group is split. */
 function parts(cells: readonly PlacedCell[], total: number, context: LayoutContext): [number, number][] {
   if (total <= context.pageHeight * WHOLE_ROW_SHARE) return [[0, total]];
   const candidates = [...new Set(cells.flatMap(({ lines }) => lines.map(({ y }) => y)))].sort(

@@ -1,7 +1,7 @@
 /**
- * How a template looks before it is saved: cover and last page as pictures, the mails around the PDF as text.
+ * Previews a template before it is saved: the cover and last page as images, and the accompanying messages as text.
  *
- * Made of samples; no password, no mail and no partner of this gateway is in it.
+ * It uses only sample data, never a real password, message or partner.
  */
 
 import type { Language } from '#domain/kernel/language.ts';
@@ -25,11 +25,8 @@ import { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { Bookmark } from '#node/formats/pdf/write/outline.ts';
 import { StructureNode } from '#node/formats/pdf/write/structure.ts';
 
-// Draws a page as a picture: the same layout and the same outlines as in the PDF, for a browser to show at once.
-//
-// Text is outlines; nothing of what is drawn is markup, so a text cannot become an element.
 
-/** Fonts and images of a PDF are never asked for. */
+/** The SVG painter never requests PDF fonts or images. */
 const NO_RESOURCES = {
   fontFor: (): never => {
     throw new Error('a picture has no fonts');
@@ -47,7 +44,10 @@ class SvgPainter extends Painter {
   readonly #outlines = new Map<string, { readonly id: string; readonly path: string }>();
   readonly #drawn: string[] = [];
 
-  /** `pictureOf`: a `data:` address of the only pictures there are. */
+  /**
+   * Draws a page as SVG, with the same layout and glyph outlines as the PDF. Text is drawn as outlines, so it cannot
+   * inject markup. `pictureOf` returns an image's `data:` URL.
+   */
   constructor(
     page: number,
     size: { readonly width: number; readonly height: number },
@@ -110,7 +110,7 @@ class SvgPainter extends Painter {
     const scale = size / face.unitsPerEm;
     const slant = face.isSlanted ? SLANT : 0;
     const baseline = y - style.rise * style.sizePt;
-    // Outlines grow upwards.
+    // In outlines the y axis points up.
     const turned = `matrix(${scale} 0 ${slant * scale} ${-scale} ${n(x)} ${n(baseline)})`;
     this.#drawn.push(`<g transform="${turned}" fill="${hex(style.colour)}">`);
     let pen = 0;
@@ -143,7 +143,7 @@ export type PreviewSheet = (typeof PREVIEW_SHEETS)[number];
 export interface PreviewRequest {
   readonly template: TemplateRecord;
   readonly language: Language;
-  /** Of the senders that the template is for. */
+  /** The sender domain that the template is for. */
   readonly domain: string;
   readonly sheet: PreviewSheet;
 }
@@ -153,7 +153,6 @@ export type TemplatePreview =
   | { readonly kind: 'text'; readonly subject: string; readonly text: string };
 
 const PARTNER = 'partner@example.net';
-/** In the form of the real ones. */
 const SAMPLE_PASSWORD = 'xxxx-xxxx-xxxx-xxxx';
 const typefaces = new TypefaceCache();
 

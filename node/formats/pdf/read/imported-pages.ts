@@ -1,6 +1,7 @@
 /**
- * Pages that another program made, taken apart: what their drawing needs and which text is what. Nothing that acts is in
- * them; it crosses from the `render` process to `protect`, so numbers stay as they were written and entries are pairs.
+ * Pages from another renderer, reduced to their drawing resources and structure, without active content. They are
+ * passed from the `render` process to `protect`, so numbers stay in their written form and dictionaries are lists of
+ * pairs.
  */
 import { z } from 'zod';
 
@@ -14,7 +15,7 @@ export type ForeignValue =
   | { readonly list: readonly ForeignValue[] }
   | { readonly entries: readonly (readonly [string, ForeignValue])[] };
 
-/** An indirect object; `stream` is as it was encoded. */
+/** An indirect object. `stream` is still encoded. */
 export interface ForeignObject {
   readonly number: number;
   readonly value: ForeignValue;
@@ -30,7 +31,7 @@ export interface ForeignPage {
   readonly content: Uint8Array;
 }
 
-/** A piece of a page: the number that its content marks it with. */
+/** A marked-content sequence on a page. */
 export interface ForeignMark {
   readonly page: number;
   readonly mark: number;
@@ -38,14 +39,14 @@ export interface ForeignMark {
 
 export interface ForeignNode {
   readonly tag: string;
-  /** For what is no text. */
+  /** The alternative text. */
   readonly alt: string | null;
   readonly kids: readonly (ForeignNode | ForeignMark)[];
 }
 
 export interface ForeignPages {
   readonly pages: readonly ForeignPage[];
-  /** Whatever the resources lead to. */
+  /** All objects reachable from the resources. */
   readonly objects: readonly ForeignObject[];
   /** In reading order. */
   readonly structure: readonly ForeignNode[];
@@ -53,7 +54,7 @@ export interface ForeignPages {
 
 /** A number as PDF writes it (ISO 32000-2 §7.3.3). */
 export const NUMERAL = /^[+-]?(?:\d{1,12}(?:\.\d{0,12})?|\.\d{1,12})$/;
-/** Above any page that was ever printed; a parent tree has a place for each. */
+/** More than any real page has. The parent tree needs a slot for each. */
 export const MARK_MAX = 200_000;
 
 const octets = z.instanceof(Uint8Array);

@@ -1,12 +1,12 @@
 /**
- * The objects of a PDF that Chromium printed: by a cross-reference table, each object outside of object streams, not
- * encrypted. Any other PDF is refused (SyntaxError): no PDF of a stranger comes here.
+ * Reads the objects of a PDF that Chromium printed: unencrypted, with a cross-reference table and no object streams.
+ * Any other PDF throws SyntaxError; PDFs from outside never reach this code.
  */
 import { Buffer } from 'node:buffer';
 import type { ForeignValue } from './imported-pages.ts';
 import { Syntax } from './syntax.ts';
 
-/** A thousand pages with their tags have some hundred thousand. */
+/** A thousand tagged pages have a few hundred thousand. */
 const OBJECTS_MAX = 500_000;
 const TAIL_CHARS = 2_048;
 
@@ -40,7 +40,7 @@ export class PdfObjects {
     return object;
   }
 
-  /** What a value stands for: itself, or the object it refers to. */
+  /** Follows indirect references. */
   resolved(value: ForeignValue): ForeignValue {
     let now = value;
     for (let steps = 0; now !== null && typeof now === 'object' && 'ref' in now; steps += 1) {
@@ -96,7 +96,6 @@ export class PdfObjects {
   }
 }
 
-/** Null where there is none. */
 export function entryOf(value: ForeignValue, key: string): ForeignValue {
   if (value === null || typeof value !== 'object' || !('entries' in value)) return null;
   return value.entries.find(([name]) => name === key)?.[1] ?? null;
