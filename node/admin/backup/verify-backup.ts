@@ -64,7 +64,7 @@ async function testKey(layout: Layout, log: LevelEventLog, node: string): Promis
   if (!existsSync(nodeKeyFile(layout.keys))) throw new Error('its node key is missing');
   const holder = { vault: log.vault, node, nodeKey: loadNodeKey(layout.keys), tokens: NO_HSM };
   const clusterKey = await ClusterKey.load(holder, false);
-  if (clusterKey.home === 'token') return 'in-hsm'; // legacy name
+  if (clusterKey.storeKind === 'token') return 'in-hsm';
   const keys = new KeyCache(logAsLedger(log), new VaultKeys(log.vault, clusterKey));
   let found: BackupProof['key'] = 'none';
   for await (const { stream, version } of log.read(1n)) {

@@ -30,7 +30,7 @@ export type TimeStampResponse =
   /** `isLate`: the message has waited too long to keep retrying. */
   | { readonly token: null; readonly why: string; readonly isLate: boolean };
 
-/** Outlasts a restart or a short outage. After that the sender is told that the message was not sent. */
+/** Outlasts a restart or a short outage. After that the sender is notified that the message was not sent. */
 const WAIT_MS_MAX = 3_600_000;
 const BACKOFF_MIN_MS = 5_000;
 const BACKOFF_MAX_MS = 60_000;

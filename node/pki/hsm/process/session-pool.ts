@@ -61,11 +61,11 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
   let reloading: Promise<boolean> | null = null;
   let isFinalizing = false;
   let onIdle = (): void => {};
-  const isIdle = (): boolean => [...threads].every(({ current: doing }) => doing === null);
+  const isIdle = (): boolean => [...threads].every(({ current }) => current === null);
 
   function availableThreads(): Thread[] {
     const nowMs = performance.now();
-    return [...threads].filter(({ backoffUntilMs: restsUntilMs }) => restsUntilMs <= nowMs);
+    return [...threads].filter(({ backoffUntilMs }) => backoffUntilMs <= nowMs);
   }
 
   function open(): Thread {
@@ -77,12 +77,12 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
     threads.add(thread);
     let exitReason = 'the thread ended';
     worker.on('message', (response: ThreadResult) => {
-      const { current: doing } = thread;
+      const { current } = thread;
       thread.current = null;
       if (response.kind === 'no-session' && availableThreads().some((other) => other !== thread)) {
         thread.backoffUntilMs = performance.now() + BACKOFF_MS;
-        if (doing && !doing.isTimedOut) queue.unshift(doing);
-      } else doing?.end(response);
+        if (current && !current.isTimedOut) queue.unshift(current);
+      } else current?.end(response);
       dispatch();
     });
     worker.on('error', (error: Error) => {
@@ -104,7 +104,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
 
   function freeThread(): Thread | null {
     const ready = availableThreads();
-    const idle = ready.find(({ current: doing }) => doing === null);
+    const idle = ready.find(({ current }) => current === null);
     if (idle) return idle;
     if (ready.length < threads.size) return ready.length === 0 ? [...threads][0]! : null;
     return threads.size < sessionsMax ? open() : null;
@@ -169,14 +169,12 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
         dispatch();
       }),
     get inUse() {
-      return [...threads].filter(({ current: doing }) => doing !== null).length;
+      return [...threads].filter(({ current }) => current !== null).length;
     },
     reload: (limitMs) => reload(limitMs, threads),
     isStuck(forMs) {
       const beforeMs = performance.now() - forMs;
-      const hanging = [...threads].filter(
-        ({ current: doing, sinceMs }) => doing !== null && sinceMs < beforeMs,
-      );
+      const hanging = [...threads].filter(({ current, sinceMs }) => current !== null && sinceMs < beforeMs);
       return hanging.length === (isFinalizing ? 1 : sessionsMax);
     },
     async stop() {
@@ -184,7 +182,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
       // Some devices keep sessions that are not closed.
       if (isIdle()) await reload(STOP_MS_MAX, [...threads].slice(0, 1));
       // A thread hanging in the module cannot be terminated; it ends with the process.
-      const idle = [...threads].filter(({ current: doing }) => doing === null);
+      const idle = [...threads].filter(({ current }) => current === null);
       await Promise.all(idle.map(({ worker }) => worker.terminate()));
     },
   };

@@ -66,7 +66,7 @@ export class ClusterKey {
   }
 
   /** Where the wrapping key is stored. */
-  get home(): KeyStoreKind {
+  get storeKind(): KeyStoreKind {
     return this.#wrapping instanceof TokenKey ? 'token' : 'software';
   }
 
@@ -75,8 +75,8 @@ export class ClusterKey {
    * retried every few seconds, and a new key per attempt would fill the token and push keys that are still needed out
    * of the boxes.
    */
-  async make(home: KeyStoreKind, purpose: string): Promise<AnyClusterKey> {
-    const key = (await this.#createdFor(purpose)) ?? (await this.#makeNew(home));
+  async make(storeKind: KeyStoreKind, purpose: string): Promise<AnyClusterKey> {
+    const key = (await this.#createdFor(purpose)) ?? (await this.#makeNew(storeKind));
     this.#lastCreated = { purpose, key };
     await selfTest(key);
     return key;
@@ -89,8 +89,8 @@ export class ClusterKey {
     return key instanceof SoftwareClusterKey || (await key.ensureInToken()) ? key : null;
   }
 
-  async #makeNew(home: KeyStoreKind): Promise<AnyClusterKey> {
-    if (home === 'software') return new SoftwareClusterKey(randomBytes(CLUSTER_KEY_BYTES));
+  async #makeNew(storeKind: KeyStoreKind): Promise<AnyClusterKey> {
+    if (storeKind === 'software') return new SoftwareClusterKey(randomBytes(CLUSTER_KEY_BYTES));
     const { tokens } = this.#deps;
     if (!tokens) throw new KeysError('unavailable', 'no HSM is configured on this gateway');
     return tokens.make();

@@ -56,7 +56,7 @@ async function replaceClusterKey(
 ): Promise<number> {
   await ports.clusterKey.refresh();
   let state = await readState(ports, replacement);
-  if (!state) state = await spread(ports, replacement, holders, moveTo ?? ports.clusterKey.home);
+  if (!state) state = await spread(ports, replacement, holders, moveTo ?? ports.clusterKey.storeKind);
   if (state.phase === 'switch') state = await switchTo(ports, state, holders);
   let wrapped = 0;
   if (state.phase === 'wrap') {
@@ -88,11 +88,11 @@ async function spread(
   ports: ReplacementPorts,
   replacement: string,
   holders: readonly ClusterKeyHolder[],
-  home: KeyStoreKind,
+  storeKind: KeyStoreKind,
 ): Promise<State> {
   // Includes the holders, because one removed since the last attempt may know that attempt's key.
-  const purpose = JSON.stringify([replacement, home, ...holders.map(({ node }) => node)]);
-  const fresh = await ports.clusterKey.make(home, purpose);
+  const purpose = JSON.stringify([replacement, storeKind, ...holders.map(({ node }) => node)]);
+  const fresh = await ports.clusterKey.make(storeKind, purpose);
   const [wrapping, ...older] = ports.clusterKey.keys.filter(({ id }) => id !== fresh.id);
   const keys = [wrapping!, fresh, ...older].slice(0, CLUSTER_KEYS_MAX);
   await distribute(ports, keys, holders);

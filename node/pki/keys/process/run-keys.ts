@@ -66,7 +66,7 @@ export async function runKeys(
   };
   // While the HSM is unavailable, still serve the operations that do not need the cluster key.
   await load().catch((error: Error) => {
-    if (clusterKey.home !== 'token') throw error;
+    if (clusterKey.storeKind !== 'token') throw error;
     log.warn({ problem: error.message }, 'operations that need the cluster key are waiting for the HSM');
   });
   const replacing = new KeyReplacer({ vault, clusterKey, cluster });
