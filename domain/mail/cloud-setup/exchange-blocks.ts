@@ -20,7 +20,7 @@ export const block = (head: string, lines: readonly string[]): string[] => [
  * Asked by name, `Get-TransportRule` answers with all rules of the tenant when there is none of that name. `Get-OutboundConnector`
  * leaves out what rules send mail to, unless it is asked for these.
  */
-export function findObject({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): string[] {
+function findObject({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): string[] {
   const scoped = kind === 'OutboundConnector' ? ' -IsTransportRuleScoped $true' : '';
   return [
     `$name = ${powerShellValue(name)}`,

@@ -139,7 +139,7 @@ function certificateRules(
 async function authenticate(session: SmtpSession, spec: DestinationSpec): Promise<void> {
   if (spec.user === null) return;
   // RFC 4954 §9: an operator who wants a password sent in clear must say `tls: none`.
-  if (tlsOf(session) === null && spec.tls !== 'none') throw new Error('not sending the password without TLS');
+  if (tlsOf(session) === null && spec.tls !== 'none') throw new Error('no TLS, so the password is not sent');
   // A password has one line; empty ones behind it are the editor's.
   const password =
     spec.passwordFile === null

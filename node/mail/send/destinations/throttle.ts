@@ -35,7 +35,7 @@ export interface Throttle {
 }
 
 /** `now`: wall clock, milliseconds since 1970. */
-export function createThrottle(limits: HopLimits, connectionsMax: number, now: () => number): Throttle {
+function createThrottle(limits: HopLimits, connectionsMax: number, now: () => number): Throttle {
   const most = limits.connectionsMax ?? connectionsMax;
   const gapMs = limits.mailsPerMinute === undefined ? 0 : MINUTE_MS / limits.mailsPerMinute;
   let limit = most;

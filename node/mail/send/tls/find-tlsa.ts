@@ -18,7 +18,7 @@ import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
 const TLSA_MAX = 50; // Far more than any roll-over needs.
 
 /** `nextHop`: the domain of the mail and what it is an alias of. Null: the server promises nothing. */
-export async function findTlsa(
+async function findTlsa(
   dns: SecureDns,
   host: string,
   port: number,

@@ -45,7 +45,7 @@ export async function planDelivery(
  * them.
  * The plans, with a reason where no key could be made. `zone`: of the mail.
  */
-export async function makeKeys(
+async function makeKeys(
   plans: readonly RecipientPlan[],
   zone: Zone,
   { ask }: Pick<PipelinePorts, 'ask'>,

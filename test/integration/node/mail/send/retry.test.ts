@@ -174,7 +174,7 @@ describe('the schedule', () => {
   it('gives up at the end, without a delay notice', () => {
     assert.deepEqual(afterDeferral({ ...mail, expiresAtMs: 2000 }, 2000, 0, settings), {
       giveUp: true,
-      tellDelay: false,
+      notifyDelay: false,
       nextAtMs: 2000,
     });
   });
