@@ -296,7 +296,7 @@ describe('a directory that is asked when a mail needs it', () => {
     );
     const sync = () => done('directories', 'sync', 'office', '--yes', '--reason', 'looked at it');
     assert.match(await sync(), /1 get a certificate/);
-    assert.match(await sync(), /1 person; 0 new or changed, 0 gone\n.*\n0 get a certificate/);
+    assert.match(await sync(), /1 user; 0 new or changed, 0 removed\n.*\n0 get a certificate/);
     const mail = `From: ${bob}\r\nTo: ${yara}\r\nSubject: inwards\r\n\r\nthe secret plan\r\n`;
     await submit(gateway.outsidePort, { from: bob, to: [yara], mail });
     const { text } = await gateway.arrival(yara, (one) => one.text.includes('Subject: inwards'));

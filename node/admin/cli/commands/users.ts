@@ -186,7 +186,7 @@ const formatUser = ({ attributes, groups, ways: memberships, sources, rules, unk
   groups.length > 0 && `groups: ${joinNames(groups)}`,
   memberships.map(({ name, through }) => through !== null && `  ${name}: through ${through}`),
   unknown
-    ? `incomplete: the directory ${unknown.directory} has not responded`
+    ? `incomplete: no response from the directory ${unknown.directory}`
     : Object.keys(attributes).length + groups.length === 0 && 'in no imported list',
   sources.map(formatSource),
   rules.map(

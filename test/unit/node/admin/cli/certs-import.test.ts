@@ -77,6 +77,6 @@ describe('the password of a file', () => {
 
   it('that is wrong is told, whatever it was saved as', async () => {
     const options = ['--password-file', file('password.txt', Buffer.from('falsch für ihn', 'latin1'))];
-    await assert.rejects(run([file('hans.p12', 'x'), ...options]), /password does not open/);
+    await assert.rejects(run([file('hans.p12', 'x'), ...options]), /password for this file is incorrect/);
   });
 });
