@@ -1,7 +1,7 @@
 /**
  * Key selection for addresses that no certificate or key names. An operator assigns a key to an address or a whole
- * domain (such as a partner whose gateway has a single certificate), and sets whether subaddresses (`name+tag@`, RFC
- * 5233 §1) belong to the same user.
+ * domain (such as a partner whose gateway has a single certificate), and sets whether subaddresses (`name+tag@`,
+ * RFC 5233 §1) belong to the same user.
  *
  * Stream `reach/<address or domain>`, canonical and in lower case.
  */
