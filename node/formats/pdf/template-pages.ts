@@ -1,6 +1,4 @@
-/**
- * The pages that are ours: cover and last page from the template, the mail's heading, the foot of every page.
- */
+/** Lays out our own parts of the PDF: the template's cover and last page, the message heading and the page footers. */
 import { Buffer } from 'node:buffer';
 import type { MailHeading } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
@@ -41,7 +39,7 @@ export interface OwnPages {
 
 const gap = (height: number): Block => ({ kind: 'gap', height });
 
-/** `isOwnCopy`: the reader wrote the mail, and nobody waits for an answer. */
+/** `isOwnCopy`: the reader wrote the message, so no reply is expected. */
 export function coverPage(pages: OwnPages, heading: MailHeading, isOwnCopy = false): void {
   const { document, template, labels, values } = pages;
   const { coverTitle, cover } = isOwnCopy
@@ -68,10 +66,10 @@ export function coverPage(pages: OwnPages, heading: MailHeading, isOwnCopy = fal
   document.flow.place(pages.context.layOut(blocks, roomWidth(pages.format), node));
 }
 
-/** Below the heading of a mail. */
+/** The gap below the message heading. */
 const HEADING_GAP = 12;
 
-/** Subject and addresses over the mail; a new page. `attached` names the attachments. */
+/** Starts a new page with the subject and addresses. `attached` lists the attachments. */
 export function mailHeading(pages: OwnPages, heading: MailHeading, attached: string): StructureNode {
   const { document, values, format, context } = pages;
   document.flow.startPage();
@@ -87,7 +85,7 @@ export function mailHeading(pages: OwnPages, heading: MailHeading, attached: str
   return node;
 }
 
-/** How much room the heading takes, in points. */
+/** In points. */
 export function headingHeight(
   pages: Omit<OwnPages, 'document'>,
   heading: MailHeading,
@@ -148,7 +146,7 @@ export function lastPage(pages: OwnPages, reply: PdfButton | null): void {
   ]);
 }
 
-/** Company and page number, when the number of pages is known. */
+/** Draws the footer and page number on every page, once the page count is known. */
 export function footPages({ document, context, format, template, labels, values }: OwnPages): void {
   const { painters } = document.flow;
   const style = { ...BODY, sizePt: FOOT_SIZE, colour: GREY };
@@ -200,14 +198,14 @@ function paragraphsOf(text: string): Block[] {
     .slice(1);
 }
 
-/** Rows without a value are left out. */
+/** Rows with an empty value are omitted. */
 export function headingTable(rows: readonly (readonly [string, string])[]): Block {
   const label = { ...BODY, sizePt: 9.5, colour: GREY };
-  // About half its size for a letter.
+  // A character is about half as wide as the font size.
   const widestLabel = Math.max(...rows.map(([name]) => name.length)) * 5.2 + 12;
   const value = { ...BODY, sizePt: 10.5 };
   const cell = (text: string, isHead: boolean): Cell => ({
-    // Beside a label of ours, whatever script the first name has.
+    // Keep the value next to its label, even if it starts with a right-to-left name.
     children: [{ ...paragraph([words(text, isHead ? label : value)]), direction: 'ltr' }],
     style: {
       ...PLAIN_BOX,
@@ -260,7 +258,7 @@ function buttonStrip(pages: OwnPages, node: StructureNode, text: string, address
   };
 }
 
-/** One line of text, cut where there is no room; returns its width. */
+/** Draws one line of text, truncated to fit, and returns its width. */
 function drawLine(
   painter: Painter,
   { typefaces }: LayoutContext,

@@ -1,8 +1,8 @@
 /**
- * Chromium for one mail: started, asked for a PDF, killed. It never sees a second mail, and has a budget of time and
- * memory; what it leaves behind is removed.
+ * Starts Chromium for one message, has it print a PDF, then kills it and removes its files. Each instance sees only one
+ * message and has a time and memory budget.
  *
- * Errors: never rejects; whatever goes wrong is `failed` with words for the trace.
+ * Never rejects: any error becomes `failed`, with a reason for the trace.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { chownSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -15,17 +15,15 @@ import { DevTools } from './devtools.ts';
 import type { PrintEnd, PrintRequest } from './port.ts';
 import { printPage } from './print-page.ts';
 
-// A program and all that it started: how much memory they have, and their end.
+const PAGE_BYTES = 4096; // The x86 page size. With larger pages, the effective budget is larger too.
 
-const PAGE_BYTES = 4096; // Of the kernel's counts on x86; on machines with larger pages the budget is larger, too.
-
-/** Resident memory of all processes of a group, in octets; pages that they share count for each. */
+/** The resident memory of a process group, in bytes. Shared pages count once per process. */
 function memoryOf(group: number): number {
   let pages = 0;
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;
     const fields = statOf(name);
-    // proc(5): behind the name in parentheses, state is field 3, the group 5, resident pages 24.
+    // proc(5): after the parenthesised name, field 3 is the state, 5 the group and 24 the resident pages.
     if (fields !== null && Number(fields[2]) === group) pages += Number(fields[21]);
   }
   return pages * PAGE_BYTES;
@@ -36,7 +34,7 @@ function statOf(name: string): string[] | null {
     const text = readFileSync(`/proc/${name}/stat`, 'latin1');
     return text.slice(text.lastIndexOf(')') + 2).split(' ');
   } catch {
-    return null; // It has ended.
+    return null; // The process has exited.
   }
 }
 
@@ -44,7 +42,7 @@ function killGroup(group: number): void {
   try {
     process.kill(-group, 'SIGKILL');
   } catch {
-    // It has ended.
+    // The processes have already exited.
   }
 }
 
@@ -55,7 +53,7 @@ export interface ChromiumSettings {
 }
 
 const POLL_MS = 200;
-/** No port, no call home, nothing on disk but the profile, no name that resolves. */
+/** No listening port, no background traffic, no name resolution, and nothing on disk but the profile. */
 const ARGUMENTS = [
   '--headless',
   '--remote-debugging-pipe',
@@ -112,14 +110,14 @@ function launch(program: string, profile: string, { prefix }: Confinement, sandb
   const [first = '', ...words] = [...prefix, ...own, 'about:blank'];
   return spawn(first, words, {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'],
-    detached: true, // A group of its own, which ends as one.
+    detached: true, // Its own process group, so that it can be killed as a whole.
     cwd: profile,
     env: { PATH: process.env.PATH ?? '/usr/bin:/bin', HOME: profile, TMPDIR: profile, LANG: 'C.UTF-8' },
   });
 }
 
 interface Budget {
-  /** Words for the trace, when it was. */
+  /** The reason for the trace, if the budget was exceeded. */
   exceeded(): string | null;
   stop(): void;
 }
@@ -150,23 +148,22 @@ function watchBudget(
   };
 }
 
-// How far Chromium can be shut in on this machine: no network at all (a network namespace of its own), another user, its
-// own sandbox. What the system does not allow is left out, and the log says so.
-//
-// As a unit of systemd, `render` can be given a user and a network of its own (`User=`, `PrivateNetwork=`) instead.
-
 /** Debian's `nobody`. */
 const NOBODY = 65_534;
 const TRY_MS = 5_000;
 
 export interface Confinement {
-  /** Program and arguments in front of Chromium's own. */
+  /** The command that wraps Chromium. */
   readonly prefix: readonly string[];
-  /** Owner of the folder that Chromium writes to; null = whoever runs this process. */
+  /** The owner of the folder that Chromium writes to, or null for this process's user. */
   readonly user: number | null;
   readonly network: 'none' | 'refused';
 }
 
+/**
+ * Detects how far Chromium can be confined on this machine: its own network namespace, and a different user. Whatever
+ * the system does not allow is skipped and logged. Under systemd, `render` can use `User=` and `PrivateNetwork=` instead.
+ */
 export function detectConfinement(): Confinement {
   const isRoot = process.getuid?.() === 0;
   const ids = [`--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'];

@@ -1,4 +1,7 @@
-/** PrintPages over the socket of the `render` process; when that is away, the answer is `failed`, never an exception. */
+/**
+ * PrintPages over the `render` process's socket. If the process is unavailable, the result is `failed` rather than an
+ * exception.
+ */
 
 import { foreignPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -7,7 +10,7 @@ import { FRAME_BYTES_MAX } from '#node/platform/ipc/frame.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { PrintEnd, PrintPages } from './port.ts';
 
-/** Of HTML and pictures; a frame holds them. */
+/** The limit for HTML and images, so that they fit in one frame. */
 const REQUEST_BYTES_MAX = FRAME_BYTES_MAX / 2;
 
 export function renderClient(layout: Layout): PrintPages {
@@ -21,7 +24,7 @@ export function renderClient(layout: Layout): PrintPages {
     try {
       const end = await ipc.call<PrintEnd>('print', request);
       if (end.kind === 'failed') return end;
-      // A browser that a mail has taken over may have had a hand in it.
+      // Validate the result, since a message may have compromised the browser.
       const pages = foreignPagesSchema.safeParse(end.pages);
       return pages.success && end.scale >= 1
         ? { kind: 'printed', pages: pages.data, scale: end.scale }

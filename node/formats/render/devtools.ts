@@ -1,11 +1,11 @@
 /**
- * Chromium's DevTools protocol over a pair of pipes: JSON messages, each ended by a NUL.
+ * Chromium's DevTools protocol over a pair of pipes, as NUL-terminated JSON messages.
  *
- * Errors: a call rejects when the browser refuses it, or has gone.
+ * A call rejects if the browser returns an error or has exited.
  */
 import type { Readable, Writable } from 'node:stream';
 
-/** A piece of a PDF, or what a page says; the PDF itself is asked for in pieces. */
+/** The PDF is read in chunks, so no message needs to be larger. */
 const MESSAGE_BYTES_MAX = 8 * 1024 * 1024;
 
 interface Message {
@@ -26,7 +26,7 @@ export class DevTools {
   #sizeBytes = 0;
   #nextId = 1;
   #ended: Error | null = null;
-  /** Of the page, once there is one. */
+  /** The page's session, once attached. */
   session: string | null = null;
 
   constructor(out: Writable, input: Readable) {
@@ -47,7 +47,7 @@ export class DevTools {
     });
   }
 
-  /** One listener an event. */
+  /** Each event has at most one listener. */
   on(event: string, listener: EventListener): void {
     this.#listeners.set(event, listener);
   }

@@ -1,15 +1,15 @@
-/** What the mail line asks of the `render` process: HTML on pages. */
+/** The mail pipeline's interface to the `render` process, which prints HTML onto pages. */
 import type { ForeignPages } from '#node/formats/pdf/read/imported-pages.ts';
 
 export interface PrintPicture {
-  /** How the HTML asks for it. */
+  /** The name by which the HTML refers to it. */
   readonly name: string;
   readonly type: string;
   readonly octets: Uint8Array;
 }
 
 export interface PrintRequest {
-  /** What stands in the body; it may hold a `body` element of its own. */
+  /** The body content, which may include its own `body` element. */
   readonly html: string;
   readonly pictures: readonly PrintPicture[];
   /** In points. */
@@ -23,14 +23,14 @@ export interface PrintRequest {
       readonly left: number;
     };
   };
-  /** Left empty at the top of the first page, points. */
+  /** The space to leave at the top of the first page, in points. */
   readonly headRoom: number;
 }
 
 export type PrintEnd =
-  /** `scale`: the pages are so much larger than asked for, because the mail is wider than they are. */
+  /** `scale`: the factor by which the pages were enlarged to fit a wide message. */
   | { readonly kind: 'printed'; readonly pages: ForeignPages; readonly scale: number }
-  /** `why`: for the trace; nothing of the mail is in it. */
+  /** `why` is for the trace and contains nothing from the message. */
   | { readonly kind: 'failed'; readonly why: string };
 
 /** Never rejects. */

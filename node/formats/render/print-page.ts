@@ -1,27 +1,27 @@
 /**
- * One page in Chromium, from its HTML to a PDF.
+ * Prints one HTML page to a PDF in Chromium.
  *
- * Scripts are off. The page and its pictures are answered here, before anything reaches a network stack; every other
- * request fails, and the page's own policy (a response header, which no HTML can loosen) forbids it as well.
+ * Scripts are disabled. Requests for the page and its images are intercepted before they reach the network stack. All
+ * other requests fail, and are also forbidden by a Content-Security-Policy header, which the HTML cannot relax.
  */
 import type { DevTools } from './devtools.ts';
 import type { PrintRequest } from './port.ts';
 
-/** A name that can be nobody's (RFC 6761 §6.4). */
+/** A reserved name that never resolves (RFC 6761 §6.4). */
 const PAGE = 'http://mail.invalid/';
 const POLICY =
   "default-src 'none'; img-src 'self' data:; style-src 'unsafe-inline'; form-action 'none'; base-uri 'none'";
 const POINTS_PER_INCH = 72;
 const PIXELS_PER_POINT = 96 / 72;
-/** A table as wide as two pages is still read when it is made smaller. */
+/** A table twice as wide as the page is still legible when scaled down. */
 const SCALE_MAX = 2.5;
 const PDF_BYTES_MAX = 32 * 1024 * 1024;
 const READ_BYTES = 1024 * 1024;
 const VIEW_HEIGHT = 1000;
-/** Beside a picture as high as a page stands the line it is in. */
+/** Leaves room for the line box around a page-high image. */
 const PICTURE_ROOM = 24;
 
-/** What a mail without any style looks like. */
+/** The default style sheet. */
 const STYLE = `
 html { font: 11pt/1.4 sans-serif; color-scheme: only light; background: #fff; }
 body { margin: 0; overflow-wrap: break-word; }
@@ -68,7 +68,7 @@ export async function printPage(tools: DevTools, request: PrintRequest): Promise
   return { pdf: await readPdf(tools, request, scale), scale };
 }
 
-/** How high a picture may be: below the heading of the first page, too. */
+/** The maximum image height, which must also fit below the heading on the first page. */
 const pictureHeight = ({ page: { height, margin }, headRoom }: PrintRequest): number =>
   height - margin.top - margin.bottom - headRoom - PICTURE_ROOM;
 
@@ -102,7 +102,7 @@ function answerRequests(tools: DevTools, request: PrintRequest): void {
   );
 }
 
-/** Behind all styles of the mail: how large a page is, and the room for our heading on the first. */
+/** Sets the page size and the space for our heading, overriding the message's own styles. */
 async function layPages(
   tools: DevTools,
   frameId: string,

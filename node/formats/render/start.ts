@@ -1,6 +1,6 @@
 /**
- * The `render` process: HTML of mails onto pages by Chromium, one browser a mail, a few at a time. It holds no key and
- * reaches nothing; it is there when `render` is in the settings.
+ * The `render` process: prints messages' HTML with Chromium, one browser per message and a few at a time. It holds no
+ * keys and has no network access, and runs only if `render` is configured.
  */
 import { z } from 'zod';
 import { ipcServer } from '#node/platform/ipc/server.ts';
@@ -8,9 +8,9 @@ import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { detectConfinement, printOnce } from './chromium.ts';
 import type { PrintEnd, PrintRequest } from './port.ts';
 
-/** Each has several processes of a hundred megabytes. */
+/** Each browser has several processes of about 100 MB. */
 const BROWSERS_MAX = 2;
-/** Behind these a mail would wait longer than its own time: the built-in renderer is quicker. */
+/** With a longer queue a message would time out, so the built-in renderer is used instead. */
 const WAITING_MAX = 8;
 
 const points = z.number().nonnegative().max(5000);
@@ -42,7 +42,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const { render } = settings;
   if (!render) throw new Error('`render` is not configured');
   const confinement = detectConfinement();
-  /** Chromium's own sandbox needs what some systems and containers do not give. */
+  /** Chromium's sandbox is not available on some systems and containers. */
   const sandboxed = (async () => {
     if ((await printOnce(PROBE, render, confinement, true)).kind === 'printed') {
       log.info({ network: confinement.network }, 'Chromium prints in its own sandbox');

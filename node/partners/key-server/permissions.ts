@@ -1,4 +1,7 @@
-/** What the key server may touch: its code, its certificate, the tokens of the two sockets that it may ask. No key, no log. */
+/**
+ * The files that the key server may access: its code, its certificate and the tokens of its two sockets. It cannot read
+ * private keys or the event log.
+ */
 import { dirname, join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';

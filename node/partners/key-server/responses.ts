@@ -1,11 +1,11 @@
-/** What the routes share: the answers that are no key. */
+/** The error responses and headers that the routes share. */
 import type { FastifyReply } from 'fastify';
 import type { LookupResult } from './lookup/rate-limit.ts';
 
-/** A revocation or a new key is seen by everybody within an hour. */
+/** A revocation or a new key reaches all clients within an hour. */
 export const KEY_AGE_MAX_S = 3600;
 
-/** The same words for whatever is not there. */
+/** The same response for anything that is not found. */
 export function sendNotFound(reply: FastifyReply): FastifyReply {
   return sendText(reply, 404, 'Not found.\n');
 }
@@ -30,7 +30,7 @@ export function sendLookupFailure(
   }
 }
 
-/** For web mailers too, whose pages come from elsewhere. */
+/** Needed by browser-based mail clients. */
 export function allowCrossOrigin(reply: FastifyReply): FastifyReply {
   return reply.headers({
     'access-control-allow-origin': '*',

@@ -1,4 +1,4 @@
-/** The company's page for who wants to write to it: one field for an exact address, the keys of that person, the own authority. */
+/** The public search page: a field for an exact address, that user's keys, and our root CAs. */
 
 import { createHash, X509Certificate } from 'node:crypto';
 import type { Language } from '#domain/kernel/language.ts';
@@ -16,9 +16,9 @@ import { formatWait, withPageTexts } from '#node/partners/page-kit/texts.ts';
 const keyServerTexts = withPageTexts({ en, de, nl, fr });
 
 export interface SearchState {
-  /** As it was typed; empty = nothing was searched for yet. */
+  /** The raw input; empty before the first search. */
   readonly typed: string;
-  /** Null: no search, or what was typed is no address. */
+  /** Null if there was no search, or the input is not an address. */
   readonly found: LookupResult<PublishedPerson> | null;
   readonly authorities: readonly PublishedAuthority[];
 }
@@ -89,7 +89,7 @@ function factsOf(language: Language, fingerprint: string, endMs: number | null):
   }</dl>`;
 }
 
-/** SHA-1 too: Windows shows nothing else of a certificate. */
+/** Includes SHA-1, the only fingerprint that Windows shows. */
 function authorityOf(language: Language, { name, certificate }: PublishedAuthority): Html {
   const t = keyServerTexts(language);
   const sha1 = createHash('sha1').update(certificate.bytes).digest('hex');
@@ -109,5 +109,5 @@ function languageLinks(current: Language, typed: string): Html {
 
 const sha256 = (der: Uint8Array): string => createHash('sha256').update(der).digest('hex');
 const endOf = (der: Uint8Array): number => new X509Certificate(der).validToDate.getTime();
-/** In fours, for reading aloud. */
+/** Groups of four, for reading aloud. */
 const grouped = (hex: string): string => (hex.toUpperCase().match(/.{1,4}/g) ?? []).join(' ');

@@ -1,6 +1,7 @@
 /**
- * OpenPGP HTTP Keyserver Protocol (draft-shaw-openpgp-hkp-00, as GnuPG speaks it): keys by exact address, fingerprint or
- * 64-bit key id. Shorter ids name many keys, parts of names would list people: neither finds anything. Nobody can add a key.
+ * OpenPGP HTTP Keyserver Protocol (draft-shaw-openpgp-hkp-00, as used by GnuPG): lookup by exact address, fingerprint
+ * or 64-bit key id. Short ids are ambiguous and partial names would enumerate users, so neither finds anything. Uploads
+ * are rejected.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
@@ -10,7 +11,7 @@ import type { KeySource, LookupResult } from './lookup/rate-limit.ts';
 import { allowCrossOrigin, KEY_AGE_MAX_S, sendLookupFailure, sendNotFound, sendText } from './responses.ts';
 
 const ID = /^0x([0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/i;
-const SEARCH_CHARS_MAX = 1000; // An address with a name before it.
+const SEARCH_CHARS_MAX = 1000; // An address with a display name.
 
 interface HkpRoute {
   readonly Querystring: { readonly op?: unknown; readonly search?: unknown };
@@ -29,7 +30,7 @@ export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): voi
   app.get('/pks/lookup', async (request: FastifyRequest<HkpRoute>, reply: FastifyReply) => {
     const { op, search } = request.query;
     allowCrossOrigin(reply);
-    // §3.1.2: what a server does not know it answers with 501.
+    // §3.1.2: unsupported operations return 501.
     if (op !== 'get' && op !== 'index' && op !== 'vindex')
       return sendText(reply, 501, 'Only get, index and vindex are supported.\n');
     if (typeof search !== 'string' || search.length > SEARCH_CHARS_MAX) return sendNotFound(reply);
@@ -50,7 +51,7 @@ export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): voi
   );
 }
 
-/** Machine-readable index (§5.2): colons and what is not ASCII are percent-encoded. */
+/** The machine-readable index (§5.2). Colons and non-ASCII characters are percent-encoded. */
 function indexOf(key: PublishedKey): string {
   const { fingerprints, algorithm, bits, createdAtMs, expiresAtMs, revoked, userIds } = key;
   const seconds = (ms: number | null): string => (ms === null ? '' : String(Math.floor(ms / 1000)));

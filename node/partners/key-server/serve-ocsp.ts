@@ -1,7 +1,4 @@
-/**
- * OCSP for partners (RFC 6960 appendix A), about certificates of our own authorities: questions are passed on to `validate`,
- * which tells strangers about no others.
- */
+/** Public OCSP (RFC 6960 appendix A). Requests are forwarded to `validate`, which responds only for our own CAs' certificates. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ocspHeaders, REQUEST_BYTES_MAX, requestInPath } from '#node/pki/revocation/ocsp-http.ts';
@@ -13,7 +10,7 @@ const PATH = '/ocsp';
 
 export interface OcspSource {
   readonly answerOcsp: (request: Uint8Array) => Promise<OcspReply>;
-  /** Counted apart from questions for keys: each answer is signed. */
+  /** Limited separately from key lookups, because each response must be signed. */
   readonly lookUpStatus: Lookup;
 }
 

@@ -1,4 +1,4 @@
-/** The search page and its downloads. A search is a link that can be sent to somebody: `/?address=alice@example.org`. */
+/** The search page and its downloads. A search has a shareable URL: `/?address=alice@example.org`. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { parseMailbox } from '#domain/formats/address/address.ts';
@@ -23,7 +23,7 @@ interface Search {
 interface Download {
   readonly type: string;
   readonly ending: string;
-  /** Null: the person has none. */
+  /** Returns null if the user has no such key. */
   of(person: PublishedPerson): Uint8Array | null;
 }
 

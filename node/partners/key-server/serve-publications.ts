@@ -1,6 +1,6 @@
 /**
- * Revocation lists and certificates of our own authorities over HTTP (RFC 2585), at the addresses that stand in certificates.
- * They are signed, so plain HTTP does: a program that checks TLS certificates must not need TLS for it (RFC 5280 §8).
+ * Serves our CAs' CRLs and certificates over HTTP (RFC 2585) at the URLs that certificates name. They are signed, so
+ * plain HTTP is enough, and validating a TLS certificate must not itself require TLS (RFC 5280 §8).
  */
 
 import { createHash } from 'node:crypto';
@@ -14,8 +14,8 @@ import { pathOf } from '#node/partners/page-kit/http.ts';
 import { sendNotFound } from './responses.ts';
 
 /**
- * Our own authorities as `publish` knows them: asked for again after some seconds at the soonest, however many strangers want
- * a list. While the inside is away the last ones serve, which are signed and say until when they are good.
+ * How long `publish` caches our CAs, however many clients ask. While the back end is unavailable the last copies are
+ * served, since they are signed and carry their own expiry.
  */
 const CACHE_MS = 5_000;
 
@@ -47,9 +47,9 @@ export function cachedAuthorities(
   };
 }
 
-const AGE_MAX_S = 3600; // A revocation is seen by everybody within an hour.
+const AGE_MAX_S = 3600; // A revocation reaches all clients within an hour.
 
-/** By the path of the URL; null: there is no such thing. */
+/** Finds a file by its URL path. */
 export type Publications = (path: string) => Promise<Publication | null> | Publication | null;
 
 export function publicationAt(authorities: readonly PublishedAuthority[], path: string): Publication | null {
@@ -59,7 +59,7 @@ export function publicationAt(authorities: readonly PublishedAuthority[], path: 
   return all.find(({ paths }) => paths.includes(path)) ?? null;
 }
 
-/** Answers GET and HEAD below `under`, from caches where the asker has them (RFC 9110 §13). */
+/** Serves GET and HEAD requests for `route`, including conditional ones (RFC 9110 §13). */
 export function servePublications(app: FastifyInstance, under: '/crl/*' | '/*', find: Publications): void {
   app.get(under, async (request: FastifyRequest, reply) => {
     const found = await find(pathOf(request));

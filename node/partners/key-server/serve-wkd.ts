@@ -1,7 +1,7 @@
 /**
- * Web Key Directory (draft-koch-openpgp-webkey-service §3.1): the OpenPGP key of an address, below `.well-known` of its mail
- * domain. By the advanced method the host is `openpgpkey.<domain>` and the domain stands in the path, by the direct one the
- * domain is the host.
+ * Web Key Directory (draft-koch-openpgp-webkey-service §3.1): serves an address's OpenPGP key under its mail domain's
+ * `.well-known`. With the advanced method, the host is `openpgpkey.<domain>` and the domain is in the path; with the
+ * direct method, the host is the domain.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
@@ -27,7 +27,7 @@ export function serveWkd(app: FastifyInstance, { keys, lookUp }: KeySource): voi
     const { name } = request.params;
     const { l: local } = request.query;
     if (local === undefined) return keys.ofWebKeyName({ domain, name });
-    // The local part as it was written; the name in the path must be its.
+    // `l` is the original local part, which must match the hash in the path.
     if (typeof local !== 'string' || local.length > LOCAL_CHARS_MAX || wkdName(local) !== name) return null;
     return keys.ofAddress({ address: `${local}@${domain}` });
   }
@@ -47,7 +47,7 @@ export function serveWkd(app: FastifyInstance, { keys, lookUp }: KeySource): voi
       .send(Buffer.from(found.value.publicKey));
   };
 
-  /** Clients take its presence for the word that there is a directory (§4.5). It needs no lines. */
+  /** The presence of this file tells clients that there is a directory (§4.5). It may be empty. */
   const servePolicy = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
     const domain = domainOf(request);
     const found = await lookUp(request.ip, async () => (await keys.isPublished({ domain })) || null);

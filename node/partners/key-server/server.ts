@@ -1,8 +1,8 @@
 /**
- * The key server over HTTP: anybody may look and nobody may change anything, so there is no session and no cookie.
+ * The key server's HTTP interface. It is public and read-only, so there are no sessions or cookies.
  *
- * By HTTPS there is everything. By plain HTTP, on a port of its own, there is only what is signed or asked for without TLS by
- * custom: revocation lists, certificates of authorities, OCSP, and HKP.
+ * HTTPS serves everything. The separate plain HTTP port serves only what is signed or customarily fetched without TLS:
+ * CRLs, CA certificates, OCSP and HKP.
  */
 import type { Server as HttpsServer } from 'node:https';
 import type { FastifyInstance } from 'fastify';
@@ -23,12 +23,11 @@ import {
 } from './serve-publications.ts';
 import { serveWkd } from './serve-wkd.ts';
 
-/** What all HTTP listeners of the key server are: limits, headers, and plain words for what goes wrong. */
-const BODY_BYTES_MAX = 64 * 1024; // A form with an address; a question about certificates has some hundred octets.
-const REQUEST_TIMEOUT_MS = 15_000; // Whoever needs longer for so little is no partner.
-const PARAMETER_CHARS_MAX = 253; // A domain.
+const BODY_BYTES_MAX = 64 * 1024; // Ample for a search form or an OCSP request.
+const REQUEST_TIMEOUT_MS = 15_000; // Requests are small, so no legitimate client needs longer.
+const PARAMETER_CHARS_MAX = 253; // The length of a domain name.
 
-/** `tls`: whoever asks speaks TLS, to us or to a proxy. */
+/** Creates a listener with the common limits, headers and error responses. `tls`: clients use TLS, to us or to a proxy. */
 function httpApp(
   proxy: NonNullable<Settings['publish']>,
   { tls, certificate, log }: { tls: boolean; certificate: ServerCertificate | null; log: Log },
@@ -61,14 +60,14 @@ export interface ServerDeps extends KeySource, OcspSource {
 
 export interface RunningServer {
   readonly url: string;
-  /** Null: there is no port for plain HTTP beside it. */
+  /** Null if there is no separate plain HTTP port. */
   readonly plainUrl: string | null;
-  /** Only for a server that began with one. */
+  /** Only for a server that was started with a certificate. */
   renew(certificate: ServerCertificate): void;
   stop(): Promise<void>;
 }
 
-/** Without a certificate it speaks plain HTTP, for a proxy. */
+/** Without a certificate it serves plain HTTP, for use behind a proxy. */
 export async function startServer(
   deps: ServerDeps,
   certificate: ServerCertificate | null = null,

@@ -1,6 +1,6 @@
 /**
- * The `publish` process: the key server for the outside. It holds nothing; what it tells it asks of `web`, one exact address
- * or key at a time (lookup/port.ts).
+ * The `publish` process: the public key server. It stores nothing, and queries `web` for one exact address or key at a
+ * time (lookup/port.ts).
  */
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { OcspReply } from '#node/pki/revocation/ocsp-responder.ts';

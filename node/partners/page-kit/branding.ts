@@ -10,7 +10,7 @@ export interface Branding {
   readonly footer: string;
 }
 
-const DEFAULT_COLOUR = '#1c5d99'; // Of the built-in template's pages.
+const DEFAULT_COLOUR = '#1c5d99'; // The built-in template's colour.
 
 export function brandingOfDomain(models: ReadModels, domain: string, language: Language): Branding {
   const { company, logo, accent, texts } = models.pdf.templateOf(

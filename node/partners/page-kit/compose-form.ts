@@ -1,4 +1,4 @@
-/** The form in which a partner writes: text and files, with what the script needs to know. For the portal and for webmail. */
+/** The compose form of the portal and webmail: text and attachments, with data attributes for the script. */
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { Frame } from './frame.ts';
@@ -8,12 +8,12 @@ import { formatFileSize, pageTexts } from './texts.ts';
 
 export interface ComposeLimits {
   readonly filesMax: number;
-  /** Of all files of one answer together. */
+  /** The total size of one message's attachments. */
   readonly bytesMax: number;
   readonly messageBytesMax: number;
 }
 
-/** `otherLetter`: the form is not of the letter of this session. */
+/** `otherLetter`: the form belongs to a different message from this session's. */
 export type UploadProblem = FormProblem | 'otherLetter';
 export type FormProblem =
   | 'empty'
@@ -28,23 +28,23 @@ export type FormProblem =
 export interface ComposeFormProps {
   readonly action: string;
   readonly formToken: string;
-  /** Under these two the script keeps what is typed: which letter, and who types. */
+  /** The script saves the typed text under these two keys, which identify the message and the session. */
   readonly storageKey: string;
   readonly session: string;
   /** Shown when the session has ended. */
   readonly ended: string;
-  /** Id of this submission, made with the form. */
+  /** The submission id, generated with the form. */
   readonly submission: string;
   readonly message: string;
-  /** Above the text, in the form. */
+  /** Inserted above the text area. */
   readonly above?: Html;
-  /** Behind the button to send. */
+  /** Inserted after the send button. */
   readonly below?: Html;
-  /** Where the script keeps a draft, and what it says then. */
+  /** The URL at which the script saves a draft, and the status texts that it then shows. */
   readonly draft?: { readonly place: string; readonly kept: string; readonly apart: string };
 }
 
-/** Without a script each input keeps one choice only, and phones choose one file at a time. */
+/** The number of file inputs without JavaScript, where each input keeps only one selection and phones select one file at a time. */
 const PLAIN_INPUTS = 5;
 
 const valuesOf = (language: Language, limits: ComposeLimits) => ({

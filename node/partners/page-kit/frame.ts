@@ -1,8 +1,8 @@
 /**
- * The frame of every page: head, the organisation's name or logo, language choice, footer.
+ * The layout of every page: head, the organisation's name or logo, language selector and footer.
  *
- * Works without JavaScript; the script only adds progress and keeps what was typed. `root` is the way from the page to
- * the portal's root (`./`, `../` …), so that the portal works below any path of a proxy.
+ * Pages work without JavaScript, which only adds upload progress and preserves typed text. `root` is the relative path
+ * to the site's root (`./`, `../` …), so the site works under any proxy path.
  */
 
 import type { Language } from '#domain/kernel/language.ts';
@@ -15,9 +15,9 @@ export interface Frame {
   readonly language: Language;
   readonly branding: Branding;
   readonly root: './' | '../' | '../../';
-  /** Where the language form returns to, below the root; null = no choice of language here. */
+  /** Where the language form returns to, relative to the root. Null hides the language selector. */
   readonly returnPath: string | null;
-  /** Of pages that need more than the others: where one can go, above the page; further style sheets and modules below the root. */
+  /** Optional navigation above the content, and extra style sheets and modules relative to the root. */
   readonly more?: {
     readonly nav: Html;
     readonly sheets: readonly string[];
@@ -25,7 +25,7 @@ export interface Frame {
   };
 }
 
-/** Until a link has said whose pages these are. */
+/** Used until a link has identified the organisation. */
 export const DEFAULT_BRANDING: Branding = { organisation: '', colour: '#1c5d99', logo: null, footer: '' };
 
 export function page(frame: Frame, title: string, content: Html): string {
@@ -77,7 +77,7 @@ function languageForm({ language, returnPath, root }: Frame): Html {
 </form>`;
 }
 
-/** A moment, in UTC as a gateway has no home; the script makes it the time of the place where it is read. */
+/** A time in UTC, which the script converts to the reader's time zone. */
 export function timeOf(language: Language, atMs: number): Html {
   return html`<time datetime="${new Date(atMs).toISOString()}">${formatTimestamp(language, atMs)}</time>`;
 }

@@ -1,7 +1,7 @@
 /**
- * HTML by template: whatever is put in is escaped, unless it is HTML that was made here.
+ * An HTML template tag that escapes every value except `Html` instances.
  *
- * Texts of strangers (names, subjects, what they typed) end up between tags or in quoted attributes only.
+ * Untrusted text (names, subjects, user input) must be placed only between tags or in quoted attributes.
  */
 export class Html {
   readonly text: string;
@@ -33,7 +33,7 @@ function textOf(value: Value): string {
   return String(value).replace(/[&<>"']/g, (character) => ESCAPES[character]!);
 }
 
-/** Lines of a plain text as paragraphs, empty lines between them. */
+/** Splits plain text into paragraphs at blank lines. */
 export function paragraphs(text: string): readonly Html[] {
   return text
     .split(/\n{2,}/)

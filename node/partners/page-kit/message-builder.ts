@@ -1,8 +1,8 @@
 /**
- * The answer as a mail, made while it is uploaded: a text part, then each file, in pieces that never hold a whole file.
+ * Builds a MIME message while it is being uploaded: a text part, then each file, without buffering whole files.
  *
- * Every field goes through the one serialiser that refuses CR and LF; a file's name is only ever a parameter
- * of the part, never a path.
+ * Every field goes through a serialiser that rejects CR and LF. A file name is only ever used as a MIME parameter,
+ * never as a path.
  */
 
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
@@ -12,9 +12,9 @@ import { formatParameter } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { asciiBytes, utf8Bytes } from '#domain/formats/mime/text.ts';
 
-const LINE_BYTES = 57; // Of base64: pieces of whole lines join to one encoding.
+const LINE_BYTES = 57; // One line of base64, so that chunks can be encoded separately and concatenated.
 const NAME_CHARS_MAX = 200; // Longer than any real file name; keeps the field short.
-const REFERENCES_MAX = 30; // More than any program follows.
+const REFERENCES_MAX = 30; // More than any mail client uses.
 const TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,63}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,63}$/;
 
 export interface MessageHead {
@@ -23,11 +23,11 @@ export interface MessageHead {
   readonly to: readonly string[];
   readonly cc: readonly string[];
   readonly subject: string;
-  /** Of the mail that is answered, with angle brackets, or empty. */
+  /** The Message-ID of the original, with angle brackets, or empty. */
   readonly inReplyTo: string;
-  /** Of those that it answered; as its own field has them. */
+  /** The original's References field. */
   readonly references: string;
-  /** Behind what was written: the text that is answered or passed on; empty: none. */
+  /** The quoted or forwarded text, appended to the message; may be empty. */
   readonly quoted: string;
   readonly atMs: number;
 }
@@ -40,11 +40,11 @@ export class MessageBuilder {
     this.#boundary = boundary;
   }
 
-  /** Fields and the text. The Message-ID is the gateway's, which knows the answer again when it is sent twice. */
+  /** The header and the text part. The gateway adds the Message-ID, with which it detects duplicate submissions. */
   begin(head: MessageHead, message: string): Uint8Array {
     const { from, to, cc, subject, quoted, atMs } = head;
     const [inReplyTo = ''] = idsIn(head.inReplyTo);
-    // RFC 5322 §3.6.4: those of the mail that is answered, then its own.
+    // RFC 5322 §3.6.4: the original's references, then its own id.
     const references = [...idsIn(head.references).slice(-REFERENCES_MAX), inReplyTo].join(' ').trim();
     const text = `${message}${quoted}`.toWellFormed().replace(/\r\n|\r|\n/g, '\r\n');
     const people = (addresses: readonly string[]): string => addresses.map((one) => `<${one}>`).join(', ');
@@ -105,7 +105,7 @@ function oneLine(text: string): string {
   return text.replace(/[\p{Cc}\u2028\u2029]+/gu, ' ').trim();
 }
 
-/** The last part of whatever path a browser gave, without what could mislead: controls, marks that turn the direction. */
+/** The base name of the browser's file name, without control characters or bidirectional marks. */
 function fileName(given: string): string {
   const last = given.toWellFormed().split(/[/\\]/).at(-1) ?? '';
   const plain = last.replace(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, '').trim();

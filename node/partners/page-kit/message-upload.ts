@@ -1,9 +1,10 @@
 /**
- * One answer on its way from a form to a sealed file: text, then each file, synced at the end. For the portal and for webmail.
+ * Streams a message from the compose form of the portal or webmail into a sealed file: the text, then each attachment,
+ * with a sync at the end.
  *
- * The form's parser announces a next file while octets of the one before still wait in that one's stream (it parses
- * a whole chunk of the network at once). So files stand in a queue here, and each is read to its end before the next
- * one begins; a file that nobody reads yet makes the parser wait, and so the browser.
+ * The form parser handles a whole network chunk at once, so it may announce the next file while the previous one still
+ * has unread data. Files are therefore queued and read to the end one at a time. An unread file applies backpressure to
+ * the parser, and so to the browser.
  */
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
@@ -14,8 +15,7 @@ import { SpoolError } from '#node/storage/spool/spool-writer.ts';
 import type { ComposeLimits, UploadProblem } from './compose-form.ts';
 import { MessageBuilder, type MessageHead } from './message-builder.ts';
 
-/** An answer as a sealed file of a spool (AnswerUpload). */
-const HEADER_BYTES_MAX = 64 * 1024; // Of the sealed file: some addresses and facts.
+const HEADER_BYTES_MAX = 64 * 1024; // The sealed file's header holds only a few addresses and facts.
 
 export function spoolFile(
   spool: SpoolWriter,
@@ -33,7 +33,7 @@ export function spoolFile(
   };
 }
 
-/** Fields of a form in memory: one text may be long, and nothing else is, however many there are. */
+/** Only the message text may be long. All other form fields are truncated to this length. */
 const CHARS_MAX = 2_000; // An address, a subject, a token.
 
 export function appendField(fields: URLSearchParams, name: string, value: string): void {
@@ -41,17 +41,17 @@ export function appendField(fields: URLSearchParams, name: string, value: string
   fields.append(name, name === 'message' ? value : value.slice(0, CHARS_MAX));
 }
 
-/** Where the sealed octets go. */
+/** The destination of the sealed data. */
 export interface UploadFile {
   readonly sizeBytes: number;
-  /** A promise asks to wait with the next piece; it never rejects. */
+  /** A returned promise signals backpressure. It never rejects. */
   push(bytes: Uint8Array): Promise<unknown> | undefined;
-  /** Durable when it resolves; rejects with SpoolError, and nothing of it is left. */
+  /** The file is durable once this resolves. On SpoolError, nothing is left behind. */
   commit(files: number): Promise<void>;
   abort(): void;
 }
 
-/** Goes with the answer without being uploaded: a file of the mail that is passed on. */
+/** An attachment of the forwarded message, which is included without being uploaded. */
 export interface ForwardedFile {
   readonly name: string;
   readonly type: string;
@@ -62,12 +62,12 @@ export interface UploadOptions {
   readonly file: UploadFile;
   readonly limits: ComposeLimits;
   readonly formToken: string;
-  /** What stands above the text, by the other fields of the form, or why it cannot be sent. */
+  /** Builds the message header from the other form fields, or returns why it cannot be sent. */
   readonly head: (fields: URLSearchParams) => MessageHead | UploadProblem;
-  /** All fields stand in front of the files, as browsers send them: one that does not is refused. */
+  /** Requires all fields to precede the files, as browsers send them. */
   readonly fieldsFirst?: boolean;
   readonly forwarded?: readonly ForwardedFile[];
-  /** Something goes along that was not typed. */
+  /** Allows an empty text, because other content is included. */
   readonly mayBeEmpty?: boolean;
 }
 
@@ -75,9 +75,9 @@ export type UploadResult =
   | {
       readonly kind: 'stored';
       readonly submission: string;
-      /** Digest of text and files: the same form with another content is another answer. */
+      /** A digest of the text and files. The same form with different content is a different message. */
       readonly content: string;
-      /** Where in the sealed file the mail begins; what stands before it belongs behind its end. */
+      /** The offset at which the message starts in the sealed file. Any data before it belongs at the end. */
       readonly beginsAt: number;
       readonly files: number;
       readonly message: string;
@@ -96,7 +96,7 @@ export class MessageUpload {
   readonly #options: UploadOptions;
   readonly #onRefused: (problem: UploadProblem) => void;
   readonly #mail = new MessageBuilder(newBoundary());
-  /** In the order of the form; what is asked for once is the first of its name. */
+  /** In form order. For a single-valued field, the first value counts. */
   readonly fields = new URLSearchParams();
   readonly #content = createHash('sha256');
   #begun = false;
@@ -105,13 +105,13 @@ export class MessageUpload {
   #reading: Promise<void> = Promise.resolve();
   #problem: UploadProblem | null = null;
 
-  /** `onRefused`: at once, also in the middle of a file. */
+  /** `onRefused` is called immediately, even in the middle of a file. */
   constructor(options: UploadOptions, onRefused: (problem: UploadProblem) => void) {
     this.#options = options;
     this.#onRefused = onRefused;
   }
 
-  /** Null while it has not come. */
+  /** Null until the field has been received. */
   get message(): string | null {
     return this.fields.get('message');
   }
@@ -120,19 +120,19 @@ export class MessageUpload {
     appendField(this.fields, name, value);
   }
 
-  /** Why it is refused; the first reason counts. */
+  /** The first reason for rejecting the upload. */
   get problem(): UploadProblem | null {
     return this.#problem;
   }
 
-  /** Behind those that came before it. */
+  /** Queues a file after the previous ones. */
   file(stream: Readable, name: string, type: string): void {
     this.#reading = this.#reading
       .then(() => this.#read(stream, name, type))
       .catch(() => this.refuse('cutOff')); // The stream ended too early.
   }
 
-  /** Drops what was written. */
+  /** Discards what has been written. */
   refuse(problem: UploadProblem): void {
     if (this.#problem !== null) return;
     this.#problem = problem;
@@ -166,7 +166,7 @@ export class MessageUpload {
     let sizeBytes = 0;
     if (name !== '') this.#beginFile(name, type);
     for await (const piece of stream as AsyncIterable<Buffer>) {
-      if (this.#problem !== null) continue; // Read to its end: the parser waits for that.
+      if (this.#problem !== null) continue; // Drain the stream, since the parser waits for that.
       if (name === '' && sizeBytes === 0) this.#beginFile(name, type);
       sizeBytes += piece.length;
       this.#bytes += piece.length;
@@ -198,7 +198,7 @@ export class MessageUpload {
     this.#options.file.push(this.#mail.begin(head, message));
   }
 
-  /** A text that came behind the files is written behind them; gives where the mail begins then. */
+  /** If the text came after the files, it is written after them. Returns the offset at which the message starts. */
   async #end(message: string): Promise<number> {
     const { file, forwarded = [] } = this.#options;
     if (!this.#begun && this.#files === 0) this.#begin(message);

@@ -1,4 +1,4 @@
-/** Choosing a password: at an invitation, and to change the one in use. */
+/** The page for choosing a password, after an invitation or to change the current one. */
 
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
 import { alertBox, type Frame, page, tokenField } from './frame.ts';
@@ -8,7 +8,7 @@ import { pageTexts } from './texts.ts';
 export interface PasswordForm {
   readonly charactersMin: number;
   readonly problem: PasswordProblem | 'differ' | null;
-  /** Stands in the form of someone who is signed in. */
+  /** Set for a signed-in user. */
   readonly formToken: string | null;
 }
 

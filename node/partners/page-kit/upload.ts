@@ -1,19 +1,19 @@
 /**
- * Reads the form of an answer while it comes in; what it holds goes to AnswerUpload, which writes it.
+ * Parses the compose form as it arrives and passes its contents to MessageUpload.
  *
- * Shape:  multipart/form-data (RFC 7578) with `token`, `submission`, `message` and files in any order.
- * Limits: files and octets by setting, and the length of the text. Whatever is wrong drops what was written and gives
- *         the text back: without a script the browser has no other copy of it.
+ * The form is multipart/form-data (RFC 7578) with `token`, `submission`, `message` and files in any order. The number
+ * and size of files and the length of the text are limited. On any error the upload is discarded and the text is
+ * returned, since without JavaScript the browser has no other copy.
  */
 import type { Readable } from 'node:stream';
 import { Busboy, type BusboyConfig, type BusboyHeaders } from '@fastify/busboy';
 import type { UploadProblem } from './compose-form.ts';
 import { appendField, MessageUpload, type UploadOptions, type UploadResult } from './message-upload.ts';
 
-/** A text that is too long comes back whole, to be shortened: a thousand pages. */
+/** About a thousand pages, so that an overlong text can be returned in full for shortening. */
 const FIELD_BYTES_MAX = 4 * 1024 * 1024;
-const FIELDS_MAX = 200; // Recipients are one each.
-const EMPTY_INPUTS_MAX = 20; // Each input without a file counts as one.
+const FIELDS_MAX = 200; // Each recipient is one field.
+const EMPTY_INPUTS_MAX = 20; // Each empty file input counts as a file.
 
 type Headers = Record<string, string | string[] | undefined>;
 
@@ -22,7 +22,7 @@ function formOf(headers: Headers, limits: BusboyConfig['limits']): ReturnType<ty
     const all = { fieldSize: FIELD_BYTES_MAX, fields: FIELDS_MAX, ...limits };
     return Busboy({ headers: headers as BusboyHeaders, limits: all });
   } catch {
-    return null; // No form, or one without a boundary.
+    return null; // Not a form, or no boundary.
   }
 }
 
@@ -47,17 +47,17 @@ export function receiveUpload(
       if (settled) return;
       settled = true;
       body.unpipe(form);
-      body.resume(); // What still comes is read and forgotten, so that the answer reaches the browser.
+      body.resume(); // Discard the rest, so that the response reaches the browser.
       const { problem, message, fields } = upload;
       if (problem === null) upload.finish().then(resolve, reject);
       else resolve({ kind: 'refused', problem, message: message ?? '', fields });
     };
     const upload = new MessageUpload(options, (problem) => {
-      // A text that stands behind the files is still to come.
+      // Otherwise keep reading, since the text may come after the files.
       if (upload.message !== null || problem === 'cutOff') settle();
     });
     const refuse = (problem: UploadProblem): void => {
-      if (!settled) upload.refuse(problem); // What has come whole is not dropped when the browser leaves.
+      if (!settled) upload.refuse(problem); // A complete upload is kept even if the browser disconnects.
     };
     form.on('field', (name, value, _cutName, cut) => {
       upload.field(name, value);
@@ -76,17 +76,17 @@ export function receiveUpload(
     form.on('error', () => refuse('cutOff'));
     body.on('aborted', () => refuse('cutOff'));
     body.on('error', () => refuse('cutOff'));
-    if (body.destroyed) refuse('cutOff'); // The browser left before anybody read.
+    if (body.destroyed) refuse('cutOff'); // The browser disconnected before reading started.
     body.pipe(form);
   });
 }
 
-/** Browsers write a quotation mark in a name as %22, and line ends alike (HTML Standard, multipart/form-data). */
+/** Browsers percent-encode quotation marks and line breaks in file names (HTML Standard, multipart/form-data). */
 function originalName(filename: string | undefined): string {
   return (filename ?? '').replace(/%(22|0D|0A)/g, (_whole, hex) => (hex === '22' ? '"' : ' '));
 }
 
-/** Only the fields of a form, without its files: to give a text back that cannot be sent, or to keep it. */
+/** Reads only a form's fields, skipping its files, in order to return or save a text that is not being sent. */
 export function readFields(body: Readable, headers: Headers): Promise<URLSearchParams> {
   const fields = new URLSearchParams();
   const form = formOf(headers, { files: 0 });

@@ -1,15 +1,15 @@
 /**
- * What the links of PDF mails carry: sealed by the cluster, bound to one pair and one mail, with an end.
+ * The tokens in PDF mail links. Each is sealed by the cluster, bound to one pair and one message, and has an expiry.
  *
- * The address bar of a partner's browser shows nothing of it, and nobody can make or change one.
+ * The URL reveals nothing, and a token cannot be forged or altered.
  */
 import { z } from 'zod';
 import type { KeysPort, TokenPurpose } from '#node/pki/keys/port.ts';
 
-/** Addresses of the portal that stand in PDFs and mails; the portal serves these paths. */
+/** Builds the portal URLs that appear in PDFs and notices. */
 const join = (portalUrl: string, path: string): string => `${portalUrl.replace(/\/+$/, '')}/${path}`;
 
-/** Behind the reply button. */
+/** The target of the reply button. */
 export const replyUrl = (portalUrl: string, token: string): string => join(portalUrl, `answer/${token}`);
 
 /** Where an invited partner chooses a password. */
@@ -18,23 +18,22 @@ export const registrationUrl = (portalUrl: string, token: string): string =>
 
 const linkSchema = z.strictObject({
   v: z.literal(1),
-  /** Of the pair: an address, or `*`. */
+  /** The pair's sender: an address, or `*`. */
   sender: z.string(),
   recipient: z.string(),
-  /** Who wrote: whom an answer goes to. */
+  /** The message's actual sender, who receives replies. */
   writer: z.string(),
-  /** Of the mail; empty when it had none. An answer refers to it. */
+  /** The message's Message-ID, which a reply refers to; may be empty. */
   messageId: z.string(),
   subject: z.string(),
   spoolId: z.string(),
-  /** When the mail was written. */
   sentAtMs: z.number().int(),
   expiresAtMs: z.number().int().positive(),
 });
 
 export type PdfLink = z.infer<typeof linkSchema>;
 
-const SUBJECT_CHARS_MAX = 300; // A link stays below 2,000 characters, which every mail program and viewer passes on.
+const SUBJECT_CHARS_MAX = 300; // Keeps a link below 2,000 characters, which every mail client and PDF reader supports.
 
 export async function sealLink(
   keys: Pick<KeysPort, 'sealToken'>,
@@ -48,11 +47,11 @@ export async function sealLink(
 
 export interface OpenedLink {
   readonly link: PdfLink;
-  /** It was ours, and its time is over. */
+  /** The token is authentic but has expired. */
   readonly expired: boolean;
 }
 
-/** Null for whatever is forged, foreign or damaged: the stranger learns no difference. */
+/** Returns null for a forged, foreign or damaged token, without distinguishing between them. */
 export async function openLink(
   keys: Pick<KeysPort, 'openToken'>,
   purpose: TokenPurpose,

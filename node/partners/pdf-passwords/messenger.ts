@@ -1,19 +1,19 @@
 /**
- * Hands a made password to an external messenger (SMS, letter) by a signed request, through the `fetch` process.
+ * Passes a generated password to an external messenger (SMS, post) in a signed request, through the `fetch` process.
  *
- * The request: POST, JSON; `Sealgate-Timestamp` (seconds since 1970), `Sealgate-Order` (the same for the same password,
- * so that a repeated order is known) and `Sealgate-Signature`, Ed25519 over `timestamp.order.body`, base64url. Only a
- * 2xx answer counts. docs/guides/pdfmail.md is the messenger's side.
+ * The request is a JSON POST with `Sealgate-Timestamp` (Unix seconds), `Sealgate-Order` (the same for the same
+ * password, so that repeats can be detected) and `Sealgate-Signature` (Ed25519 over `timestamp.order.body`, in
+ * base64url). Only a 2xx response counts as success. docs/guides/pdfmail.md describes the messenger's side.
  */
 import type { Language } from '#domain/kernel/language.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 
-const TIMEOUT_MS = 10_000; // A mail waits for it; a slow messenger gets it again later.
-const RESPONSE_BYTES_MAX = 4096; // Nobody reads it.
+const TIMEOUT_MS = 10_000; // A message is waiting; a slow messenger is retried later.
+const RESPONSE_BYTES_MAX = 4096; // The response body is ignored.
 
 export interface MessengerOrder {
-  /** Of the event that carries the password: stream and version. */
+  /** The stream and version of the event that carries the password. */
   readonly order: string;
   readonly sender: string;
   readonly recipient: string;

@@ -1,8 +1,10 @@
 /**
- * A partner's login with the password of a pair: attempt recorded, password compared inside `keys`, success recorded.
+ * Signs a partner in to the portal with a pair's password: records the attempt, has `keys` compare the password, and
+ * records the success.
  *
- * For the portal, on any gateway; the lock-out is of the pair, in the log. An unknown pair and a wrong password look
- * alike to the stranger. Errors: those of the log (`no-quorum`: nobody can log in now) and of `keys`.
+ * Lockouts of the pair and of the network address are in the event log, so they apply on every gateway. An unknown pair
+ * is indistinguishable from a wrong password. Rejects with the errors of `keys` and the event log (with `no-quorum`,
+ * nobody can sign in).
  */
 
 import { createHash } from 'node:crypto';
@@ -17,10 +19,9 @@ import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type PairName, readPair } from './pair-passwords.ts';
 
-/** Wrong passwords from one address, counted in the log, so that all gateways of a cluster know of them. */
 type Ledger = Pick<LedgerPort, 'readStream' | 'append'>;
 
-const DIGEST_CHARS = 32; // 128 bits: no two addresses are one.
+const DIGEST_CHARS = 32; // 128 bits, so addresses do not collide.
 
 function streamOf(address: string): string {
   const digest = createHash('sha256')
@@ -30,8 +31,8 @@ function streamOf(address: string): string {
 }
 
 /**
- * Until when an attempt from there for this account is not looked at; 0 = now. An account that was unlocked since the
- * address failed last is let through: its own lock-out goes on to count.
+ * When the address's lockout ends for this account, or 0 if it is not locked. An account that was unlocked after the
+ * address's last failure is exempt, though its own lockout still applies.
  */
 export async function addressLockedUntil(
   ledger: Ledger,
@@ -63,7 +64,7 @@ export interface LoginPorts {
 }
 
 export type LoginResult =
-  /** `password`: version of the event that carries it; a session under another one has ended. */
+  /** `password` is the version of the event that carries it. A session ends when its password does. */
   | { readonly kind: 'in'; readonly password: number }
   | { readonly kind: 'wrong' }
   | { readonly kind: 'locked'; readonly untilMs: number };
@@ -71,10 +72,10 @@ export type LoginResult =
 export async function logIn(
   ports: LoginPorts,
   pair: PairName,
-  /** `writtenAt`: of the letter that is answered, whose own password counts besides the one in force. */
+  /** `writtenAt` is the time of the message being replied to, whose password is accepted as well as the current one. */
   { password, writtenAt }: { readonly password: string; readonly writtenAt: number },
   meta: CommandMeta,
-  /** False: something is asked for besides; until then the attempt counts as one that failed. */
+  /** False if a second factor follows. Until then, the attempt counts as failed. */
   completes = true,
 ): Promise<LoginResult> {
   const passwords = replyPasswords(await readPair(ports.ledger, pair), writtenAt);

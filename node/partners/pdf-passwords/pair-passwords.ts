@@ -1,9 +1,10 @@
 /**
- * Generates, sets and registers the passwords of sender and recipient pairs, using the event log and the `keys` process.
+ * Generates, sets and registers the passwords of sender and recipient pairs, using the event log and the `keys`
+ * process.
  *
- * A secret is sealed for the version that its event will have, so each attempt on a changed stream seals anew. Whoever
- * loses the race for a new pair finds the winner's password; ids come from the caller's request (the spool id of a
- * mail), so a mail that is processed again, here or on another gateway, finds its own.
+ * A secret is sealed for the version that its event will have, so each retry on a changed stream seals it again. The
+ * loser of a race for a new pair uses the winner's password. Event ids derive from the caller's request (a message's
+ * spool id), so reprocessing a message on any gateway finds the same password.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -41,13 +42,13 @@ export interface PairPorts {
   readonly keys: Pick<KeysPort, 'makePdfPassword' | 'sealPdfPassword'>;
 }
 
-/** A pair by its addresses; `sender` may be `*`. */
+/** `sender` may be `*`. */
 export interface PairName {
   readonly sender: string;
   readonly recipient: string;
 }
 
-/** Where a password stands, for `keys`. */
+/** Where `keys` finds a password in the event log. */
 export interface PasswordPlace {
   readonly stream: string;
   readonly password: PdfPassword;
@@ -62,8 +63,8 @@ export type SetResult =
   | { readonly kind: 'refused'; readonly refusal: PdfPairRefusal | PasswordProblem };
 
 /**
- * The password in force; made when there is none. Rejects with the log's errors: without a quorum a new pair waits, a
- * known one does not come here at all.
+ * Returns the current password, generating one if needed. Rejects with the event log's errors, so without a quorum a
+ * new pair must wait; known pairs do not get here.
  */
 export async function ensurePassword(
   ports: PairPorts,
@@ -86,7 +87,7 @@ export async function ensurePassword(
   return { kind: 'refused', refusal: refusal ?? 'no-password' };
 }
 
-/** A password that a person gave, in place of whatever there was. */
+/** Replaces the current password with a user-supplied one. */
 export async function setPassword(
   ports: PairPorts,
   policy: PdfPolicy,
@@ -94,7 +95,7 @@ export async function setPassword(
   given: {
     readonly password: string;
     readonly origin: Exclude<PdfPasswordOrigin, 'made'>;
-    /** The mail that stated it, which may be processed twice; empty when no mail did. */
+    /** The message whose subject gave it, which may be processed twice; otherwise empty. */
     readonly spoolId: string;
   },
   meta: CommandMeta,
@@ -126,7 +127,7 @@ interface Sealing {
   isDone(state: PdfPair, appended: boolean): boolean;
 }
 
-/** Until it is done, or refused; always on the newest state of the stream. */
+/** Retries on the latest state of the stream until the command is done or refused. */
 async function record(
   ports: PairPorts,
   policy: PdfPolicy,
@@ -150,7 +151,7 @@ async function record(
     const command: PdfPairCommand = { type, ...facts };
     const decision = pdfPairDecider.decide(command, state);
     if (decision.kind === 'refused') return { state, refusal: decision.refusal };
-    // One request may come again when its password was voided meanwhile: its event of then is another.
+    // The same request may recur after its password was voided, and then needs a new event id.
     const batchMeta = { ...meta, requestId: `${meta.requestId}|${stored.length}` };
     const drafts = decision.events.map((event, i) => draftOf(pdfPairDecider, stream, event, batchMeta, i));
     try {
@@ -159,23 +160,21 @@ async function record(
     } catch (error) {
       if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;
     }
-    // Read again at any rate: the same request on another gateway may have recorded its own secret under this id.
+    // Always reread: the same request on another gateway may have recorded its own secret under this id.
   }
 }
 
-/** State of a pair from the log itself, for a login and after a command. */
+/** Reads a pair directly from the event log, for signing in and after a command. */
 export async function readPair(ledger: Pick<LedgerPort, 'readStream'>, pair: PairName): Promise<PdfPair> {
   return foldStream(pdfPairDecider, await ledger.readStream(pdfPairStream(pair.sender, pair.recipient)));
 }
 
-/**
- * A partner chooses a password: after an invitation, or later in the portal in place of the one in force.
- *
- * What waits for it is let go by the gateway that holds it, as soon as the event is known there.
- */
 export type RegisterResult = SetResult | { readonly kind: 'refused'; readonly refusal: 'not-invited' };
 
-/** The caller has opened the token of the invitation; the invitation itself may have ended meanwhile. */
+/**
+ * Sets the password that an invited partner chose. The caller has verified the token, but the invitation may have
+ * expired since. Each gateway releases its waiting messages when it sees the event.
+ */
 export async function registerPartner(
   ports: PairPorts,
   policy: PdfPolicy,

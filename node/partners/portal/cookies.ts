@@ -12,16 +12,16 @@ import { isLanguage } from '#domain/kernel/language.ts';
 import { cookieOf, cookiesOf, cookieWriter } from '../page-kit/http.ts';
 
 const LANGUAGE_COOKIE = 'sealgate-portal-language';
-/** Proxies take a Cookie field of 8 KB (nginx: large_client_header_buffers); the letters opened first give way. */
+/** Proxies accept a Cookie field of 8 KB (nginx: large_client_header_buffers). The oldest sessions are evicted first. */
 const COOKIES_CHARS_MAX = 6000;
 export const MESSAGE_KEY = /^[A-Za-z0-9_-]{16}$/;
 
 export interface Cookies {
-  /** `messageKey`: null = the one that was opened last. */
+  /** A null `messageKey` selects the most recently opened message. */
   sessionOf(request: FastifyRequest, messageKey: string | null): string | null;
-  /** Null ends it in this browser. */
+  /** A null session removes the cookie. */
   setSession(reply: FastifyReply, messageKey: string, session: string | null): void;
-  /** Before a new one is set. */
+  /** Evicts old sessions before a new one is set. */
   makeRoom(request: FastifyRequest, reply: FastifyReply, session: string): void;
   languageOf(request: FastifyRequest): Language | null;
   setLanguage(reply: FastifyReply, language: Language): void;

@@ -1,4 +1,4 @@
-/** What the routes of the portal share: its parts, how a page is sent, how a form is read. */
+/** The dependencies and helpers that the portal's routes share. */
 
 import type { FastifyRequest } from 'fastify';
 import { DEFAULT_BRANDING, type Frame } from '#node/partners/page-kit/frame.ts';
@@ -24,7 +24,7 @@ export interface Portal extends PortalDeps {
   readonly cookies: Cookies;
 }
 
-/** For a page of nobody's in particular. */
+/** The frame of a page without an organisation's branding. */
 export function plainFrame(portal: Portal, request: FastifyRequest): Frame {
   const language = portal.cookies.languageOf(request) ?? browserLanguage(request);
   return { language, branding: DEFAULT_BRANDING, root: rootOf(request), returnPath: null };

@@ -1,4 +1,4 @@
-/** The two ways in: a link from a PDF, with the pair's password; a link from an invitation, to choose one. */
+/** The portal's two entry points: a PDF's link, which asks for the pair's password, and an invitation's link for choosing one. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage } from '#domain/kernel/language.ts';
@@ -31,7 +31,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     return reply.redirect(`${root}letter/${messageKey}/reply`, 303);
   }
 
-  /** Answers whatever leads nowhere; otherwise the opened link with its frame. */
+  /** Returns the opened link with its frame, or sends an error page and returns null. */
   async function open(
     request: LinkRequest,
     reply: FastifyReply,
@@ -155,7 +155,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
 const TOKEN = /^[A-Za-z0-9_-]{1,4000}$/;
 const CODE_CHARS_MAX = 40;
 
-/** Places of this portal, never another host. */
+/** Only paths within this portal, never another host. */
 const RETURN_PATH =
   /^(?:(?:answer|register)\/[A-Za-z0-9_-]{1,3000}|letter\/[A-Za-z0-9_-]{16}\/(?:reply|sent|earlier|password))$/;
 

@@ -1,4 +1,4 @@
-/** Pages of someone who is signed in: the answer, what was answered before, another password, the way out. */
+/** The routes for a signed-in partner: reply, earlier replies, password change and sign-out. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { replySubject } from '#domain/mail/reply-subject.ts';
@@ -14,9 +14,9 @@ import { outcomePage } from './pages/sign-in-pages.ts';
 import { fieldsOf, type Portal, plainFrame } from './portal.ts';
 
 const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
-const UPLOADS_MAX = 40; // At the same time, one MB of memory each; more wait for nothing but a moment.
+const UPLOADS_MAX = 40; // Concurrent uploads, each using 1 MB of memory. Further ones are asked to try again.
 
-/** `letter`: which of those that are open in this browser; without one it is the last. */
+/** `letter` selects one of the messages open in this browser, and defaults to the most recent. */
 type MessageRequest = FastifyRequest<{ Params: { letter?: string } }>;
 
 interface Authenticated {
@@ -28,7 +28,10 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
   const { backend, cookies, settings } = portal;
   let uploads = 0;
 
-  /** Whose page it is; otherwise with which page it ends. `kept`: a text that was sent with it, to be given back. */
+  /**
+   * Returns the session, or sends an error page and returns null. `kept` reads any submitted text, so that it can be
+   * shown again.
+   */
   async function authenticate(
     request: MessageRequest,
     reply: FastifyReply,
@@ -66,7 +69,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     { view, frame }: Authenticated,
     message: string,
     problem: Parameters<typeof replyPage>[3]['problem'],
-    // The last part of a spool id: sorted by time, and the same answer has the same one on every gateway.
+    // The last part of a spool id: sortable by time, and the same for one reply on every gateway.
     submission = newSpoolId('portal', 1, Date.now()).split('.')[2]!,
   ): string => {
     return replyPage(frame, view, limitsOf(settings), { submission, message, problem });
@@ -95,7 +98,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     });
     if (uploaded.kind === 'refused') {
       const { problem, message } = uploaded;
-      // Written for another recipient: never below the name of this one.
+      // The text was written for another recipient, so never show it in this one's form.
       if (problem === 'otherLetter')
         sendPage(reply, 422, outcomePage(plainFrame(portal, request), problem, message));
       else sendPage(reply, 422, form(auth, message, problem));
@@ -107,7 +110,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     if (kind === 'sent') reply.redirect('./sent', 303);
     else if (kind === 'ended')
       sendPage(reply, 401, outcomePage({ ...frame, returnPath: null }, 'ended', message));
-    // The same answer when it is sent again, whatever has become of this one.
+    // Keep the submission id, so that a retry is deduplicated even if this attempt succeeded.
     else sendPage(reply, 503, form(auth, message, 'unavailableText', submission));
   }
 
@@ -163,7 +166,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       const frame = { ...auth.frame, returnPath: null };
       if (result.kind === 'elsewhere') return sendPage(reply, 403, outcomePage(frame, 'elsewhere'));
       if (result.kind !== 'registered') return sendPage(reply, 503, outcomePage(frame, 'unavailable'));
-      cookies.setSession(reply, auth.view.messageKey, null); // It was of the old password.
+      cookies.setSession(reply, auth.view.messageKey, null); // The session belonged to the old password.
       return sendPage(reply, 200, outcomePage(frame, 'changed'));
     });
 
@@ -175,7 +178,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
         return reply.redirect('./reply', 303);
       }
       const { kind } = await backend.signOut({ session: view.session });
-      // This browser is signed out in any case; a copy of the cookie elsewhere ends two hours later then.
+      // This browser is signed out regardless; a copied cookie then expires after two hours.
       if (kind === 'unavailable') portal.log.warn('back end unavailable; session ended only in the browser');
       cookies.setSession(reply, view.messageKey, null);
       return sendPage(reply, 200, outcomePage({ ...frame, returnPath: null }, 'signedOut'));

@@ -17,11 +17,11 @@ import { type Portal, type PortalDeps, plainFrame } from './portal.ts';
 import { serveLinks } from './serve-links.ts';
 import { serveReplies } from './serve-replies.ts';
 
-const STRAY_BYTES_MAX = 1024; // Where there is no page nobody has a form to send.
-const FORM_BYTES_MAX = 1024 * 1024; // A kept text, percent-encoded, and a password.
+const STRAY_BYTES_MAX = 1024; // Unknown routes accept no forms.
+const FORM_BYTES_MAX = 1024 * 1024; // A saved text, percent-encoded, and a password.
 const LINK_CHARS_MAX = 3000;
 
-/** Without a certificate it speaks plain HTTP. */
+/** Without a certificate it serves plain HTTP. */
 export async function startPortalServer(
   deps: PortalDeps,
   certificate: ServerCertificate | null = null,

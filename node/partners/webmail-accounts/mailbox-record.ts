@@ -1,4 +1,4 @@
-/** What the webmail servers know of an account, and how they learn of a change without a mail. */
+/** The account record that webmail servers hold, and how changes reach them without a message. */
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
@@ -8,7 +8,7 @@ import { type FollowingMail, type QueueHeader, queueIdOf } from '#node/storage/q
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** In which language a partner is spoken to: her own choice, else that of the mail domain that writes. */
+/** The partner's chosen language, or that of the sender's mail domain. */
 export const partnerLanguageOf = (
   { people }: Pick<ReadModels, 'people'>,
   { language }: Pick<WebmailAccount, 'language'>,
@@ -26,18 +26,18 @@ export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['
   };
 }
 
-/** A server that was away for longer than any mail waits has to learn of a closed account, too. */
+/** A server must learn of a closed account even after an outage longer than the usual queue lifetime. */
 const RECORD_LIFETIME_MS = 90 * 86_400_000;
 
 interface Sending {
   readonly servers: readonly string[];
   readonly node: string;
   readonly nowMs: number;
-  /** Leaves when the first server knows it. */
+  /** Sent once the first server has the record. */
   readonly followedBy?: FollowingMail;
 }
 
-/** By the queue, as any mail: a server that is away gets it when it is back. Durable when it resolves. */
+/** Sends the record through the queue, so an unreachable server gets it later. It is durable once this resolves. */
 export const queueMailboxRecord = (
   layout: Layout,
   account: Pick<WebmailAccount, 'address'>,
@@ -45,7 +45,7 @@ export const queueMailboxRecord = (
   sending: Sending,
 ): Promise<void> => queueForMailbox(layout, account, () => ({ v: 1, record, item: null }), sending);
 
-/** The same, with something else to say about the mailbox. */
+/** Like `queueMailboxRecord`, for any kind of delivery to the mailbox. */
 export async function queueForMailbox(
   layout: Layout,
   { address }: Pick<WebmailAccount, 'address'>,

@@ -29,20 +29,20 @@ export interface WebmailAccountRow {
   readonly address: string;
   readonly state: WebmailAccountState;
   readonly openedAtMs: number;
-  /** When the password that counts was made or chosen. */
+  /** When the current password was generated or chosen. */
   readonly passwordAtMs: number;
-  /** Who wrote the mail that the last password from inside was made for; empty: an operator asked for it. */
+  /** The sender of the message that the last gateway-issued password was generated for; empty if an operator requested it. */
   readonly sender: string;
   readonly invitedUntilMs: number | null;
   readonly closed: { readonly by: 'operator' | 'partner' | 'gateway'; readonly atMs: number } | null;
-  /** The partner's choice; null: that of the mail domain that writes. */
+  /** The partner's choice, or null for the language of the sender's mail domain. */
   readonly language: Language | null;
 }
 
 export interface WebmailAccountEventRow {
   /** Its number in the account's history. */
   readonly version: number;
-  /** As the log calls it: `WebmailPasswordReset`. */
+  /** The event type, such as `WebmailPasswordReset`. */
   readonly kind: string;
   readonly atMs: number;
   readonly actor: string;
@@ -58,7 +58,7 @@ export type ShownPassword =
   | { readonly kind: 'done'; readonly password: string }
   | { readonly kind: 'refused'; readonly refusal: 'unknown' | 'already-open' };
 
-/** Newest first; not those that were erased. */
+/** Newest first, excluding erased accounts. */
 export function listAccounts(accounts: Iterable<WebmailAccount>): WebmailAccountRow[] {
   return [...accounts]
     .filter(({ opened }) => opened > 0)
@@ -66,7 +66,7 @@ export function listAccounts(accounts: Iterable<WebmailAccount>): WebmailAccount
     .sort((a, b) => b.openedAtMs - a.openedAtMs);
 }
 
-/** Another password for an open account; the one before does not open the mailbox any more, and no mail is lost. */
+/** Issues a new password for an open account. The old one stops working, and no messages are lost. */
 export function resetAccount(
   ports: ManagingPorts,
   address: string,
@@ -76,7 +76,7 @@ export function resetAccount(
   return issuePassword(ports, address, form, false, by);
 }
 
-/** A closed account with the same key: what still lies in the mailbox can be read again. */
+/** Reopens a closed account with the same key, so its remaining messages are readable again. */
 export function reopenAccount(
   ports: ManagingPorts,
   address: string,
@@ -88,7 +88,7 @@ export function reopenAccount(
 
 type Changed = { readonly kind: 'done' } | { readonly kind: 'refused'; readonly refusal: 'unknown' };
 
-/** Nobody signs in any more; the next mail from inside opens a new account. */
+/** Blocks signing in. The next outgoing message to the address opens a new account. */
 export function closeAccount(
   ports: Pick<ManagingPorts, 'ledger'>,
   address: string,
@@ -97,7 +97,7 @@ export function closeAccount(
   return change(ports, address, { type: 'CloseWebmailAccount', by: 'operator', at: by.atMs }, by);
 }
 
-/** For a partner who has lost telephone and recovery codes. The password stays. */
+/** For a partner who has lost both phone and recovery codes. The password is unchanged. */
 export function removeTwoFactor(
   ports: Pick<ManagingPorts, 'ledger'>,
   address: string,
@@ -106,7 +106,7 @@ export function removeTwoFactor(
   return change(ports, address, { type: 'RemoveWebmailSecondStep', at: by.atMs }, by);
 }
 
-/** Oldest first; empty: there was never one. */
+/** Oldest first; empty if the account never existed. */
 export async function accountHistory(
   { ledger }: { readonly ledger: Pick<LedgerPort, 'readStream'> },
   address: string,

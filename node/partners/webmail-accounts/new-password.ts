@@ -1,6 +1,6 @@
 /**
- * An account with its first password, and another one for it: made in `keys`, sealed for the version that their event will have. The key
- * stays the same, so that no mail is lost with a password.
+ * Opens webmail accounts and resets their passwords. `keys` generates each password and seals it for the version that
+ * its event will have. A reset keeps the mailbox key, so no mail is lost.
  */
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -32,7 +32,7 @@ export interface AccountPorts {
 
 export type PasswordForm = Pick<PdfPolicy, 'form' | 'bits'>;
 
-/** The one that is open, or a new one. Rejects with the log's errors. */
+/** Returns the open account, or opens a new one. Rejects with the event log's errors. */
 export function openAccount(
   { ledger, keys }: AccountPorts,
   address: string,
@@ -61,8 +61,8 @@ export type ResetPassword =
   | { readonly kind: 'refused'; readonly refusal: 'unknown' | 'already-open' };
 
 /**
- * `reopen`: of a closed account, else of an open one. The same request again finds the password that it has made. `spoolId` and
- * `sender`: of the mail that asks for it; empty where an operator does.
+ * `reopen` requires a closed account; otherwise it must be open. Repeating a request returns the same password.
+ * `spoolId` and `sender` identify the requesting message, and are empty for an operator's request.
  */
 export async function resetPassword(
   { ledger, keys }: AccountPorts,
@@ -83,7 +83,7 @@ export async function resetPassword(
     if (opened === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
     else if (status === 'open' && reopen) refusal = 'already-open';
     if (refusal !== null) return null;
-    // In front of it stands that it is opened again.
+    // The reopening event comes first.
     const place = { stream, version: reopen ? next + 1 : next, kind: PASSWORD_RESET };
     const created = await keys.resetWebmailPassword({ stream, opened, form, bits, place });
     return {
@@ -98,8 +98,8 @@ export async function resetPassword(
 }
 
 /**
- * Until `commandFor` has none for the newest state of the stream, or a request that is obeyed once stands there: then that state. One
- * that counts again opens another account when the first was closed meanwhile.
+ * Appends commands until `commandFor` returns null for the latest state, or a `once` request has been recorded, and
+ * returns that state. An `again` request can open another account if the first was closed in the meantime.
  */
 async function record(
   ledger: AccountPorts['ledger'],

@@ -23,7 +23,7 @@ export interface RecallPorts {
 }
 
 interface RecalledItem {
-  /** Its name at the webmail servers. */
+  /** The message's name on the webmail servers. */
   readonly item: string;
   readonly recipient: string;
   /** Who is notified of the result. */
@@ -32,14 +32,14 @@ interface RecalledItem {
 }
 
 export interface RecalledMessage extends Omit<RecalledItem, 'item'> {
-  /** Its copy in the queue, as the trace names it. */
+  /** The queue id of the message, as shown in the trace. */
   readonly queueId: string;
 }
 
-/** `asked`: the servers have not all answered. `none`: this mail lies in no mailbox. Else how it ended before. */
+/** `asked`: not all servers have responded. `none`: the message is not in a mailbox. Otherwise, the result of an earlier recall. */
 export type RecallResult = 'asked' | 'none' | RecallFinding;
 
-/** Rejects as the log does. The same letter again asks the servers again, and records nothing. */
+/** Rejects with the event log's errors. Repeating a recall asks the servers again but records nothing. */
 export async function recallMessage(
   ports: RecallPorts,
   { queueId, ...letter }: RecalledMessage,
@@ -78,7 +78,7 @@ export async function recallItem(
   return 'asked';
 }
 
-/** What the webmail servers call the letter of this copy; null: it is no copy of a mail. */
+/** The webmail item name for a queue id, or null if the id is not a message's. */
 function itemOfQueueId(queueId: string): string | null {
   const [, letter] = /^(.+\.\d+)\.[0-9a-f]{12}(?:\.[^.]+)?$/.exec(queueId) ?? [];
   return letter === undefined ? null : `m.${letter}`;

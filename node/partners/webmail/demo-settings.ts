@@ -1,4 +1,4 @@
-/** Where a try-out runs on this machine, the webmail server is one for it, which nobody else can reach. */
+/** In demo mode, enables a webmail server that is reachable only from this machine. */
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 
 export function withDemoWebmail(settings: Settings): Settings {

@@ -1,7 +1,7 @@
 /**
- * Keeps a process for browsers running, and starts it anew when its visitors have gone: what they have typed and read went through its
- * memory. The port is never closed meanwhile: this process holds the listening socket and lends it (node:cluster), and an old process
- * finishes what it has begun. Nobody is signed out by it.
+ * Supervises the front end process, and restarts it once its visitors have left, because what they typed and read
+ * passed through its memory. A restart neither closes the port nor signs anyone out: this process owns the listening
+ * socket and shares it (node:cluster), and the old front end finishes its requests.
  */
 import cluster, { type Worker } from 'node:cluster';
 import { fileURLToPath } from 'node:url';
@@ -14,25 +14,25 @@ import type { FrontEndCalls } from './front-end/front-end-calls.ts';
 const PROGRAM = fileURLToPath(new URL('./front-end/front-end-process.ts', import.meta.url));
 const RESTART_DELAY_MS = 1_000;
 const POLL_MS = 5_000;
-/** Nobody has been signed in, or looked at a page, for so long. */
+/** Restart after this long without a session or a request. */
 const QUIET_MS = 15_000;
-/** On a server that is never quiet. */
+/** Restart after this long even if the server is never idle. */
 const AGE_MAX_MS = 3_600_000;
-const DRAIN_TIMEOUT_MS = 600_000; // An upload over a slow line.
+const DRAIN_TIMEOUT_MS = 600_000; // Allows for an upload over a slow connection.
 
 export interface FrontEnd {
-  /** For another certificate, too. */
+  /** Restarts the front end, for example to load a new certificate. */
   renew(): void;
   stop(): void;
 }
 
-/** Resolves when it serves. `isQuiet`: nobody is signed in. */
+/** Resolves once the front end is listening. `isQuiet`: nobody is signed in. */
 export async function superviseFrontEnd(
   { settings, layout, log }: ProcessContext,
   calls: FrontEndCalls,
   isQuiet: () => boolean,
 ): Promise<FrontEnd> {
-  // Each process takes connections from the one socket by itself: this one reads no octet of a browser.
+  // Each worker accepts connections itself, so this process never sees browser traffic.
   cluster.schedulingPolicy = cluster.SCHED_NONE;
   const sockets = { read: [`${layout.webmailSessions}/*`], write: [`${layout.webmailSessions}/*`] };
   cluster.setupPrimary({
@@ -54,7 +54,7 @@ export async function superviseFrontEnd(
   let isUsed = false;
   let stopping = false;
 
-  /** Rejects with the error of a port that cannot be opened. */
+  /** Rejects if the port cannot be opened. */
   function open(): Promise<void> {
     const isOpen = Promise.withResolvers<void>();
     const cannotOpen = (fault: object): void =>
@@ -63,7 +63,10 @@ export async function superviseFrontEnd(
     current = worker;
     startedAtMs = performance.now();
     isUsed = false;
-    /** Not only who signs in: an invitation has an address in it, and a form whose session has ended all that was written. */
+    /**
+     * Anonymous requests count too: an invitation link contains an address, and a form from an expired session contains
+     * its text.
+     */
     const visited =
       <Params, Result>(call: (params: Params) => Result) =>
       (params: Params): Result => {
@@ -84,7 +87,7 @@ export async function superviseFrontEnd(
     });
     worker.process.on('message', (message) => {
       if (message !== 'ready') return;
-      // Also one that a process was to replace which did not get as far as this.
+      // Drain all older workers, including any whose replacement failed to start.
       for (const other of Object.values(cluster.workers ?? {}))
         if (other && other !== worker && !other.exitedAfterDisconnect) drain(other);
       isOpen.resolve();

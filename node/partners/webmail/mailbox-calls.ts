@@ -1,4 +1,7 @@
-/** What the webmail server does for one session: it marks, keeps and tells, and sees nothing that is readable. */
+/**
+ * The webmail server's handlers for one session's calls. They update the store and notify the gateways without seeing
+ * any plaintext.
+ */
 
 import { neverRead } from './note-writer.ts';
 import { type ListedSignIn, SESSION_MS_MAX, type SessionCalls } from './session/session-calls.ts';
@@ -6,7 +9,7 @@ import type { Session, SessionDeps } from './session-state.ts';
 import { isRecalled, isUnread } from './store/mailbox-rows.ts';
 import { mergeOwnerRows, NO_OWNER_ROW, type OwnerRow } from './store/owner-row.ts';
 
-/** What is said last counts, also where the clock of a server was ahead when the former was said. */
+/** A timestamp after `formerMs`, so the latest change wins even if another server's clock was ahead. */
 const after = (formerMs = 0): number => Math.max(Date.now(), formerMs + 1);
 
 export function mailboxCalls(
@@ -40,7 +43,7 @@ export function mailboxCalls(
 
   return {
     endSession,
-    // What is sealed to the gateways is nothing to the session, and half of the row.
+    // The session cannot use the metadata sealed to the gateways, which is half of each row.
     items: async () => (await store.items(mailbox)).map(({ about: _, ...row }) => row),
     ...receiver(writer),
     async mark({ name, what }) {
@@ -51,10 +54,10 @@ export function mailboxCalls(
         if (now[`${what}AtMs`] !== undefined || isRecalled(now)) return now;
         const { about } = now;
         try {
-          // Before the mark: after a crash it is said twice, and the gateways know that.
+          // Write the note before the mark. After a crash it is sent twice, which the gateways tolerate.
           if (notifies) writeNote({ note: what, mailbox, item: name, atMs, ...(about && { about }) });
         } catch (error) {
-          fault = error; // Of this letter, not of the store.
+          fault = error; // Fail only this call; throwing here would break the store.
           return now;
         }
         return { ...now, [`${what}AtMs`]: atMs };
@@ -81,7 +84,7 @@ export function mailboxCalls(
       failed.succeeded(mailbox, atMs);
       await updateOwner({ signIns: [{ id: own, server: store.id, atMs, about, endedAtMs: null }] });
       const row = await store.mailbox(mailbox);
-      // Said once more, as it was: had a crash kept it from the gateways, they would end the invitation, and the account with it.
+      // Repeat the note: if a crash had lost it, the gateways would expire the invitation and close the account.
       if (row?.chosen) notifyPasswordChosen(row.record.series, row.chosen.atMs);
     },
     wrongCode: () => failed.count(mailbox, network, Date.now()),
@@ -105,7 +108,7 @@ export function mailboxCalls(
       const row = await store.mailbox(mailbox);
       if (!row) return;
       const atMs = Date.now();
-      writeNote({ note: 'closed', mailbox, atMs }); // First: once it is closed here, nobody can say it again.
+      writeNote({ note: 'closed', mailbox, atMs }); // Write the note first, since nobody could repeat it once the account is closed.
       await updateOwner({ closedSeries: row.record.series, signIns: [] });
       for (const item of await store.items(mailbox)) {
         if (isUnread(item)) writeNote(neverRead(mailbox, item, atMs));

@@ -29,9 +29,9 @@ const CHANGES_MAX = 500;
 const EXPIRY_WARNING_MS = 7 * DAY_MS;
 /** Messages that expire soon afterwards are covered by the same warning. */
 const TOGETHER_MS = 3 * DAY_MS;
-/** Letters whose time comes later are not kept in memory. None waits longer for its announcement. */
+/** Messages due later than this are not kept in memory. No announcement is delayed this long. */
 const AHEAD_MS = 2 * DAY_MS;
-/** By then a server that was away has said whether the letter was read there. */
+/** By then, a server that was offline has reported whether the message was read there. */
 const RECALL_MS = DAY_MS;
 /**
  * How long messages stay in a mailbox that its owner has closed. By then the other server has replicated its marks, or a
@@ -42,23 +42,23 @@ const CLOSED_MS = 600_000;
 interface Known {
   readonly mailbox: string;
   readonly dueAtMs: number;
-  /** When it was first seen here. */
+  /** When this server first saw it. */
   readonly cameAtMs: number;
 }
 
 type Store = Pick<MailboxStore, 'changes' | 'row' | 'items' | 'item' | 'mergeItem'>;
 
 export interface MessageTimers {
-  /** Does what is due. */
+  /** Runs the actions that are due. */
   tick(nowMs: number): Promise<void>;
 }
 
 export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers {
   const messages = new Map<string, Known>();
-  /** Mailboxes that their owners have closed, and since when that is known here. */
+  /** The mailboxes that their owners have closed, and when this server learnt of it. */
   const closed = new Map<string, number>();
   let number = 0;
-  /** Whatever is due until then is in `letters`. */
+  /** Everything that is due before this time is in `messages`. */
   let knownUntilMs = Number.NEGATIVE_INFINITY;
   let nextMs = NEVER;
 
@@ -137,7 +137,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
     }
   }
 
-  /** No reader has it among the letters any more. */
+  /** Recalled messages are not listed by `items`, so they are expired separately. */
   async function expireRecalled(mailbox: string, key: string, nowMs: number): Promise<void> {
     const row = await store.item(mailbox, key.split('/').slice(2).join('/'));
     if (row && isRecalled(row) && row.goneAtMs === undefined && dueAt(row) <= nowMs)
@@ -165,7 +165,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
   };
 }
 
-/** `now`: null while it is not known. Gives the function that stops it. */
+/** `now` returns null while the time is unknown. Returns a function that stops the timers. */
 export function startMessageTimers(
   store: Store,
   writeNote: WriteNote,
@@ -193,7 +193,7 @@ const endingAt = (row: ItemRow): number =>
     ? endOf(row) - Math.min(EXPIRY_WARNING_MS, (endOf(row) - row.atMs) / 3)
     : NEVER;
 
-/** When there is something to do with it next. */
+/** When the message's next action is due. */
 function dueAt(row: ItemRow): number {
   if (row.goneAtMs !== undefined) return NEVER;
   if (isRecalled(row)) return Math.min(endOf(row), (row.recalledAtMs ?? 0) + RECALL_MS);

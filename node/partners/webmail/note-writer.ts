@@ -1,4 +1,4 @@
-/** Puts notes for the gateways among what partners have written; durable when it returns. */
+/** Writes notes for the gateways to the outbox. A note is durable when the call returns. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { writeSynced } from '#node/platform/files/write-durable.ts';
@@ -11,17 +11,17 @@ import type { Outbox } from './store/outbox.ts';
 
 export type WriteNote = (note: Note) => void;
 
-/** A letter goes, and its sender believes that it arrived. */
+/** The note for a message that is deleted unread, since its sender believes that it arrived. */
 export const neverRead = (mailbox: string, { name, about }: ItemRow, atMs: number): Note => ({
   ...{ note: 'ended', mailbox, item: name, atMs },
   ...(about && { about }),
 });
 
-/** `folder`: of drafts, on the same file system as the posts. */
+/** `folder` holds temporary files and must be on the outbox's file system. */
 export function noteWriter(folder: string, posts: Outbox, shared: () => SharedSettings | null): WriteNote {
   return (note) => {
     const key = shared()?.spoolKey;
-    if (key === undefined) return; // No gateway, no mailbox.
+    if (key === undefined) return; // Without a gateway there are no mailboxes.
     const header: NoteHeader = { v: 1, told: note }; // legacy name
     const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).whole(header, []));
     const draft = join(folder, randomBytes(16).toString('hex'));

@@ -15,7 +15,7 @@ export function messageRecaller(
       now.readAtMs === undefined && now.goneAtMs === undefined ? { ...mark, ...now } : now,
     );
     if (row === null) {
-      // It is still on its way, and will not be kept.
+      // The message has not arrived yet; this tombstone discards it when it does.
       row = { name, version: 1, atMs, expiresAtMs: null, sizeBytes: 0, ...mark, goneAtMs: atMs };
       await store.mergeItem(mailbox, row);
     }

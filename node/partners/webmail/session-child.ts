@@ -1,6 +1,6 @@
 /**
- * A process for a session, started ahead of it: it has loaded its code and waits, since that takes longer than everything else about a
- * sign-in. It may read and write below one folder, where links lead to the files of its mailbox once it has one.
+ * Starts a session process in advance, because loading its code takes longer than the rest of a sign-in. It may access
+ * only its own folders, where a symbolic link to its mailbox's files is created once it has a mailbox.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -17,16 +17,19 @@ import type { SessionCalls, SessionStart } from './session/session-calls.ts';
 
 const PROGRAM = fileURLToPath(new URL('./session/session-process.ts', import.meta.url));
 const READY_MS = 15_000;
-/** A mailbox of 10,000 letters fits; V8 keeps less garbage then. */
+/** Enough for a mailbox of 10,000 messages, and makes V8 retain less garbage. */
 const HEAP = ['--max-semi-space-size=2', '--max-old-space-size=512'];
 
 export interface SessionChild {
   readonly id: string;
   readonly child: ChildProcess;
   readonly socket: string;
-  /** Folder for what its partner writes. */
+  /** The folder for the partner's uploads. */
   readonly written: string;
-  /** Resolves when it serves. `folder`: of the mailbox's sealed files; `calls`: what it may ask from now on. */
+  /**
+   * Resolves once the session is listening. `folder` holds the mailbox's sealed files, and `calls` are the calls that
+   * it may make from now on.
+   */
   begin(
     start: Omit<SessionStart, 'id' | 'socket' | 'folder' | 'written'>,
     folder: string,

@@ -1,4 +1,4 @@
-/** A session as the webmail server knows it, and what serving one takes. */
+/** The webmail server's view of a session, and its dependencies for serving one. */
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { submissionReceiver } from './compose/submissions.ts';
 import type { SessionHandle } from './front-end/front-end-calls.ts';
@@ -14,12 +14,15 @@ export interface Session {
   readonly network: string;
   readonly begun: SessionHandle;
   readonly process: SessionChild['child'];
-  /** Of the password that it was opened with. */
+  /** The series of the password that opened it. */
   series: number;
   chosenAtMs: number;
-  /** `secondRemoved` of the mailbox's record at its begin. */
+  /** The mailbox record's `secondRemoved` when the session started. */
   readonly afterRemoval: number;
-  /** `checking`: the password; `entered`: the browser has a cookie, a second factor may be asked for; `open`. */
+  /**
+   * `checking`: the password is being verified. `entered`: the browser has a cookie, but a second factor may be
+   * pending. `open`: signed in.
+   */
   state: 'checking' | 'entered' | 'open';
   /** Digest of the browser's cookie. */
   browser: string;
@@ -32,8 +35,8 @@ export interface SessionDeps {
   readonly shared: () => SharedSettings | null;
   readonly writeNote: WriteNote;
   readonly receiver: ReturnType<typeof submissionReceiver>;
-  /** A gateway has been here lately. */
+  /** Whether a gateway has polled recently. */
   readonly isGatewayConnected: () => boolean;
-  /** How far the clock of this machine is behind that of the gateways; 0 while it is not known. */
+  /** How far this machine's clock is behind the gateways', or 0 if unknown. */
   readonly clockLateMs: () => number;
 }

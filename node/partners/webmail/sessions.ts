@@ -1,6 +1,6 @@
 /**
- * The sessions of a webmail server: for each partner who signs in a process of its own, which has the key of one mailbox for as long as
- * it lives, and may read that mailbox's files and nothing else.
+ * Manages a webmail server's sessions. Each sign-in gets its own process, which holds one mailbox's key for its
+ * lifetime and can read only that mailbox's files.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -15,18 +15,21 @@ import type { Session, SessionDeps } from './session-state.ts';
 import { isClosedByOwner, type MailboxRow } from './store/mailbox-rows.ts';
 import { secondFactorOf } from './store/owner-row.ts';
 
-/** Passwords that are looked at, each with a third of a second of a core and 64 MB (node/formats/crypto/password-lock.ts). */
+/**
+ * Limits concurrent password checks, each of which takes a third of a second of CPU time and 64 MB
+ * (node/formats/crypto/password-lock.ts).
+ */
 const CHECKS_MAX = 6;
 const CHECK_WAIT_MS = 8_000;
 const CHECK_POLL_MS = 50;
-/** Of one partner: the oldest gives way. */
+/** Beyond this, a partner's oldest session is ended. */
 const PER_MAILBOX_MAX = 8;
 const POLL_MS = 2_000;
 
 export interface Sessions extends Pick<FrontEndCalls, 'begin' | 'session' | 'entered' | 'language'> {
   /** Nobody is signed in, or about to be. */
   isQuiet(): boolean;
-  /** Ends them all. */
+  /** Ends all sessions. */
   stop(): void;
 }
 
@@ -40,13 +43,13 @@ export function startSessions(deps: SessionDeps): Sessions {
   let stopping = false;
   rmSync(layout.webmailWritten, { recursive: true, force: true });
   mkdirSync(layout.webmailSessions, { recursive: true, mode: FOLDER_MODE });
-  // Not the folder itself: it may be one that root has made for this process.
+  // Keep the folder itself, which root may have created for this process.
   for (const name of readdirSync(layout.webmailSessions))
     rmSync(join(layout.webmailSessions, name), { recursive: true, force: true });
   const startSpare = (): SessionChild => startSessionChild(context);
   let spare = startSpare();
 
-  /** One that died while it waited is replaced. */
+  /** A spare that died while waiting is replaced. */
   function takeSpare(): SessionChild {
     const taken = spare.child.exitCode === null && spare.child.signalCode === null ? spare : startSpare();
     spare = startSpare();
@@ -62,7 +65,10 @@ export function startSessions(deps: SessionDeps): Sessions {
     return false;
   }
 
-  /** What was done on another server, or inside: another password, no second step, an end of the session or of the account. */
+  /**
+   * Ends sessions invalidated on another server or by the gateways: by a password change, removal of two-factor
+   * authentication, sign-out or account closure.
+   */
   async function endRevokedSessions(): Promise<void> {
     for (const session of sessions.values()) {
       const row = await store.mailbox(session.mailbox);
@@ -83,7 +89,7 @@ export function startSessions(deps: SessionDeps): Sessions {
     async begin({ mailbox, network }) {
       const now = shared();
       if (!now) return { kind: 'notReady' };
-      // Nobody is locked out for having come at a busy hour.
+      // Checked before the attempt is counted, so that a busy server locks nobody out.
       if (sessions.size >= sessionsMax || !(await waitForSlot())) return { kind: 'busy' };
       const waitMs = failed.attempt(mailbox, network, Date.now());
       if (waitMs > 0) return { kind: 'wait', waitMs };
@@ -127,7 +133,7 @@ export function startSessions(deps: SessionDeps): Sessions {
       try {
         await started;
       } catch (error) {
-        // A machine with more to do than it can: the partner reads that, and tries again.
+        // The machine is overloaded, so ask the partner to try again.
         log.error({ error: (error as Error).message }, 'cannot start a session for a sign-in');
         return { kind: 'busy' };
       }

@@ -1,6 +1,6 @@
 /**
- * The `webmail` process: mailboxes of partners, on a machine in the DMZ or on a gateway. It has no key of the company and none of a
- * mailbox; it keeps sealed files, takes the gateways' connections, and starts the processes that talk to browsers.
+ * The `webmail` process, which hosts partners' mailboxes in the DMZ or on a gateway. It has no company or mailbox keys.
+ * It stores sealed files, accepts the gateways' connections, and starts the processes that serve browsers.
  */
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ import { RowsDamaged } from './store/row-store.ts';
 import { startSweep } from './store/sweep.ts';
 
 const GATEWAY_TIMEOUT_MS = 15_000;
-const KEEP_DAYS = 90; // Before the gateways have said another number.
+const KEEP_DAYS = 90; // The default until the gateways send their settings.
 
 export const start: StartProcess = async (given) => {
   const context = { ...given, settings: withDemoWebmail(given.settings) };
@@ -56,7 +56,7 @@ export const start: StartProcess = async (given) => {
   const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
   let gatewayAtMs = Number.NEGATIVE_INFINITY;
   const list: typeof posts.list = () => {
-    gatewayAtMs = performance.now(); // It looks while a gateway asks for news.
+    gatewayAtMs = performance.now(); // Called on every poll by a gateway.
     return posts.list();
   };
   const link = await startLinkServer({

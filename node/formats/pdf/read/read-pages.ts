@@ -1,7 +1,8 @@
 /**
- * A PDF that Chromium printed to pages that can be drawn in another one: contents, what they need, their structure.
+ * Extracts the content, resources and structure of a PDF that Chromium printed, so that its pages can be drawn in
+ * another.
  *
- * Only what draws is taken: annotations, actions, metadata and files stay behind, whoever put them there.
+ * Annotations, actions, metadata and embedded files are always dropped.
  */
 
 import { Buffer } from 'node:buffer';
@@ -10,11 +11,11 @@ import type { ForeignObject, ForeignPage, ForeignPages, ForeignValue } from './i
 import { type ForeignMark, type ForeignNode, MARK_MAX } from './imported-pages.ts';
 import { entryOf, listOf, nameOf, numberOf, PdfObjects } from './pdf-objects.ts';
 
-/** Mails nest tables sixty deep, each with rows and cells. */
+/** Messages nest tables 60 deep, each with rows and cells. */
 const DEPTH_MAX = 300;
 const NODES_MAX = 200_000;
 
-/** `pages`: numbers of pages by their objects. Empty without a tree. */
+/** `pages` maps object numbers to page indexes. Returns an empty list if there is no structure tree. */
 function readStructure(
   file: PdfObjects,
   root: ForeignValue,
@@ -37,7 +38,7 @@ function readStructure(
       if (kid === null || typeof kid !== 'object') return [];
       if ('numeral' in kid) return markOf(kid, own);
       const type = nameOf(entryOf(kid, 'Type'));
-      if (type === 'OBJR') return []; // A link; none is taken.
+      if (type === 'OBJR') return []; // Links are dropped.
       if (type === 'MCR') return markOf(file.entry(kid, 'MCID'), pageOf(entryOf(kid, 'Pg'), pages) ?? own);
       nodes += 1;
       if (nodes > NODES_MAX) throw new SyntaxError('too many tags');
@@ -64,11 +65,11 @@ function textOf(value: ForeignValue): string | null {
   return Buffer.from(even).swap16().toString('utf16le');
 }
 
-/** A thousand pages, each with a dozen own objects. */
+/** A thousand pages with a dozen objects each. */
 const OBJECTS_MAX = 100_000;
 const CONTENT_BYTES_MAX = 32 * 1024 * 1024;
 const TREE_DEPTH_MAX = 50;
-/** None is needed to draw, and each could act, or lead out of the drawing. */
+/** Keys that are not needed for drawing, and could trigger actions or lead to other objects. */
 const DROPPED = new Set(
   (
     'A AA JS URI OpenAction Annots Parent StructParents StructParent Metadata EF OPI Ref PieceInfo LastModified ' +
@@ -83,7 +84,7 @@ interface Inherited {
   readonly box: ForeignValue;
 }
 
-/** Null when it is not a PDF as Chromium writes it. */
+/** Returns null if the PDF is not in the form that Chromium writes. */
 export function readPages(octets: Uint8Array, pagesMax: number): ForeignPages | null {
   try {
     return new PagesReader(octets, pagesMax).read();
@@ -170,7 +171,7 @@ class PagesReader {
     this.#objects.set(number, { number, value: this.#safe(value, stream !== null), stream });
   }
 
-  /** Without what could act; what it refers to is taken later. */
+  /** Removes unsafe entries and queues the referenced objects. */
   #safe(value: ForeignValue, isStream: boolean): ForeignValue {
     if (value === null || typeof value !== 'object') return value;
     if ('ref' in value) {

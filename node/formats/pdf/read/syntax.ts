@@ -1,12 +1,12 @@
 /**
- * Values of a PDF file as they are written (ISO 32000-2 §7.3), one character an octet.
+ * Parses PDF values (ISO 32000-2 §7.3) from a Latin-1 string.
  *
- * Errors: SyntaxError at whatever is not well-formed; nothing is repaired.
+ * Throws SyntaxError on any malformed input; nothing is repaired.
  */
 import { Buffer } from 'node:buffer';
 import { type ForeignValue, NUMERAL } from './imported-pages.ts';
 
-/** The deepest real value is a font's widths, four deep. */
+/** The deepest real value is a font's widths, at four levels. */
 const DEPTH_MAX = 40;
 const SPACE = /[\0\t\n\f\r ]/;
 const ENDS_TOKEN = /[\0\t\n\f\r ()<>[\]{}/%]/;
@@ -36,7 +36,7 @@ export class Syntax {
     return this.#reference(word) ?? { numeral: word };
   }
 
-  /** Up to the next delimiter; empty before one. */
+  /** Reads up to the next delimiter; empty if one comes first. */
   word(): string {
     this.space();
     const from = this.at;
@@ -65,7 +65,7 @@ export class Syntax {
     }
   }
 
-  /** `12 0 R`, where the first number is read already. */
+  /** Reads the rest of `12 0 R`, after the first number. */
   #reference(first: string): { ref: number } | null {
     const match = /^\d+$/.test(first) ? /[\0\t\n\f\r ]+0[\0\t\n\f\r ]+R(?![^\0\t\n\f\r ()<>[\]{}/%])/y : null;
     if (match === null) return null;
@@ -139,7 +139,7 @@ export class Syntax {
     throw new SyntaxError('a text without end');
   }
 
-  /** Behind a backslash; stays on the last character that belongs to it. */
+  /** Reads an escape sequence after a backslash, stopping on its last character. */
   #escaped(): string {
     const octal = /[0-7]{1,3}/y;
     octal.lastIndex = this.at + 1;

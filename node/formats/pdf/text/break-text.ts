@@ -1,16 +1,16 @@
 /**
- * Where a line of text may end: an everyday subset of UAX #14.
+ * Finds line break opportunities, using a practical subset of UAX #14.
  *
- * After spaces, hyphens, dashes and slashes; between the characters of East Asian scripts, but not before closing or
- * behind opening punctuation; between the words of scripts that write no spaces, by the dictionaries of the platform.
+ * Lines break after spaces, hyphens, dashes and slashes; between East Asian characters, except before closing or after
+ * opening punctuation; and between the words of scripts without spaces, using the platform's dictionaries.
  */
 
-/** [start, end) of a stretch that is not broken; `textEnd` is where its trailing spaces start. */
+/** An unbreakable range [start, end). `textEnd` is where its trailing spaces start. */
 export interface Stretch {
   readonly start: number;
   readonly textEnd: number;
   readonly end: number;
-  /** A line ends behind it in any case. */
+  /** It is followed by a mandatory line break. */
   readonly endsLine: boolean;
 }
 
@@ -68,7 +68,7 @@ function mayBreak(before: string, after: string): boolean {
   return /[-\u2010\u2013\u2014/]/.test(before) && /\p{L}/u.test(after);
 }
 
-/** The first word of a run of such a script. */
+/** The end of the first word in a script without spaces. */
 function dictionaryWord(text: string, at: number): number {
   let end = at;
   while (end < text.length && NO_SPACES.test(text[end]!)) end += 1;
@@ -76,7 +76,7 @@ function dictionaryWord(text: string, at: number): number {
   const run = text.slice(at, end);
   const first = words.segment(run)[Symbol.iterator]().next();
   let length = first.done === true ? run.length : first.value.segment.length;
-  // A mark that stands above or behind stays with its word.
+  // Combining and trailing marks stay with their word.
   while (at + length < end && /[\p{M}\u0e2f\u0e46]/u.test(text[at + length]!)) length += 1;
   return at + length;
 }

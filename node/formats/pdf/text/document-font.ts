@@ -1,7 +1,8 @@
 /**
- * A typeface as one document uses it: which glyphs, and what text they stand for; embedded at the end as a subset.
+ * Tracks the glyphs of a typeface that a document uses and the text that they represent, and embeds them as a subset.
  *
- * ISO 32000-2 §9.7: a composite font with glyph numbers as codes, and a map back to text for search, copy, reading aloud.
+ * It is a composite font (ISO 32000-2 §9.7) with a map from codes back to text for searching, copying and screen
+ * readers.
  */
 import { Buffer } from 'node:buffer';
 import type { PdfFile } from '#node/formats/pdf/write/pdf-file.ts';
@@ -10,7 +11,7 @@ import { subsetFont } from './font-subset.ts';
 import type { GlyphRun } from './shape-text.ts';
 import type { Glyph, Typeface } from './typeface.ts';
 
-/** ISO 32000-2 §9.10.3: so many entries a block. */
+/** ISO 32000-2 §9.10.3: the maximum number of entries per block. */
 const MAP_ENTRIES_MAX = 100;
 const SYMBOLIC = 4;
 
@@ -18,7 +19,7 @@ export class DocumentFont {
   readonly face: Typeface;
   readonly resource: string;
   readonly ref: PdfRef;
-  /** By glyph and text: two texts with one look stay two, for search and copy. Code 0 is the glyph for nothing. */
+  /** Keyed by glyph and text, so that two texts with the same glyph stay distinct for searching and copying. Code 0 is .notdef. */
   readonly #codes = new Map<string, number>();
   readonly #entries: { readonly glyph: number; readonly text: string }[] = [{ glyph: 0, text: '' }];
 
@@ -28,7 +29,7 @@ export class DocumentFont {
     this.ref = ref;
   }
 
-  /** The code that shows the glyph and means the text; empty: its meaning stands elsewhere. */
+  /** The code for this glyph and text. `text` is empty if the meaning is given elsewhere. */
   codeFor(glyph: number, text: string): string {
     const key = `${glyph} ${text}`;
     let code = this.#codes.get(key);
@@ -40,7 +41,7 @@ export class DocumentFont {
     return hex(code);
   }
 
-  /** Writes the font's objects. `tag` makes the subset's name unlike that of any other (§9.9.2). */
+  /** Writes the font's objects. `tag` makes the subset's name unique (§9.9.2). */
   embed(file: PdfFile, tag: string): void {
     const program = subsetFont(
       this.face.tables,
@@ -85,7 +86,7 @@ export class DocumentFont {
     return [36, 38, 40, 42].map((at) => Math.round((head.readInt16BE(at) * 1000) / this.face.unitsPerEm));
   }
 
-  /** §9.7.4.2: two octets a code. */
+  /** §9.7.4.2: two octets per code. */
   #glyphMap(): Buffer {
     const map = Buffer.alloc(this.#entries.length * 2);
     this.#entries.forEach(({ glyph }, code) => {
@@ -118,12 +119,13 @@ const hex = (code: number): string => code.toString(16).padStart(4, '0');
 
 const utf16 = (text: string): string => Buffer.from(text.toWellFormed(), 'utf16le').swap16().toString('hex');
 
-// A run of glyphs as text-showing operators (ISO 32000-2 §9.4.3), with what it means for search, copy and reading aloud.
+// Writes a run of glyphs as text-showing operators (ISO 32000-2 §9.4.3), preserving its text for searching, copying and
+// screen readers.
 //
-// Where shaping moved a glyph, the difference to the font's own advance stands between. A glyph that alone stands for its
-// characters says so by its code; where several do together (a letter and its dots), they are marked with the text.
+// Where shaping moved a glyph, the difference from its default advance is inserted. A single glyph maps to its
+// characters through its code; a cluster of glyphs, such as a letter and its dots, is marked with ActualText.
 
-/** Word joiner: not seen, and skipped by searches. */
+/** Word joiner: invisible, and ignored by searches. */
 const NOTHING = '\u2060';
 
 export function shownGlyphs({ shaped, text, meant }: GlyphRun, font: DocumentFont, size: number): string {
@@ -152,7 +154,7 @@ class GlyphString {
   readonly #size: number;
   #out = '[<';
   #rise = 0;
-  /** How far the next glyph stands to the right of where the reader thinks, in thousandths of an em. */
+  /** The pending horizontal adjustment for the next glyph, in thousandths of an em. */
   #owed = 0;
 
   constructor(font: DocumentFont, size: number) {
@@ -174,7 +176,7 @@ class GlyphString {
     this.#owed = before + (advance - dx - this.#font.face.advanceOf(id)) * 1000;
   }
 
-  /** The widest glyph stands for the text; the others (dots, marks) are marked as having no text. */
+  /** The widest glyph represents the text, and the others (dots, marks) are marked as having none. */
   together(means: string, glyphs: readonly Glyph[]): void {
     const widest = glyphs.reduce((a, b) => (b.advance > a.advance ? b : a));
     if (glyphs.some((glyph) => glyph !== widest && glyph.advance !== 0)) {
@@ -187,12 +189,12 @@ class GlyphString {
     }
   }
 
-  /** Drawn in any way, meant so. */
+  /** Marks the glyphs with their actual text. */
   marked(means: string, glyphs: readonly Glyph[]): void {
     this.#mark(means, glyphs.slice(0, 1), means, glyphs.slice(1));
   }
 
-  /** Readers that do not know the mark take the text from the codes. */
+  /** Readers that ignore ActualText fall back to the codes. */
   #mark(actual: string, first: readonly Glyph[], code: string, others: readonly Glyph[] = []): void {
     this.#out += `>] TJ /Span<</ActualText ${written(actual)}>>BDC [<`;
     for (const glyph of first) this.show(glyph, code);

@@ -1,7 +1,7 @@
 /**
- * A TrueType font with only the glyphs that a document uses, their numbers kept (ISO 32000-2 §9.9.2).
+ * Subsets a TrueType font to the glyphs that a document uses, keeping their numbers (ISO 32000-2 §9.9.2).
  *
- * The outlines of all others become empty. Shaping is done before, so the tables for it are left out.
+ * All other outlines become empty. Shaping has already been done, so its tables are omitted.
  */
 import { Buffer } from 'node:buffer';
 import { writeTables } from './woff.ts';
@@ -78,7 +78,7 @@ function outlinesOf(font: FontTables): (glyph: number) => Buffer {
   return (glyph) => glyf.subarray(offset(glyph), offset(glyph + 1));
 }
 
-/** Composite glyphs name others by number. */
+/** Adds the glyphs that composite glyphs refer to. */
 function withComponents(outlines: (glyph: number) => Buffer, used: Iterable<number>): Set<number> {
   const kept = new Set<number>([0, ...used]);
   for (const glyph of kept) {
@@ -88,7 +88,7 @@ function withComponents(outlines: (glyph: number) => Buffer, used: Iterable<numb
     let flags: number;
     do {
       flags = outline.readUInt16BE(at);
-      kept.add(outline.readUInt16BE(at + 2)); // A set is walked on into what is added.
+      kept.add(outline.readUInt16BE(at + 2)); // Iterating a Set also visits the entries added meanwhile.
       at += 4 + (flags & WORDS ? 4 : 2);
       at += flags & SCALE ? 2 : flags & TWO_SCALES ? 4 : flags & TWO_BY_TWO ? 8 : 0;
     } while (flags & MORE);

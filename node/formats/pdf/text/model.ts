@@ -1,7 +1,7 @@
 /**
- * What a page is made of before it is laid out: blocks one below the other, inlines within a paragraph.
+ * The document model before layout: vertically stacked blocks, and inlines within paragraphs.
  *
- * HTML, plain text, the header block and the templates all become this. Lengths are in points (1/72 inch).
+ * HTML, plain text, the heading and the templates are all converted to it. Lengths are in points (1/72 inch).
  */
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 
@@ -19,7 +19,7 @@ export interface TextStyle {
   readonly background: Colour | null;
   readonly underline: boolean;
   readonly strike: boolean;
-  /** Above the line (superscript) or, negative, below it; a share of the size. */
+  /** The baseline shift as a fraction of the font size: positive for superscript, negative for subscript. */
   readonly rise: number;
 }
 
@@ -42,7 +42,7 @@ export interface Paragraph {
   readonly inlines: readonly Inline[];
   readonly align: Align;
   readonly direction: Direction;
-  /** Times the largest size in the line. */
+  /** A multiple of the largest font size in the line. */
   readonly lineHeight: number;
 }
 
@@ -66,13 +66,13 @@ export interface BoxStyle {
   readonly border: Sides<Edge | null>;
   readonly background: Colour | null;
   readonly width: Width;
-  /** Where it stands when it is narrower than its place. */
+  /** Its alignment when it is narrower than its container. */
   readonly place: 'left' | 'center' | 'right';
 }
 
 export interface Box {
   readonly kind: 'box';
-  /** Null: no meaning of its own. */
+  /** Null if it has no structural meaning. */
   readonly tag: 'Div' | 'BlockQuote' | 'Sect' | 'Aside' | null;
   readonly style: BoxStyle;
   readonly children: readonly Block[];
@@ -96,7 +96,7 @@ export interface Cell {
 
 export interface Table {
   readonly kind: 'table';
-  /** False: a table that only arranges; a screen reader then does not call it one. */
+  /** False for a layout table, which screen readers should not announce as a table. */
   readonly isData: boolean;
   readonly style: BoxStyle;
   readonly rows: readonly { readonly cells: readonly Cell[]; readonly background: Colour | null }[];
@@ -110,7 +110,7 @@ export interface Rule {
   readonly width: number;
 }
 
-/** Empty room. */
+/** Vertical space. */
 export interface Gap {
   readonly kind: 'gap';
   readonly height: number;

@@ -1,6 +1,4 @@
-/**
- * Text to runs of glyphs: one typeface, one style, one direction each.
- */
+/** Shapes text into runs of glyphs, each with a single typeface, style and direction. */
 import type { TextStyle } from './model.ts';
 import type { Shaped, Typeface, TypefaceCache } from './typeface.ts';
 
@@ -9,25 +7,25 @@ export interface GlyphRun {
   readonly face: Typeface;
   readonly style: TextStyle;
   readonly shaped: Shaped;
-  /** As it was shaped, and as the mail has it. */
+  /** The text that was shaped, and the original text from the message. */
   readonly text: string;
   readonly meant: string;
-  /** Odd: right to left. */
+  /** The bidirectional level; odd means right to left. */
   readonly level: number;
   /** In points. */
   readonly width: number;
 }
 
-/** Characters that steer and are never seen. */
+/** Invisible control and formatting characters. */
 const UNSEEN =
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069\ufeff\ufff9-\ufffb\u{e0000}-\u{e0fff}]|[\ufe00-\ufe0f]/u;
-/** Belong to what stands before them, in its typeface. */
+/** Characters that attach to the preceding one and use its typeface. */
 const FOLLOWS = /\p{M}|\u200c|\u200d|[\u{1f3fb}-\u{1f3ff}]/u;
 const EMOJI = /\p{Emoji_Presentation}/u;
 const EMOJI_STYLE = '\ufe0f';
 const UNKNOWN = 0xfffd;
 
-/** `text` has one style and one level; line ends are not in it. */
+/** `text` has a single style and level, and no line breaks. */
 export function shapeText(
   typefaces: TypefaceCache,
   text: string,
@@ -75,6 +73,6 @@ function runOf(face: Typeface, text: string, meant: string, style: TextStyle, le
   return { kind: 'glyphs', face, style, shaped, text, meant, level, width: shaped.width * size };
 }
 
-/** Raised and lowered text is smaller. */
+/** Superscripts and subscripts are smaller. */
 export const sizeOnPage = (style: TextStyle): number =>
   style.rise === 0 ? style.sizePt : style.sizePt * 0.7;

@@ -1,5 +1,8 @@
 /**
- * One loaded font file: shapes text to glyphs (HarfBuzz) and tells its measures. Lengths are in em, the font's size.
+ * Selects and loads font files, shapes text with HarfBuzz and provides metrics. Lengths are in ems.
+ *
+ * The fonts are the Noto families from fontsource, split into slices by character range so that a message loads only
+ * the few that it needs. Each character is drawn by the first family in ORDER that has it.
  */
 import type { Buffer as NodeBuffer } from 'node:buffer';
 import { readFileSync } from 'node:fs';
@@ -9,18 +12,13 @@ import { Blob, Buffer, ClusterLevel, Direction, Face, Font, shape } from 'harfbu
 import { FontTables } from './font-subset.ts';
 import { unpackWoff } from './woff.ts';
 
-// Which font file draws a character.
-//
-// The Noto families of npm's fontsource, cut into slices by character, so that a mail opens only the few it needs. A
-// family tells the characters of its slices; the first family in the order below that knows one draws it.
-
 export interface FontStyle {
   readonly bold: boolean;
   readonly italic: boolean;
   readonly mono: boolean;
 }
 
-/** One font file; `italic` only where the family has one. */
+/** One font file of a family. */
 export interface FontSlice {
   readonly family: string;
   readonly slice: string;
@@ -48,7 +46,7 @@ const MONO_FIRST = ['noto-sans-mono', ...ORDER];
 const require = createRequire(import.meta.url);
 const families = new Map<string, Family>();
 
-/** Files that may draw the character, best first; usually one. */
+/** The files that may contain the character, best first; usually just one. */
 function* slicesFor(codePoint: number, mono: boolean, asEmoji: boolean): Generator<FontSlice> {
   for (const name of orderFor(codePoint, mono, asEmoji)) {
     for (const { start, end, slice } of familyNamed(name).ranges) {
@@ -66,7 +64,7 @@ function orderFor(codePoint: number, mono: boolean, asEmoji: boolean): readonly 
   return isHangul ? KOREAN_FIRST : ORDER;
 }
 
-/** Italic exists for the Latin, Greek and Cyrillic family alone; others are slanted by whoever draws. */
+/** Only the Latin, Greek and Cyrillic family has italics. The painter slants the others. */
 function hasItalic(slice: FontSlice): boolean {
   return slice.family === 'noto-sans' && slice.slice !== 'devanagari';
 }
@@ -90,7 +88,7 @@ function familyNamed(name: string): Family {
   return family;
 }
 
-/** `"[4]": "U+1f1e9-1f1f5,U+25"` in the order of CSS: of two slices with a character, the later one counts. */
+/** Parses entries like `"[4]": "U+1f1e9-1f1f5,U+25"`. As in CSS, the later of two overlapping slices wins. */
 function rangesOf(slices: Readonly<Record<string, string>>): Family['ranges'] {
   const ranges = Object.entries(slices).flatMap(([key, text]) =>
     text.split(',').map((range) => {
@@ -104,7 +102,7 @@ function rangesOf(slices: Readonly<Record<string, string>>): Family['ranges'] {
 
 export interface Glyph {
   readonly id: number;
-  /** Where in the text the glyph's characters start. */
+  /** The offset of the glyph's characters in the text. */
   readonly cluster: number;
   readonly advance: number;
   readonly dx: number;
@@ -116,9 +114,9 @@ export interface Shaped {
   readonly width: number;
 }
 
-/** Words come again and again; a hundred mails of different words stay below. */
+/** The size of the cache of shaped words; enough for about a hundred messages. */
 const SHAPED_MAX = 20_000;
-/** Longer ones are not worth keeping. */
+/** Longer words are not worth caching. */
 const KEPT_CHARS_MAX = 40;
 
 export class Typeface {
@@ -151,19 +149,19 @@ export class Typeface {
     return (this.#font.nominalGlyph(codePoint) ?? 0) !== 0;
   }
 
-  /** The font's own, without what shaping does. */
+  /** The glyph's default advance, before shaping. */
   advanceOf(glyph: number): number {
     return this.#advances[Math.min(glyph, this.#advances.length - 1)]!;
   }
 
-  /** OpenType `hmtx`: glyphs behind the last entry have its width. */
+  /** OpenType `hmtx`: glyphs after the last entry share its width. */
   #readAdvances(): Float64Array {
     const metrics = this.tables.need('hmtx');
     const count = this.tables.need('hhea').readUInt16BE(34);
     return Float64Array.from({ length: count }, (_, i) => metrics.readUInt16BE(i * 4) / this.unitsPerEm);
   }
 
-  /** Of a glyph, as the path of a picture; units of the font, growing upwards. */
+  /** A glyph's outline as an SVG path, in font units with the y axis pointing up. */
   outline(glyph: number): string {
     return this.#font.glyphToPath(glyph);
   }
@@ -206,13 +204,13 @@ export class Typeface {
   }
 }
 
-/** Typefaces by slice and style; a worker's, for its whole life. */
+/** Caches typefaces by slice and style for the lifetime of a worker. */
 export class TypefaceCache {
   readonly #faces = new Map<string, Typeface>();
   /** By code point, one map for each of the sixteen combinations of style. */
   readonly #chosen = Array.from({ length: 16 }, () => new Map<number, Typeface | null>());
 
-  /** The face that draws the character; null when none does. */
+  /** Returns null if no typeface has the character. */
   faceFor(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {
     const combination =
       (style.bold ? 1 : 0) + (style.italic ? 2 : 0) + (style.mono ? 4 : 0) + (asEmoji ? 8 : 0);

@@ -1,7 +1,7 @@
 /**
- * WOFF 1.0 to the font file inside (W3C WOFF §3 to §5): the tables inflated, one behind the other.
+ * Unpacks WOFF 1.0 into the font file that it contains (W3C WOFF §3 to §5).
  *
- * Only for fonts that ship with Sealgate; a file that is not one is a broken installation, so it throws.
+ * It is used only for the fonts that ship with Sealgate, so an invalid file means a broken installation and throws.
  */
 import { Buffer } from 'node:buffer';
 import { inflateSync } from 'node:zlib';
@@ -25,7 +25,7 @@ export function unpackWoff(woff: Buffer): Buffer {
   return writeTables(woff.readUInt32BE(4), tables);
 }
 
-/** OpenType §"Organization of an OpenType Font"; tables stand at multiples of four. */
+/** OpenType, "Organization of an OpenType Font". Tables are aligned to four bytes. */
 export function writeTables(
   flavour: number,
   tables: readonly { readonly tag: number; readonly checksum: number; readonly body: Buffer }[],

@@ -12,7 +12,7 @@ interface MetadataFacts {
 
 const ESCAPES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' };
 
-/** XML 1.0 §2.2 knows no control characters. */
+/** XML 1.0 §2.2 forbids control characters. */
 const escaped = (text: string): string =>
   text
     .toWellFormed()

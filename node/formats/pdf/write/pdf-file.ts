@@ -1,20 +1,20 @@
 /**
- * A PDF file, written front to back in pieces: nothing that was given out is needed again.
+ * Writes a PDF file sequentially in chunks, never going back to earlier output.
  *
- * Every object that is no stream goes into an encrypted object stream (ISO 32000-2 §7.5.7), so that not even a name, a
- * number or the shape of the document is readable; outside stand only stream dictionaries without any text, lengths, the
- * encryption dictionary and the cross-reference stream.
+ * Every non-stream object goes into an encrypted object stream (ISO 32000-2 §7.5.7), which hides even names, numbers
+ * and the document's structure. Only string-free stream dictionaries, lengths, the encryption dictionary and the
+ * cross-reference stream are unencrypted.
  */
 import { Buffer } from 'node:buffer';
 import { deflateSync } from 'node:zlib';
 import type { PdfSecurity } from '#node/formats/crypto/pdf/security.ts';
 import { name, type PdfDictionary, PdfRef, type PdfValue, written } from './values.ts';
 
-/** Readers unpack an object stream as a whole to reach one object of it. */
+/** Readers decode a whole object stream to reach any of its objects. */
 const OBJECTS_A_STREAM = 200;
 /** ISO 32000-2 §7.5.2; the octets above 127 tell transfer programs that the file is binary. */
 const MARK = '%âãÏÓ\n';
-/** Offsets of five octets reach a terabyte. */
+/** Five-octet offsets cover a terabyte. */
 const OFFSET_BYTES = 5;
 const INDEX_BYTES = 2;
 
@@ -33,13 +33,13 @@ export class PdfFile {
     this.#push(Buffer.from(`%PDF-${version}\n${MARK}`, 'latin1'));
   }
 
-  /** A number for an object that is written later. */
+  /** Reserves a number for an object that is written later. */
   reserve(): PdfRef {
     this.#places.push(undefined);
     return new PdfRef(this.#places.length - 1);
   }
 
-  /** Writes an object that is no stream. */
+  /** Writes a non-stream object. */
   put(ref: PdfRef, value: PdfValue): void {
     this.#waiting.push({ number: ref.number, text: written(value) });
     if (this.#waiting.length >= OBJECTS_A_STREAM) this.#writeObjectStream();
@@ -51,7 +51,7 @@ export class PdfFile {
     return ref;
   }
 
-  /** Writes a stream that is in memory. The dictionary holds no text: it stays readable. */
+  /** Writes an in-memory stream. The dictionary is not encrypted, so it must contain no strings. */
   stream(ref: PdfRef, dictionary: PdfDictionary, content: Uint8Array, deflate: boolean): void {
     const plain = deflate ? deflateSync(content) : content;
     const { iv, cipher } = this.#security.cipher(ref.number);
@@ -67,13 +67,13 @@ export class PdfFile {
     return ref;
   }
 
-  /** Writes a stream of any size as it comes; returns the size of its content in octets. */
+  /** Writes a stream of any size incrementally, and returns the size of its content. */
   *longStream(
     ref: PdfRef,
     dictionary: PdfDictionary,
     content: Iterable<Uint8Array>,
   ): Generator<Uint8Array, number> {
-    const length = this.reserve(); // Known only behind the stream.
+    const length = this.reserve(); // Known only after the stream has been written.
     this.#begin(ref, readableDictionary({ ...dictionary, Length: length }));
     const { iv, cipher } = this.#security.cipher(ref.number);
     const start = this.#sizeBytes;
@@ -91,14 +91,14 @@ export class PdfFile {
     return contentBytes;
   }
 
-  /** What is ready to go, once. */
+  /** Removes and returns the output so far. */
   take(): Uint8Array[] {
     const ready = this.#ready;
     this.#ready = [];
     return ready;
   }
 
-  /** Writes what waits, the encryption dictionary and the cross-reference stream. */
+  /** Writes the pending objects, the encryption dictionary and the cross-reference stream. */
   end(root: PdfRef, metadata: PdfDictionary): Uint8Array[] {
     const info = this.add(metadata);
     this.#writeObjectStream();
@@ -146,7 +146,7 @@ export class PdfFile {
     };
   }
 
-  /** §7.5.8.3: one row an object. */
+  /** §7.5.8.3: one row per object. */
   #table(): Buffer {
     const row = 1 + OFFSET_BYTES + INDEX_BYTES;
     const table = Buffer.alloc(this.#places.length * row);
@@ -208,7 +208,7 @@ export class PdfFile {
   }
 }
 
-/** A stream's dictionary stays readable; text in it would have to be encrypted by itself, so there is none. */
+/** A stream's dictionary is not encrypted. A string in it would need separate encryption, so none is allowed. */
 function readableDictionary(dictionary: PdfDictionary): Buffer {
   const text = written(dictionary);
   if (/[(]|<(?!<)/.test(text.replaceAll('<<', ''))) throw new Error('text in the dictionary of a stream');

@@ -1,6 +1,4 @@
-/**
- * The structure of a tagged PDF (ISO 32000-2 §14.7): what is a heading, a paragraph, a table, and in which order it is read.
- */
+/** The logical structure of a tagged PDF (ISO 32000-2 §14.7): headings, paragraphs, tables and their reading order. */
 import type { PdfFile } from './pdf-file.ts';
 import { name, type PdfDictionary, type PdfRef, type PdfValue } from './values.ts';
 
@@ -26,25 +24,25 @@ export type Tag =
 interface Leaf {
   readonly page: number;
   readonly mark: number;
-  /** Where the mark stands, when it is not the page's own content. */
+  /** The form that contains the mark, if it is not in the page's own content. */
   readonly form?: TaggedForm;
 }
 
-/** A drawing of its own that a page shows (§8.10), with marks of its own. */
+/** A form XObject (§8.10) with its own marked content. */
 export interface TaggedForm {
   readonly ref: PdfRef;
-  /** In the parent tree. */
+  /** Its key in the parent tree. */
   readonly key: number;
 }
 
-/** Behind all pages and annotations in the parent tree: forms are written before those are counted. */
+/** Forms are written before pages and annotations are counted, so their parent tree keys start well above those. */
 const FORM_KEYS_FROM = 10_000_000;
 export const formKey = (index: number): number => FORM_KEYS_FROM + index;
 
 export class StructureNode {
   readonly tag: Tag;
   readonly kids: (StructureNode | Leaf | { readonly page: number; readonly annotation: PdfRef })[] = [];
-  /** For what is no text. */
+  /** The alternative text. */
   alt: string | null = null;
   language: string | null = null;
   attributes: PdfDictionary | null = null;
@@ -60,7 +58,7 @@ export class StructureNode {
   }
 }
 
-/** Writes the tree; returns the root's reference. `pages` by number, `annotations` behind them in the parent tree. */
+/** Writes the tree and returns its root. In the parent tree, pages come first, then annotations. */
 export function writeStructure(file: PdfFile, root: StructureNode, pages: readonly PdfRef[]): PdfRef {
   const treeRoot = file.reserve();
   const marks: PdfRef[][] = pages.map(() => []);

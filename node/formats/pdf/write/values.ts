@@ -1,8 +1,8 @@
 /**
- * Values of a PDF and how they are written (ISO 32000-2 §7.3).
+ * PDF values and their serialisation (ISO 32000-2 §7.3).
  *
- * A JavaScript string is a text string: what the reader shows or compares. Names and references are their own types,
- * so that text of a mail can never be written as something that a PDF reader obeys.
+ * A JavaScript string is always a text string. Names and references have their own types, so text from a message can
+ * never become something that a PDF reader acts on.
  */
 import { Buffer } from 'node:buffer';
 
@@ -18,7 +18,7 @@ export type PdfValue =
   | readonly PdfValue[]
   | PdfDictionary;
 
-/** Keys are names; an entry that is undefined is not there. */
+/** Keys are names. Undefined entries are omitted. */
 export interface PdfDictionary {
   readonly [key: string]: PdfValue | undefined;
 }
@@ -30,7 +30,7 @@ export class PdfName {
   }
 }
 
-/** A number exactly as another program wrote it: a matrix of a font is finer than a hundredth. */
+/** A number exactly as another program wrote it, since font matrices need more than two decimals. */
 export class PdfNumeral {
   readonly digits: string;
   constructor(digits: string) {
@@ -49,7 +49,7 @@ export class PdfRef {
 
 export const name = (text: string): PdfName => new PdfName(text);
 
-/** The value in PDF syntax, one character an octet. */
+/** Serialises a value as a Latin-1 string. */
 export function written(value: PdfValue): string {
   if (value === null) return 'null';
   if (typeof value === 'number') return writtenNumber(value);
@@ -81,13 +81,13 @@ export function writtenNumber(value: number): string {
   return `${sign}${whole}.${rest < 10 ? '0' : ''}${rest}`;
 }
 
-/** §7.9.2.2: ASCII as it is, all else as UTF-16. */
+/** §7.9.2.2: ASCII is written literally, and everything else as UTF-16. */
 function writtenText(text: string): string {
   if (/^[\x20-\x7e]*$/.test(text)) return `(${text.replace(/[\\()]/g, '\\$&')})`;
   return `<feff${Buffer.from(text.toWellFormed(), 'utf16le').swap16().toString('hex')}>`;
 }
 
-/** §7.3.5: what is not a regular character is written by its number. */
+/** §7.3.5: irregular characters are hex-escaped. */
 function writtenName(text: string): string {
   const octets = Buffer.from(text, 'utf8').toString('latin1');
   return `/${octets.replace(/[^\w.+*:@$!?=;,&|~^'"-]/g, (c) => `#${c.charCodeAt(0).toString(16).padStart(2, '0')}`)}`;

@@ -1,6 +1,6 @@
 /**
- * What strangers get of an OpenPGP key of ours: the key, its subkeys, and chosen user ids with their signatures. A key may
- * name addresses that are nobody's business here: private ones, or those of a domain that is not published.
+ * The published form of one of our OpenPGP keys: the primary key, its subkeys, and selected user ids with their
+ * signatures. Private addresses and those of unpublished domains are removed.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
@@ -9,10 +9,10 @@ import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts
 import type { PublishedKey } from '#node/partners/key-server/lookup/port.ts';
 
 const KEY_REVOCATION = 0x20; // RFC 9580 §5.2.1.11
-/** RFC 9580 §9.1: RSA, ElGamal and DSA, whose first number has the length of the key. */
+/** RFC 9580 §9.1: RSA, ElGamal and DSA, whose first MPI gives the key size. */
 const SIZED = new Set([1, 2, 3, 16, 17]);
 
-/** `shows`: an address, as `addressKey` writes it. Null when no user id is left. */
+/** `isPublic` receives an address as normalised by `addressKey`. Returns null if no user id is left. */
 export function excerptOf(
   publicKey: Uint8Array,
   expiresAtMs: number | null,
@@ -27,7 +27,7 @@ export function excerptOf(
     const content = publicKey.subarray(body, end);
     if (tag === TAG.publicKey) primary = content;
     if (tag === TAG.publicKey || tag === TAG.publicSubkey) isKept = true;
-    // A picture is of no use to who only wants to write.
+    // Photo ids are not needed for sending mail.
     if (tag === TAG.userAttribute) isKept = false;
     if (tag === TAG.userId) {
       const userId = Buffer.from(content).toString('utf8');
@@ -35,7 +35,7 @@ export function excerptOf(
       isKept = address !== null && shows(addressKey(address));
       if (isKept) userIds.push(userId);
     }
-    // Version 3 has the length of what is signed first.
+    // In version 3, a length octet precedes the signature type.
     if (tag === TAG.signature && content[content[0] === 3 ? 2 : 1] === KEY_REVOCATION) revoked = true;
     if (isKept) kept.push(publicKey.subarray(start, end));
   }
@@ -44,7 +44,7 @@ export function excerptOf(
   return { fingerprints, userIds, ...factsOf(primary), expiresAtMs, revoked, publicKey: Buffer.concat(kept) };
 }
 
-/** RFC 9580 §5.5.2: version, time, algorithm; version 6 has a length before the numbers. */
+/** RFC 9580 §5.5.2: version, time, algorithm. Version 6 has a length before the key material. */
 function factsOf(primary: Uint8Array): Pick<PublishedKey, 'algorithm' | 'bits' | 'createdAtMs'> {
   const body = Buffer.from(primary.buffer, primary.byteOffset, primary.length);
   const algorithm = body[5] ?? 0;

@@ -1,7 +1,7 @@
 /**
- * Which keys of our people strangers get, from the read models: what a person signs with now and what partners shall encrypt
- * to. Retired and ended ones are never given; a revoked OpenPGP key is, to who asks for that very key, so that it is known to
- * be revoked.
+ * Selects the users' keys to publish from the read models: each user's current signing and encryption keys. Retired and
+ * expired keys are never returned. A revoked OpenPGP key is returned only when requested by its id, so that the
+ * revocation becomes known.
  */
 
 import { setImmediate as breath } from 'node:timers/promises';
@@ -24,15 +24,16 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { excerptOf } from './key-excerpt.ts';
 import { publishedAuthorities } from './published-authorities.ts';
 
-/**
- * Finds things by ids that have to be computed (a hash, a fingerprint), in a collection that only grows. What was added is
- * looked at when it is first asked for, in slices, so that the process stays awake: 100,000 keys take about a second.
- */
-const SLICE = 500; // Some milliseconds.
+/** The number of items to index before yielding to the event loop. */
+const SLICE = 500; // A few milliseconds.
 
+/**
+ * Indexes an append-only collection by computed ids, such as hashes or fingerprints. New items are indexed on demand and
+ * in batches, so the process stays responsive: 100,000 keys take about a second.
+ */
 class GrowingIndex<T> {
   readonly #all: () => Iterable<T>;
-  /** Says whether something was seen before; a changed thing has another one. */
+  /** Identifies items that were already indexed. A changed item has a new identity. */
   readonly #identityOf: (item: T) => unknown;
   readonly #idsOf: (item: T) => readonly string[];
   readonly #seen = new Set<unknown>();
@@ -50,7 +51,7 @@ class GrowingIndex<T> {
     this.#idsOf = idsOf;
   }
 
-  /** `position`: of the log; nothing is looked through twice at the same one. */
+  /** `position` is the event log's; the collection is scanned at most once per position. */
   async find(id: string, position: bigint): Promise<readonly T[]> {
     // A failure rejects only the call that caused it; the item is not indexed again.
     this.#growing = this.#growing.catch(() => {}).then(() => this.#grow(position));
@@ -112,7 +113,7 @@ export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysP
     async ofKey({ id }) {
       const isWhole = id.length > 16;
       const found = await keyIds.find(isWhole ? keyIdOf(id) : id, models.position);
-      // What the read models say now: a record may have changed since it was looked at.
+      // Reread each record, since it may have changed after it was indexed.
       const keys = found.flatMap(({ facts }) => models.ownKeys.get(facts.keyId) ?? []);
       for (const key of keys.filter(({ facts }) => !isWhole || partsOf(facts).includes(id))) {
         const published = inUse(models, key, nowMs()) ?? revoked(models, key);
@@ -164,7 +165,7 @@ function certificatesOf(models: ReadModels, address: string, atMs: number): Publ
   });
 }
 
-/** The person's own key record that mails are signed with now. */
+/** The user's current signing key record. */
 function openPgpInUse(models: ReadModels, person: EnrolledPerson, atMs: number): OwnKey | null {
   const key = person.openPgp && models.ownKeys.get(person.openPgp.keyId);
   return key?.status === 'active' && (person.openPgp?.notAfter ?? Infinity) > atMs ? key : null;
@@ -173,7 +174,7 @@ function openPgpInUse(models: ReadModels, person: EnrolledPerson, atMs: number):
 function openPgpOf(models: ReadModels, person: EnrolledPerson, atMs: number): PublishedKey | null {
   const key = openPgpInUse(models, person, atMs);
   if (key === null) return null;
-  // One key may serve several people; each has a record of it.
+  // One key may serve several users, each with their own record.
   const shows = (address: string): boolean => {
     const other = publishedPerson(models, address);
     return other !== null && openPgpInUse(models, other, atMs)?.facts.publicKey === key.facts.publicKey;
@@ -187,7 +188,7 @@ function inUse(models: ReadModels, { facts }: OwnKey, atMs: number): PublishedKe
   return openPgpOf(models, person, atMs);
 }
 
-/** Only with its revocation: without it, it would pass for a good one. */
+/** Published only if it includes the revocation signature; otherwise it would look valid. */
 function revoked(models: ReadModels, { status, facts }: OwnKey): PublishedKey | null {
   if (status !== 'revoked') return null;
   const shows = (address: string): boolean =>

@@ -1,4 +1,4 @@
-/** Certificates and revocation lists of all our own authorities, with the addresses that certificates name for them. */
+/** The certificates and CRLs of our own CAs, with the paths that certificates name for them. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -9,7 +9,7 @@ import { caCertificateUrl, latestCrl } from '#node/pki/ca/own-authority.ts';
 import type { ActiveAuthority } from '#projections/authorities.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** Made anew only after a change: a list may have thousands of lines. */
+/** Rebuilt only after a change, since a CRL may have thousands of entries. */
 export function publishedAuthorities(models: ReadModels, nowMs: () => number): () => PublishedAuthorities {
   let created: PublishedAuthorities | null = null;
   return () => {
@@ -22,7 +22,7 @@ export function publishedAuthorities(models: ReadModels, nowMs: () => number): (
   };
 }
 
-/** `/crl/<authority>.crl` and `.cer`, and whatever paths the authority's certificates name. */
+/** Served at `/crl/<id>.crl` and `.cer`, and at the paths named in the CA's certificates. */
 function published(models: ReadModels, authority: ActiveAuthority, atMs: number): PublishedAuthority {
   const { facts, crl } = authority;
   const { authorityId, sha256, der, notAfter, crlUrl, purpose } = facts;

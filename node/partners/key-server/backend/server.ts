@@ -1,4 +1,4 @@
-/** Serves the questions of `publish` on their socket: checks each request's shape first; nothing of a request is logged. */
+/** Serves key lookups to the `publish` process. Each request is validated first, and its contents are never logged. */
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';

@@ -1,8 +1,8 @@
 /**
- * One connection of LDAP: a message is read, answered, then the next one is read. So nothing is ever left to be abandoned, and
- * who sends without reading the answers is not read either.
+ * One LDAP connection. Requests are handled strictly one at a time, so there is never anything to abandon, and a client
+ * that does not read its responses gets backpressure.
  *
- * Anonymous and read-only: a password is refused, and so is everything that would change something.
+ * Access is anonymous and read-only: passwords and all modifications are rejected.
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
@@ -23,23 +23,23 @@ import {
 import type { Search } from './search.ts';
 import { START_TLS } from './server-entries.ts';
 
-/** An address book of a mail program keeps a connection for its next look-up. */
+/** A mail client's address book keeps its connection open for the next lookup. */
 const IDLE_MS = 60_000;
-/** From the first octet of a message to its last one, and for a handshake. */
+/** The timeout for receiving one whole message, and for a TLS handshake. */
 const MESSAGE_MS = 10_000;
-/** Wants referrals as entries; there are none. */
+/** Asks for referrals as entries; harmless, since there are none. */
 const MANAGE_DSA_IT = '2.16.840.1.113730.3.4.2';
 const CONTROLS = [PAGED_RESULTS, MANAGE_DSA_IT];
 
 export interface ConnectionDeps {
   readonly search: Search;
-  /** Null: there is no certificate. */
+  /** Returns null if there is no certificate. */
   readonly secureContext: () => SecureContext | null;
 }
 
 type Next = 'go-on' | 'start-tls' | 'end';
 
-/** Resolves when the connection has ended, however it did. `encrypted`: TLS from the first octet on. */
+/** Resolves when the connection has closed for any reason. `encrypted` means implicit TLS. */
 export async function serveConnection(
   plain: Socket,
   deps: ConnectionDeps,
@@ -49,7 +49,7 @@ export async function serveConnection(
   try {
     await (encrypted ? conversation.encrypted() : conversation.serve(plain));
   } catch (error) {
-    if (!plain.destroyed) throw error; // Else it broke.
+    if (!plain.destroyed) throw error; // Otherwise the client just disconnected.
   } finally {
     conversation.close();
   }
@@ -103,7 +103,7 @@ class LdapConnection {
           const next = await this.#respond(socket, message);
           if (next === 'end') return;
           if (next === 'start-tls') {
-            // What was sent in clear behind the request must not be taken for encrypted.
+            // Plaintext pipelined after StartTLS must not be treated as encrypted.
             if (bytes.length === 0) await this.encrypted();
             return; // Leaving the loop closes the connection.
           }

@@ -1,9 +1,9 @@
 /**
- * People and keys as entries of a directory: certificates as mail programs look for them (RFC 2798, RFC 4523), OpenPGP keys as
- * GnuPG does.
+ * Directory entries for users and keys: certificates as mail clients expect them (RFC 2798, RFC 4523), and OpenPGP keys
+ * as GnuPG does.
  *
- * There is no `userSMIMECertificate`: programs prefer it for what the person has signed in it (RFC 2798 §2.8), and nobody signs
- * here.
+ * `userSMIMECertificate` is omitted: clients prefer it because the user has signed its contents (RFC 2798 §2.8), and
+ * nothing is signed here.
  */
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
@@ -43,7 +43,7 @@ export function entryOfKey(key: PublishedKey, parent: string): Entry {
   };
 }
 
-/** GnuPG's schema, version 2. It knows the names of these two algorithms only. */
+/** GnuPG's schema, version 2, has names for only these two algorithms. */
 const KEY_TYPES: Readonly<Record<number, string>> = { 1: 'RSA', 17: 'DSS/DH' };
 
 function attributesOfKey(key: PublishedKey): Attributes {

@@ -1,9 +1,9 @@
 /**
- * Search filters (RFC 4511 §4.5.1.7): reading one, and whether an entry matches. Depth is limited by the reader of BER, the
- * number of parts by the size of a message.
+ * Parses and evaluates search filters (RFC 4511 §4.5.1.7). The BER reader limits their depth, and the message size
+ * limits their length.
  *
- * There are only two truths here: what RFC 4511 calls undefined is false, and so its negation is true. So filters work that
- * leave out the disabled accounts of another kind of server.
+ * Evaluation is two-valued: Undefined counts as false, so its negation is true. This supports filters that exclude
+ * disabled accounts on other kinds of server.
  */
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import type { BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
@@ -13,12 +13,12 @@ export type Filter =
   | { readonly kind: 'not'; readonly part: Filter }
   | { readonly kind: 'present'; readonly attribute: string }
   | { readonly kind: 'equal'; readonly attribute: string; readonly value: string }
-  /** `pieces`: what stands before, between and behind the stars; empty where the value begins or ends with one. */
+  /** `pieces` are the strings around the wildcards; the first or last is empty for a leading or trailing wildcard. */
   | { readonly kind: 'like'; readonly attribute: string; readonly pieces: readonly string[] }
-  /** Comparisons, and rules that are not known here. */
+  /** Ordering comparisons and unsupported rules. */
   | { readonly kind: 'never' };
 
-/** By the name of the attribute in lower case, without options. */
+/** Looks up an attribute by its lower-case name, without options. */
 export type Values = (attribute: string) => readonly (string | Uint8Array)[];
 
 export const decodeUtf8 = (bytes: Uint8Array): string =>
@@ -46,7 +46,7 @@ export function readFilter(element: BerElement): Filter {
       if (inside === null) throw new Asn1Error('malformed', 'empty NOT filter');
       return { kind: 'not', part: readFilter(inside.next()) };
     case 3:
-    case 8: // approxMatch: at least what is equal.
+    case 8: // approxMatch is treated as equality.
       return { kind: 'equal', ...assertion() };
     case 4:
       return readSubstrings(element);
@@ -90,7 +90,7 @@ function readExtensible(element: BerElement): Filter {
   };
 }
 
-/** Text is compared without regard to case, as all attributes here want it (RFC 4519, RFC 4524). */
+/** Text is compared case-insensitively, as all these attributes require (RFC 4519, RFC 4524). */
 export function matches(filter: Filter, values: Values): boolean {
   switch (filter.kind) {
     case 'and':

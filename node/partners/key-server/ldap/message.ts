@@ -1,4 +1,4 @@
-/** Messages of LDAP (RFC 4511): from octets to requests, and answers to octets. Whatever is malformed throws Asn1Error. */
+/** Parses LDAP requests and encodes responses (RFC 4511). Malformed input throws Asn1Error. */
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { type BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import {
@@ -15,7 +15,7 @@ import {
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { decodeUtf8, type Filter, readFilter } from './filter.ts';
 
-/** A search for all of a partner's 20 colleagues has 3 KB. */
+/** A search for 20 addresses takes 3 KB. */
 const MESSAGE_BYTES_MAX = 16 * 1024;
 
 /** RFC 4511 §4.1.9 */
@@ -39,11 +39,11 @@ export interface SearchRequest {
   readonly kind: 'search';
   readonly base: string;
   readonly scope: 'base' | 'below';
-  /** 0 = as many as there are. */
+  /** 0 means no limit. */
   readonly sizeLimit: number;
   readonly typesOnly: boolean;
   readonly filter: Filter;
-  /** As they were written; none = all. */
+  /** As requested; empty means all. */
   readonly attributes: readonly string[];
 }
 
@@ -58,20 +58,19 @@ export type LdapRequest =
     }
   | { readonly kind: 'extended'; readonly name: string }
   | { readonly kind: 'unbind' | 'abandon' }
-  /** Everything that would change something, and comparisons. */
+  /** All modifications, and compare. */
   | { readonly kind: 'refused' };
 
 export interface LdapMessage {
   readonly id: number;
   readonly request: LdapRequest;
-  /** Tag of the answer. */
   readonly responseTag: number;
   readonly controls: readonly { readonly type: string; readonly critical: boolean }[];
 }
 
 const ID_MAX = 2 ** 31 - 1;
 
-/** Octets of the first message; null while its header is not there. */
+/** The size of the first message, or null if its header is incomplete. */
 export function sizeOfMessage(bytes: Uint8Array): number | null {
   const [tag, first] = bytes;
   if (tag === undefined || first === undefined) return null;
@@ -115,7 +114,7 @@ const OPERATION = {
   extended: 23,
 };
 
-/** A search ends with [APPLICATION 5]; every other answer has the next number. */
+/** A search ends with [APPLICATION 5]; every other response has the request's number plus one. */
 const responseTagOf = (tag: number): number =>
   0x60 | ((tag & 0x1f) === OPERATION.search ? 5 : (tag & 0x1f) + 1);
 
@@ -152,7 +151,7 @@ function readSearch(inside: BerCursor): SearchRequest {
   const scope = inside.next(TAG.enumerated).number() === 0 ? 'base' : 'below';
   inside.next(TAG.enumerated); // There are no aliases.
   const sizeLimit = inside.number();
-  inside.number(); // Time limit: none takes a second.
+  inside.number(); // The time limit is ignored, since no search takes a second.
   const typesOnly = inside.next(TAG.boolean).boolean();
   const filter = readFilter(inside.next());
   const attributes: string[] = [];
@@ -173,7 +172,7 @@ function readControls(list: BerCursor): LdapMessage['controls'] {
 
 const text = (value: string): Der => octetString(Buffer.from(value, 'utf8'));
 
-/** `controls`: encoded ones. */
+/** `controls` are already encoded. */
 export function resultMessage(
   id: number,
   tag: number,
@@ -199,7 +198,7 @@ export function entryMessage(id: number, { dn, attributes }: Entry): Buffer {
   return encodeDer(sequence(integer(id), tlv(0x64, text(dn), sequence(...list))));
 }
 
-/** Everything is on one page (RFC 2696 §2). */
+/** All results fit on one page (RFC 2696 §2). */
 export const PAGED_RESULTS = '1.2.840.113556.1.4.319';
 export const onePage = (): Der =>
   sequence(text(PAGED_RESULTS), boolean(false), octetString(sequence(integer(0), octetString())));

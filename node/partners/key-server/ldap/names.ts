@@ -1,16 +1,16 @@
 /**
- * Names of entries (RFC 4514). There is one flat tree and it hangs below whatever base is asked for: a partner who has typed
- * another search base than ours finds the same people.
+ * Distinguished names (RFC 4514). The directory is one flat tree that appears under any requested base, so a partner
+ * with a different search base finds the same users.
  */
 
-/** Where the tree hangs for who names no base. */
+/** The base used if the client gives none. */
 export const SUFFIX = 'o=keys';
 
 export interface Rdn {
   /** Lower case. */
   readonly type: string;
   readonly value: string;
-  /** What stands behind it. */
+  /** The rest of the name. */
   readonly parent: string;
 }
 

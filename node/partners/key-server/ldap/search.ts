@@ -1,8 +1,8 @@
 /**
- * A search: whole addresses, fingerprints and 64-bit key ids are taken out of the filter, each is asked for, and the filter
- * then chooses among what was found. So a filter without one of them finds nobody, whatever it says about names.
+ * Runs a search: extracts complete addresses, fingerprints and 64-bit key ids from the filter, looks each up, and
+ * applies the filter to the results. A filter without any of these finds nothing, even if it matches on names.
  *
- * Mail programs put a star behind what was typed (`mail=jo@example.org*`) or before it; an address is whole with it, too.
+ * Mail clients add wildcards around what was typed (`mail=jo@example.org*`), which still counts as a complete address.
  */
 import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
 import type { KeySource, LookupResult } from '#node/partners/key-server/lookup/rate-limit.ts';
@@ -12,7 +12,7 @@ import { type Entry, RESULT, type ResultCode, type SearchRequest } from './messa
 import { parseFirstRdn } from './names.ts';
 import { rootEntry, serverEntry } from './server-entries.ts';
 
-/** A partner's mail to several people of ours; more are asked for one after the other. */
+/** Enough for a message to several users. More need separate searches. */
 const QUERIES_MAX = 20;
 
 const KEY_IDS = new Set(['pgpcertid', 'gpgfingerprint', 'gpgsubfingerprint', 'gpgsubcertid']);
@@ -26,7 +26,7 @@ export interface SearchResult {
 
 export type Search = (request: SearchRequest, client: string) => Promise<SearchResult>;
 
-/** `tls`: StartTLS is possible. */
+/** `tls`: StartTLS is available. */
 export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Search {
   const find = async (client: string, query: Query, parent: string): Promise<LookupResult<Entry>> =>
     lookUp(client, async () => {
@@ -40,12 +40,12 @@ export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Sear
 
   return async ({ base, scope, sizeLimit, typesOnly, filter, attributes }, client) => {
     const place = parseFirstRdn(base);
-    const named = place && parseQuery(place.type, place.value); // The entry of a person or key.
+    const named = place && parseQuery(place.type, place.value); // The base is the entry of a user or key.
     if (scope === 'base' && !named) {
       const entry = place === null ? rootEntry(tls) : serverEntry(base, place);
       return ended(matchesFilter(entry, filter) ? [selectAttributes(entry, attributes, typesOnly)] : []);
     }
-    // An entry has nothing below it.
+    // An entry has no children.
     const queries = named ? [named] : queriesOf(filter);
     if (queries.length > QUERIES_MAX)
       return failed(
@@ -71,7 +71,7 @@ const failed = (code: ResultCode, detail: string): SearchResult => ({ code, deta
 
 type Query = { readonly address: string } | { readonly id: string };
 
-/** Each once. */
+/** Without duplicates. */
 function queriesOf(filter: Filter): Query[] {
   const found = new Map<string, Query>();
   const visit = (part: Filter): void => {
@@ -94,7 +94,7 @@ function parseQuery(attribute: string, value: string): Query | null {
   return address === null ? null : { address };
 }
 
-/** Other names of attributes (RFC 4519, RFC 4524). */
+/** Alternative attribute names (RFC 4519, RFC 4524). */
 const ALIASES: Readonly<Record<string, string>> = { rfc822mailbox: 'mail', commonname: 'cn', surname: 'sn' };
 
 function matchesFilter({ attributes }: Entry, filter: Filter): boolean {
@@ -102,7 +102,7 @@ function matchesFilter({ attributes }: Entry, filter: Filter): boolean {
   return matches(filter, (attribute) => values.get(ALIASES[attribute] ?? attribute) ?? []);
 }
 
-/** RFC 4511 §4.5.1.8: none and `*` stand for all, `1.1` for none. */
+/** RFC 4511 §4.5.1.8: an empty list or `*` selects all attributes, and `1.1` selects none. */
 function selectAttributes({ dn, attributes }: Entry, wanted: readonly string[], typesOnly: boolean): Entry {
   const names = new Set(wanted.map(attributeName));
   const all = wanted.length === 0 || names.has('*') || names.has('+');

@@ -1,4 +1,4 @@
-/** What the directory says of itself: the root (RFC 4512 §5.1), its schema (§4.2), and where OpenPGP keys lie. */
+/** The directory's own entries: the root DSE (RFC 4512 §5.1), the schema (§4.2), and the location of OpenPGP keys. */
 import type { Entry } from './message.ts';
 import { PAGED_RESULTS } from './message.ts';
 import { childDn, type Rdn, SUFFIX } from './names.ts';
@@ -6,7 +6,7 @@ import { childDn, type Rdn, SUFFIX } from './names.ts';
 export const START_TLS = '1.3.6.1.4.1.1466.20037';
 const SCHEMA = 'cn=Subschema';
 
-/** `tls`: StartTLS is possible. */
+/** `tls`: StartTLS is available. */
 export function rootEntry(tls: boolean): Entry {
   return {
     dn: '',
@@ -21,7 +21,7 @@ export function rootEntry(tls: boolean): Entry {
   };
 }
 
-/** An entry that is no person's and no key's; whatever else is asked for by name is a place that people are below. */
+/** An entry that is neither a user nor a key. Any unknown name is treated as a container of users. */
 export function serverEntry(name: string, { type, value, parent }: Rdn): Entry {
   const called = `${type}=${value}`.toLowerCase();
   if (called === SCHEMA.toLowerCase()) return schemaEntry();
@@ -40,7 +40,7 @@ export function serverEntry(name: string, { type, value, parent }: Rdn): Entry {
       ['objectClass', ['top', 'pgpServerInfo']],
       ['cn', ['PGPServerInfo']],
       ['pgpBaseKeySpaceDN', [below]],
-      // GnuPG asks for addresses and fingerprints, not for patterns, where it finds these two.
+      // With these two values, GnuPG searches by address and fingerprint rather than by pattern.
       ['pgpSoftware', ['GnuPG']],
       ['pgpVersion', ['2']],
     ],
@@ -50,7 +50,7 @@ export function serverEntry(name: string, { type, value, parent }: Rdn): Entry {
 const TEXT = 'EQUALITY caseIgnoreMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.15';
 const MAIL = 'EQUALITY caseIgnoreIA5Match SYNTAX 1.3.6.1.4.1.1466.115.121.1.26';
 
-/** The attributes that mail programs ask for (RFC 4519, RFC 4523, RFC 4524, RFC 2798). */
+/** The attributes that mail clients request (RFC 4519, RFC 4523, RFC 4524, RFC 2798). */
 function schemaEntry(): Entry {
   return {
     dn: SCHEMA,

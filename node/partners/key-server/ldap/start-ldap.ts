@@ -1,4 +1,4 @@
-/** The directory on its ports: plain with StartTLS, and with TLS from the start. */
+/** Starts the LDAP listeners: one with StartTLS and one with implicit TLS. */
 import { createServer, type Server } from 'node:net';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -13,7 +13,7 @@ export interface LdapPorts {
 }
 
 export interface RunningLdap {
-  /** Those that were really taken; null = none. */
+  /** The ports actually bound, or null. */
   readonly port: number | null;
   readonly tlsPort: number | null;
   stop(): Promise<void>;

@@ -1,4 +1,4 @@
-/** PublicKeysPort over its socket. Rejects with IpcError while `web` is away. */
+/** PublicKeysPort over its socket. Rejects with IpcError while `web` is unavailable. */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';

@@ -9,7 +9,7 @@
 import type { Language } from '#domain/kernel/language.ts';
 import type { Branding } from '#node/partners/page-kit/branding.ts';
 
-/** An OpenPGP key as strangers get it. */
+/** An OpenPGP key in its published form. */
 export interface PublishedKey {
   /** Hex, lower case: primary key first, then the subkeys. */
   readonly fingerprints: readonly string[];
@@ -17,7 +17,7 @@ export interface PublishedKey {
   readonly userIds: readonly string[];
   /** RFC 9580 §9.1 */
   readonly algorithm: number;
-  /** Null where the algorithm has one size only. */
+  /** Null for algorithms with a fixed size. */
   readonly bits: number | null;
   readonly createdAtMs: number;
   /** Null = never. */
@@ -37,49 +37,49 @@ export interface PublishedPerson {
   readonly address: string;
   /** Empty = none. */
   readonly name: string;
-  /** The one to encrypt to first, then the one that the person signs with, where that is another one. */
+  /** The encryption certificate first, then the signing certificate if it is different. */
   readonly certificates: readonly PublishedCertificate[];
   readonly openPgp: PublishedKey | null;
 }
 
-/** A file that stands at an address in certificates (RFC 5280 §4.2.1.13, §4.2.2.1). */
+/** A file served at a URL that certificates name (RFC 5280 §4.2.1.13, §4.2.2.1). */
 export interface Publication {
-  /** Of its URLs. */
+  /** The paths of its URLs. */
   readonly paths: readonly string[];
   readonly mediaType: string;
   readonly bytes: Uint8Array;
   /** 0 = it never changes. */
   readonly modifiedMs: number;
-  /** End of its use. */
+  /** When it expires. */
   readonly untilMs: number;
 }
 
 export interface PublishedAuthority {
   readonly name: string;
-  /** Self-signed, and neither revoked nor ended: who trusts it trusts all certificates of ours. */
+  /** Self-signed, and neither revoked nor expired. Trusting it means trusting all our certificates. */
   readonly isAnchor: boolean;
   readonly certificate: Publication;
-  /** Null: there is no revocation list yet. */
+  /** The CRL, or null if none has been issued yet. */
   readonly list: Publication | null;
 }
 
 export interface PublishedAuthorities {
-  /** Another one after each change. */
+  /** Changes with every update. */
   readonly revision: number;
   readonly authorities: readonly PublishedAuthority[];
 }
 
 export interface PublicKeysPort {
-  /** `address`: as somebody wrote it; what the strict parser refuses has no keys. */
+  /** `address` is raw input. An address that the strict parser rejects has no keys. */
   ofAddress(request: { address: string }): Promise<PublishedPerson | null>;
   /** By the name in a Web Key Directory (draft-koch-openpgp-webkey-service §3.1). */
   ofWebKeyName(request: { domain: string; name: string }): Promise<PublishedPerson | null>;
-  /** By a whole fingerprint or key id (16 digits) of the key or of one of its subkeys, hex, lower case. Revoked keys, too. */
+  /** By the full fingerprint or 16-digit key id of a key or subkey, in lower-case hex. Includes revoked keys. */
   ofKey(request: { id: string }): Promise<PublishedKey | null>;
-  /** Whether people of this mail domain are published. */
+  /** Whether this mail domain's users are published. */
   isPublished(request: { domain: string }): Promise<boolean>;
-  /** Of pages at this host name: the look of the published mail domain that it belongs to; null = of none. */
+  /** The branding of the published mail domain that this host name belongs to, or null. */
   branding(request: { host: string; language: Language }): Promise<Branding | null>;
-  /** Our own authorities with their lists; null when they are those of the revision `known`. */
+  /** Our CAs with their CRLs, or null if they are unchanged since revision `known`. */
   authorities(request: { known: number | null }): Promise<PublishedAuthorities | null>;
 }

@@ -1,9 +1,8 @@
 /**
- * Each question for somebody's key goes through here: so many of them, and no clue in the answer whether there is nobody or
- * somebody who is not published.
+ * Rate-limits all key lookups, and hides whether a user is unknown or merely unpublished.
  *
- * Who guesses addresses finds nothing most of the time, who writes to people of ours finds them. So what finds nothing costs
- * more, and it is counted before it is asked: many at once gain nothing, and a refusal does not depend on the address.
+ * Address harvesters mostly miss while real senders mostly hit, so misses cost more. A lookup is charged before it
+ * runs, so concurrency gains nothing and a rejection does not depend on the address.
  */
 
 import { setTimeout as wait } from 'node:timers/promises';
@@ -11,11 +10,11 @@ import { LRUCache } from 'lru-cache';
 import { networkOf } from '#node/platform/auth/lockout.ts';
 import type { PublicKeysPort } from './port.ts';
 
-/** A number of times that something may happen at once, one more after each `everyMs`. */
+/** Allows a burst of `most`, refilled by one every `everyMs`. */
 class TokenBucket {
   readonly #most: number;
   readonly #everyMs: number;
-  /** When the last one that was taken is there again. */
+  /** When the bucket will be full again. */
   #fullAtMs = 0;
 
   constructor(most: number, everyMs: number) {
@@ -23,7 +22,7 @@ class TokenBucket {
     this.#everyMs = everyMs;
   }
 
-  /** Milliseconds until one is there; 0 = there is. */
+  /** Milliseconds until a token is available, or 0. */
   waitMs(nowMs: number): number {
     return Math.max(0, this.#fullAtMs - nowMs - (this.#most - 1) * this.#everyMs);
   }
@@ -38,16 +37,16 @@ class TokenBucket {
 }
 
 /**
- * A partner's gateway that sends a letter to 200 of our people asks for all of them, each by several ways. Later one a second:
- * more than anybody writes first mails.
+ * A partner's gateway that sends a message to 200 users looks up each of them in several ways. The sustained rate of
+ * one per second exceeds any real rate of first contacts.
  */
 const QUERIES = { most: 1000, everyMs: 1000 };
-/** As many addresses of us may be wrong or without keys. Later 60 an hour: a list of 100,000 names takes two months. */
+/** The burst of lookups that may find nothing. At the sustained 60 per hour, a list of 100,000 names takes two months. */
 const GUESSES = { most: 100, everyMs: 60_000 };
-/** Of all together: 100 a second, each some tenths of a millisecond of `web`, are a few per cent of one core. */
+/** The global limit. 100 lookups per second, each a fraction of a millisecond in `web`, use a few per cent of one core. */
 const ALL = { most: 1000, everyMs: 10 };
-const CLIENTS_MAX = 20_000; // About 4 MB; the one that has been silent for longest goes first.
-/** An answer without a key comes at a multiple of this: what it took to find nothing cannot be seen. */
+const CLIENTS_MAX = 20_000; // About 4 MB.
+/** A miss is delayed to a multiple of this, so that its timing reveals nothing. */
 const STEP_MS = 50;
 
 export type LookupResult<T> =
@@ -56,8 +55,8 @@ export type LookupResult<T> =
   | { readonly kind: 'too-many'; readonly waitMs: number };
 
 /**
- * `client`: address of who asks. `query` finds a person or key, `wanted` what is asked for of it; null = none. Who asks for
- * the OpenPGP key of somebody who has only a certificate has guessed nothing.
+ * `client` is the requester's IP address. `query` finds a user or key, and `wanted` selects the requested part; both
+ * return null for none. Requesting the OpenPGP key of a user who has only a certificate does not count as a guess.
  */
 export interface Lookup {
   <T>(client: string, query: () => Promise<T | null>): Promise<LookupResult<T>>;
@@ -68,7 +67,7 @@ export interface Lookup {
   ): Promise<LookupResult<T>>;
 }
 
-/** What those need who answer strangers. */
+/** The dependencies of the public protocol handlers. */
 export interface KeySource {
   readonly keys: PublicKeysPort;
   readonly lookUp: Lookup;
@@ -81,7 +80,7 @@ interface Clock {
 
 const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => wait(ms) };
 
-/** `onFault`: the inside did not answer. */
+/** `onFault` is called if the back end does not respond. */
 export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock = CLOCK): Lookup {
   const clients = new LRUCache<string, { questions: TokenBucket; guesses: TokenBucket }>({
     max: CLIENTS_MAX,

@@ -10,7 +10,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
 import type { Branding } from '#node/partners/page-kit/branding.ts';
 
-/** Name of the listener that an answer comes from, for rules and the trace. */
+/** The listener name that replies have in rules and the trace. */
 export const PORTAL_LISTENER = 'portal';
 
 /** A link before anyone has signed in. */
@@ -23,36 +23,36 @@ export type LinkState =
       readonly language: Language;
       /** The message's sender. Shown only for an invitation, which names the sender anyway. */
       readonly sender: string;
-      /** What a chosen password needs at least. */
+      /** The minimum length of a chosen password. */
       readonly charactersMin: number;
-      /** When the partner chose the password that is asked for, after the letter was written; null = the letter's own. */
+      /** When the partner chose the required password, if that was after the message was written; otherwise null. */
       readonly chosenAtMs: number | null;
     };
 
 export type SignInResult =
   | { readonly kind: 'signed-in'; readonly session: string; readonly messageKey: string }
-  /** The password is right; a code was mailed, which `confirm` takes with this. */
+  /** The password is correct and a code was emailed. Pass `pending` to `confirm` with it. */
   | { readonly kind: 'code'; readonly pending: string }
   | { readonly kind: 'wrong' | 'unknown' | 'expired' | 'unavailable' }
-  /** Not looked at; milliseconds to wait. */
+  /** Rejected without checking the password. */
   | { readonly kind: 'locked'; readonly waitMs: number };
 
-/** `elsewhere`: signed in with the password of an old letter, which must not change the one in force. */
+/** `elsewhere`: the session used an old message's password, so it must not change the current one. */
 export type PasswordResult =
   | { readonly kind: 'registered' | 'unknown' | 'expired' | 'used' | 'elsewhere' | 'unavailable' }
   | { readonly kind: 'refused'; readonly problem: PasswordProblem };
 
-/** Whose session it is, for one page; `session` is the same one, used now. */
+/** The session data for one page. `session` is the refreshed session token. */
 export type SessionView =
   | { readonly kind: 'ended' | 'unavailable' }
   | {
       readonly kind: 'valid';
       readonly session: string;
-      /** Digest that names the letter: in the address of each page, and in the name of its cookie. */
+      /** A digest that identifies the message in each page's URL and in its cookie's name. */
       readonly messageKey: string;
-      /** Digest that names the session, for what the browser keeps for as long as it lasts. */
+      /** A digest that identifies the session, used as a key for browser storage. */
       readonly name: string;
-      /** Stands in every form: a page of another site cannot know it. */
+      /** The CSRF token of every form. */
       readonly formToken: string;
       readonly sender: string;
       readonly recipient: string;
@@ -72,30 +72,30 @@ export interface EarlierReply {
 
 export interface Submission {
   readonly session: string;
-  /** Made with the form; the same one again with the same content is the same answer. */
+  /** Generated with the form. The same id with the same content is a duplicate. */
   readonly submission: string;
   /** Digest of text and files. */
   readonly content: string;
   /** Name of the sealed upload in the portal's folder. */
   readonly upload: string;
-  /** Where the mail begins in it: what stands before (files that came before the text) belongs behind its end. */
+  /** The offset at which the message starts. Data before it (files that preceded the text) belongs at the end. */
   readonly beginsAt: number;
   readonly attachments: number;
 }
 
 export interface PortalBackend {
   open(request: { link: string }): Promise<LinkState>;
-  /** `address`: of the browser, as far as the portal can tell. */
+  /** `address` is the browser's IP address, as far as the portal can tell. */
   signIn(request: { link: string; password: string; address: string }): Promise<SignInResult>;
-  /** Behind the password, where the policy wants a code. */
+  /** Follows the password if the policy requires a code. */
   confirm(request: { pending: string; code: string; address: string }): Promise<SignInResult>;
   register(request: { link: string; password: string }): Promise<PasswordResult>;
   view(request: { session: string }): Promise<SessionView>;
   changePassword(request: { session: string; password: string }): Promise<PasswordResult>;
   setLanguage(request: { session: string; language: Language }): Promise<void>;
   earlier(request: { session: string }): Promise<readonly EarlierReply[]>;
-  /** Ends it on all gateways, whoever has a copy. */
+  /** Ends the session on all gateways, including any copies of the cookie. */
   signOut(request: { session: string }): Promise<{ readonly kind: 'ended' | 'unavailable' }>;
-  /** `sent` when the answer and the partner's copy are on stable storage; also when they were before. */
+  /** Returns `sent` once the reply and the partner's copy are on stable storage, even if they already were. */
   submit(request: Submission): Promise<{ readonly kind: 'sent' | 'ended' | 'unavailable' }>;
 }

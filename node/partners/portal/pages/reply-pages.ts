@@ -1,4 +1,4 @@
-/** Signed in: what is answered, the form of the answer, what comes after it, and what was answered before. */
+/** The pages for a signed-in partner: the reply form, its confirmation, earlier replies and password change. */
 
 import {
   type ComposeLimits,
@@ -23,7 +23,7 @@ import { portalTexts } from './texts.ts';
 export type ValidView = Extract<SessionView, { kind: 'valid' }>;
 
 export interface ReplyForm {
-  /** Id of this submission, made with the form. */
+  /** The submission id, generated with the form. */
   readonly submission: string;
   readonly message: string;
   readonly problem: FormProblem | null;

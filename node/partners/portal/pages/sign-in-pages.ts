@@ -1,4 +1,4 @@
-/** Before sign-in: the password of the conversation, or a plain word why there is no way in. */
+/** The pages before signing in: the password and code forms, and the error pages. */
 
 import { alertBox, type Frame, page, unsentText, withDate } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
@@ -8,7 +8,7 @@ import { portalTexts } from './texts.ts';
 
 export type SignInError = { readonly kind: 'wrong' } | { readonly kind: 'locked'; readonly waitMs: number };
 
-/** `chosenAtMs`: when the partner chose another password than the one that the letter opens with. */
+/** `chosenAtMs` is set if the partner has since chosen a password other than the one that opens the PDF. */
 export function signInPage(
   frame: Frame,
   { chosenAtMs }: { readonly chosenAtMs: number | null },
@@ -76,10 +76,10 @@ export type Outcome =
   | 'signedOut'
   | 'ended';
 
-/** With these the session is over, and what was typed in it. */
+/** These outcomes end the session and clear any saved text. */
 const SESSION_ENDING: readonly Outcome[] = ['signedOut', 'ended', 'changed'];
 
-/** A page with nothing to do on it. `message`: what was written and could not be sent; its writer has no other copy. */
+/** A page with no actions. `message` is text that could not be sent, shown because its author has no other copy. */
 export function outcomePage(frame: Frame, kind: Outcome, message = ''): string {
   const t = portalTexts(frame.language);
   const attribute = SESSION_ENDING.includes(kind) ? new Html(' data-draft="ended"') : null;

@@ -1,4 +1,4 @@
-/** What a partner writes, as the form and a draft of it have it. Drafts are a storage format: a field is only ever added. */
+/** The contents of the compose form and of a draft. Drafts are a storage format, so fields may only be added. */
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { forwardSubject, replySubject } from '#domain/mail/reply-subject.ts';
@@ -7,17 +7,17 @@ import { otherRecipients, replyRecipients } from './contacts.ts';
 
 const PEOPLE_MAX = 150;
 const SUBJECT_CHARS_MAX = 500;
-/** The same as a letter of the mailbox. */
+/** The name of a message in the mailbox. */
 const MESSAGE_NAME = /^[ms]\.[A-Za-z0-9._-]{1,200}$/;
 
-/** `all`: an answer to everybody of the organisation. */
+/** `all` replies to all recipients in the organisation. */
 const KINDS = ['new', 'answer', 'all', 'forward'] as const;
 export type ComposeKind = (typeof KINDS)[number];
 
 const addresses = z.array(z.string().max(320)).max(PEOPLE_MAX);
 const formSchema = z.object({
   kind: z.enum(KINDS),
-  /** Name of the letter that is answered or passed on; empty: none. */
+  /** The name of the message being replied to or forwarded, or empty. */
   about: z.union([z.literal(''), z.string().regex(MESSAGE_NAME)]),
   to: addresses,
   cc: addresses,
@@ -29,7 +29,7 @@ export type ComposeForm = z.infer<typeof formSchema>;
 
 export const EMPTY_FORM: ComposeForm = { kind: 'new', about: '', to: [], cc: [], subject: '', message: '' };
 
-/** Null: no browser sends it. */
+/** Returns null for input that no browser would send. */
 export function readForm(fields: URLSearchParams): ComposeForm | null {
   const text = (name: string): string => fields.get(name) ?? '';
   const read = formSchema.safeParse({
@@ -50,7 +50,7 @@ export function readDraft(bytes: Uint8Array): ComposeForm {
   return formSchema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
 }
 
-/** What stands in the form before anything is written. */
+/** The form's initial values for a reply or forward. */
 export function initialForm(
   kind: Exclude<ComposeKind, 'new'>,
   about: string,
@@ -65,7 +65,7 @@ export function initialForm(
   return { kind, about, to, cc, subject, message: '' };
 }
 
-/** In front of the writer's own copy. */
+/** The header of the author's copy in the sent folder. */
 export function sentHeader(
   { to, cc, subject }: ComposeForm,
   writer: string,

@@ -1,4 +1,4 @@
-/** What a session writes with: made when somebody writes for the first time. */
+/** A session's state for composing messages, created on first use. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
@@ -9,14 +9,14 @@ import { type SealedUploads, sealedUploads } from './sealed-uploads.ts';
 export interface Composer {
   readonly files: () => Promise<SealedUploads>;
   readonly drafts: Drafts;
-  /** Ids of messages of this session that a gateway has; the server may hold its copy a little longer. */
+  /** The ids of this session's messages that a gateway has collected. The server may keep its copy a little longer. */
   readonly taken: Set<string>;
 }
 
 export interface ComposerConfig {
   /** The sealed files of the mailbox. */
   readonly folder: string;
-  /** Where what is written is put for the server to take. */
+  /** The folder from which the server collects uploads. */
   readonly written: string;
   readonly publicKey: string;
   readonly shared: SharedSettings;
@@ -30,7 +30,7 @@ interface Writer {
 
 const known = new WeakMap<Writer, Composer>();
 
-/** One for each session. */
+/** One per session. */
 export function composerOf(session: Writer): Composer {
   const composer = known.get(session) ?? createComposer(session);
   known.set(session, composer);
@@ -42,7 +42,7 @@ function createComposer({ start, parent, privateKey }: Writer): Composer {
   let opening: Promise<SealedUploads> | null = null;
   const files = (): Promise<SealedUploads> => {
     const again = (): void => {
-      opening = null; // After a failed sync, or on a disk that was full, it begins anew.
+      opening = null; // Start over after a failed sync or a full disk.
     };
     opening ??= sealedUploads(start.written, keys, again);
     opening.catch(again);

@@ -1,9 +1,9 @@
-/** Whom a partner can write to: people of the organisation who have written to her, by name. Pure. */
+/** The contacts that a partner can write to: the organisation's users who have written to them. Pure. */
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 
 export interface Contact {
   readonly address: string;
-  /** Empty: only the address is known. */
+  /** Empty if only the address is known. */
   readonly name: string;
 }
 
@@ -12,7 +12,7 @@ const PEOPLE_MAX = 100;
 export const isOfDomains = (address: string, domains: readonly string[]): boolean =>
   domains.includes(address.slice(address.lastIndexOf('@') + 1).toLowerCase());
 
-/** Each once, who wrote last comes first. `headers`: newest first. */
+/** Without duplicates, most recent sender first. `headers` must be newest first. */
 export function knownContacts(headers: Iterable<MessageHeader>, domains: readonly string[]): Contact[] {
   const people = new Map<string, Contact>();
   for (const { from, writer } of headers) {
@@ -25,7 +25,7 @@ export function knownContacts(headers: Iterable<MessageHeader>, domains: readonl
   return [...people.values()];
 }
 
-/** Who gets the answer to a letter: whom its Reply-To names (RFC 5322 §3.6.2) of the organisation, else its writer. */
+/** The recipients of a reply: the Reply-To addresses (RFC 5322 §3.6.2) within the organisation, or else the sender. */
 export function replyRecipients(
   { writer }: Pick<MessageHeader, 'writer'>,
   replyTo: readonly string[],
@@ -35,7 +35,7 @@ export function replyRecipients(
   return named.length > 0 ? named : [writer];
 }
 
-/** Everybody of the organisation whom a letter went to, but its writer and its reader. */
+/** All of a message's recipients in the organisation, except its sender and the partner. */
 export function otherRecipients(
   { to, cc, writer }: MessageHeader,
   own: { readonly address: string; readonly domains: readonly string[] },
@@ -49,7 +49,7 @@ export function otherRecipients(
   return [...found.values()].slice(0, PEOPLE_MAX);
 }
 
-/** A letter may be from somebody else than its writer says. */
+/** The From field may name someone other than the sender. */
 function nameIn(from: string, writer: string): string {
   const at = from.toLowerCase().lastIndexOf(`<${writer.toLowerCase()}>`);
   return at === -1 || from.includes('>,') ? '' : from.slice(0, at).trim();

@@ -13,7 +13,7 @@ import { type ComposeForm, readDraft, serialiseDraft } from './compose-form.ts';
 import type { SealedUploads } from './sealed-uploads.ts';
 
 export interface DraftRef {
-  /** `d.…`; empty: it has never been kept. */
+  /** `d.…`, or empty if it has never been saved. */
   readonly name: string;
   readonly version: number;
 }
@@ -23,11 +23,11 @@ export const NO_DRAFT: DraftRef = { name: '', version: 0 };
 export interface Drafts {
   /** Newest first. */
   list(): Promise<readonly { readonly place: DraftRef; readonly atMs: number; readonly form: ComposeForm }[]>;
-  /** Null: it was sent or removed. */
+  /** Returns null if the draft was sent or removed. */
   read(name: string): Promise<{ readonly place: DraftRef; readonly form: ComposeForm } | null>;
   /**
-   * `isApart`: the draft was changed, sent or removed elsewhere since `place` was read; this text is kept as another one.
-   * Rejects with SpoolError when the disk is full.
+   * `isApart`: the draft was changed, sent or removed elsewhere since `place` was read, so the text was saved as a new
+   * draft. Rejects with SpoolError if the disk is full.
    */
   save(place: DraftRef, form: ComposeForm): Promise<{ readonly place: DraftRef; readonly isApart: boolean }>;
   remove(name: string): Promise<void>;
@@ -68,7 +68,7 @@ export function draftsOf(
       for (const row of await rows()) {
         const { name, version, atMs } = row;
         const form = await open(row).catch((error: Error & { code?: string }) => {
-          // One that is damaged, or was sent meanwhile, does not hide the others.
+          // A damaged or just-sent draft must not hide the others.
           if (error instanceof SealedFileError || error.code === 'ENOENT') return null;
           throw error;
         });
@@ -99,7 +99,7 @@ function headerOf({ to, cc, subject }: ComposeForm, sizeBytes: number): MessageH
   return { v: 1, ...people, subject, atMs: Date.now(), sizeBytes, files: 0, messageId: '' };
 }
 
-/** As the form has it. */
+/** Reads the draft reference from the form. */
 export function draftRefOf(fields: URLSearchParams): DraftRef {
   const name = fields.get('draft') ?? '';
   const version = Number(fields.get('version') ?? 0);

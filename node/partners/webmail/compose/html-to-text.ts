@@ -1,4 +1,4 @@
-/** HTML as plain text for a quote: its words with their paragraphs, lists, table rows, quote levels and link targets. */
+/** Converts HTML to plain text for quoting, keeping paragraphs, lists, table rows, quote levels and link targets. */
 import { StyleSheet } from '#node/formats/pdf/html/css-rules.ts';
 import { type HtmlElement, htmlTree } from '#node/formats/pdf/html/html-tree.ts';
 import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
@@ -7,7 +7,7 @@ import { linkTarget } from '#node/partners/webmail/mailbox/link-target.ts';
 export interface HtmlText {
   readonly text: string;
   readonly isCut: boolean;
-  /** Images that are written into the HTML as `data:` addresses. */
+  /** Images embedded as `data:` URLs. */
   readonly images: readonly { readonly type: string; readonly base64: string }[];
 }
 
@@ -40,11 +40,11 @@ class TextWriter {
   readonly #sheet: StyleSheet;
   readonly #lines: string[] = [];
   #line = '';
-  /** Written before the next word, if the line has words already. */
+  /** Written before the next word, unless the line is empty. */
   #gap = '';
-  /** Written before the next word in any case: the marker of a list item. */
+  /** Always written before the next word; for example, a list item's marker. */
   #marker = '';
-  /** The quote depth of the empty line that is due before the next line; null when none is. */
+  /** The quote depth of the pending blank line, or null if there is none. */
   #emptyLine: number | null = null;
   #depth = 0;
   #linkWords = '';
@@ -80,7 +80,7 @@ class TextWriter {
     else if (isCell(tag)) this.#gap = this.#gap.includes('|') ? `${this.#gap}| ` : ' | ';
     else if (tag === 'img') this.#image(attributes);
     else if (tag === 'a') this.#linkWords = '';
-    // Without a mark, ten to the ninth would read 109.
+    // Without a caret, ten to the ninth would read as 109.
     const isRaised = tag === 'sup' || style('vertical-align') === 'super';
     if (isRaised && /^[-−–+]?\d/.test(textIn(element))) this.#word('^');
     if (isStruck) this.#marker += '~~';

@@ -1,4 +1,4 @@
-/** The letter that is answered or passed on: its text as it is quoted, its files when it is passed on. */
+/** Loads the message being replied to or forwarded: its quoted text and, for a forward, its attachments. */
 
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
@@ -23,7 +23,6 @@ import { webmailTexts } from '../mailbox/texts.ts';
 import type { ComposeKind } from './compose-form.ts';
 import { type HtmlText, htmlToText } from './html-to-text.ts';
 
-/** The text of a letter below the answer to it, or in a mail that passes it on; as mail programs write it. Pure. */
 interface QuotedLetter {
   readonly from: string;
   readonly to: string;
@@ -32,7 +31,7 @@ interface QuotedLetter {
   readonly text: string;
 }
 
-/** Longer ones are cut: whoever is answered has the letter. */
+/** Longer quotes are truncated. The recipient of a reply has the original. */
 const QUOTE_CHARS_MAX = 100_000;
 
 export function quotedText(language: Language, isForward: boolean, message: QuotedLetter): string {
@@ -51,7 +50,7 @@ export function quotedText(language: Language, isForward: boolean, message: Quot
 
 export interface OriginalMessage {
   readonly header: MessageHeader;
-  /** Where its writer wants answers; empty: where it came from. */
+  /** The Reply-To addresses, if any. */
   readonly replyTo: readonly string[];
   readonly references: string;
   /** What goes below the partner's own text. */
@@ -60,7 +59,7 @@ export interface OriginalMessage {
   close(): void;
 }
 
-/** To be closed by the caller; null: it is not there any more. */
+/** The caller must close the result. Returns null if the message no longer exists. */
 export async function loadOriginal(
   mailbox: OpenMailbox,
   name: string,
@@ -110,7 +109,7 @@ function readableText(octets: Octets, part: MimeEntity): HtmlText {
   return { text: joined.join('\n'), isCut, images: [] };
 }
 
-/** The attachments, the inline images, and the texts if the quote is not complete. What cannot be read goes along as it is. */
+/** The attachments, the inline images, and the text parts if the quote is truncated. An unparsable message is attached whole. */
 function filesOf(
   read: ParsedMessage | null,
   octets: Octets,

@@ -1,4 +1,4 @@
-/** The partner's own certificate or OpenPGP key in a file as people save them, looked at before anything of it leaves the session. */
+/** Checks a partner's uploaded certificate or OpenPGP key before any of it leaves the session. */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
@@ -6,7 +6,7 @@ import { addressesOf, allowsMailUsage, isCa } from '#node/formats/crypto/x509/ma
 
 export type OwnKeyProblem = 'private' | 'unknown' | 'otherAddress' | 'expired' | 'notForMail';
 
-/** Null: mail to `address` can be encrypted with it. */
+/** Returns null if the file can be used to encrypt mail to `address`. */
 export async function ownKeyProblem(
   bytes: Uint8Array,
   address: string,
@@ -24,7 +24,7 @@ export async function ownKeyProblem(
   return now.some((certificate) => allowsMailUsage(certificate, 'encrypt')) ? null : 'notForMail';
 }
 
-/** Secret-key packets begin OpenPGP private keys (RFC 9580 §4.2, §5.5.1.3). */
+/** An OpenPGP private key starts with a secret-key packet (RFC 9580 §4.2, §5.5.1.3). */
 function isPrivate({ kind, ...part }: KeyFilePart): boolean {
   if (kind === 'private-key' || kind === 'pkcs12') return true;
   const first = ('octets' in part ? part.octets[0] : undefined) ?? 0;
@@ -33,7 +33,7 @@ function isPrivate({ kind, ...part }: KeyFilePart): boolean {
 }
 
 async function readOpenPgp(bytes: Uint8Array, address: string, atMs: number): Promise<OwnKeyProblem | null> {
-  // Ten megabytes that a session can do without while nobody brings a key.
+  // Loaded on demand, since it takes 10 MB per session.
   const { importPublicKeys } = await import('#node/formats/crypto/openpgp/public-key.ts');
   const { keys, refused } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: false });
   if (refused.some(({ reason }) => reason === 'secret-key')) return 'private';

@@ -1,6 +1,6 @@
 /**
- * What the partner writes, sealed in the process of the session while it comes in: to the gateways' key, and to that of the mailbox.
- * Only sealed octets reach the disk.
+ * Seals what the partner writes as it arrives in the session process, both to the gateways' key and to the mailbox key.
+ * Only sealed data reaches the disk.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -13,13 +13,13 @@ import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { type SealedTo, sealedFolder } from './compose-calls.ts';
 
 export interface SealedUploads {
-  /** The headers are asked for at the end. */
+  /** The header callbacks are called at the end. */
   mail(
     upload: string,
     post: () => SubmissionHeader,
     own: (sizeBytes: number, files: number) => MessageHeader,
   ): UploadFile;
-  /** Durable when it resolves, as a draft; both reject with SpoolError. */
+  /** `key` and `draft` are durable once they resolve, and reject with SpoolError. */
   key(upload: string, header: SubmissionHeader, content: Uint8Array): Promise<void>;
   draft(upload: string, header: MessageHeader, content: Uint8Array): Promise<void>;
 }

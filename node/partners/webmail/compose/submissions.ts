@@ -1,8 +1,9 @@
 /**
- * Takes from the sessions what partners have written: two sealed files of each mail, one for the gateways and one for the mailbox of
- * its writer. The server can read neither.
+ * Collects submitted messages from the sessions. Each consists of two sealed files, one for the gateways and one for
+ * the author's mailbox; the server can read neither.
  *
- * The mail is put on its way first: after a crash between the two steps it is missing in the list of sent mails, never lost.
+ * The message goes to the outbox first, so a crash between the two steps leaves it out of the Sent folder but never
+ * loses it.
  */
 import { randomBytes } from 'node:crypto';
 import { createReadStream, lstatSync, renameSync, rmSync, statfsSync } from 'node:fs';
@@ -16,14 +17,14 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { ComposeCalls } from './compose-calls.ts';
 import { sealedFileAt } from './compose-calls.ts';
 
-const COPIES = 4; // To the gateways and to the mailbox, in base64; the latter twice for a moment.
-const READ_BYTES = 1024 * 1024; // Each piece is a write of the store.
-const TAKEN_MS = 8_000; // Gateways come every second; a browser that waits longer looks broken.
+const COPIES = 4; // One copy for the gateways and one for the mailbox, both in base64; the latter briefly exists twice.
+const READ_BYTES = 1024 * 1024; // Each chunk is one write to the store.
+const TAKEN_MS = 8_000; // Gateways poll every second, and a longer wait would look like a hang in the browser.
 
 interface Ports {
   readonly store: MailboxStore;
   readonly posts: Outbox;
-  /** For moments, on the file system of the store. */
+  /** A folder for temporary files, on the store's file system. */
   readonly scratch: string;
   readonly freeBytesMin: number;
   readonly log: Log;
@@ -31,7 +32,7 @@ interface Ports {
 
 interface Writer {
   readonly mailbox: string;
-  /** The session's own. */
+  /** The session's own folder. */
   readonly folder: string;
   readonly keepDays: number;
 }
@@ -44,7 +45,7 @@ export function submissionReceiver({
   log,
 }: Ports): (writer: Writer) => ComposeCalls {
   const turns = new Map<string, Promise<unknown>>();
-  /** One after the other, of all sessions of a mailbox: two of them may have the same form, or the same draft. */
+  /** Serialises work across all sessions of a mailbox, since two of them may submit the same form or draft. */
   function serialise<T>(mailbox: string, run: () => Promise<T>): Promise<T> {
     const done = (turns.get(mailbox) ?? Promise.resolve()).then(run);
     const ended = done
@@ -56,7 +57,7 @@ export function submissionReceiver({
     return done;
   }
 
-  /** Out of the session's hands: it may end, or write on. A name that leads elsewhere is refused. */
+  /** Moves a file out of the session's reach, since the session may exit or keep writing. Rejects anything but a regular file. */
   function claimFile(path: string): string {
     if (!lstatSync(path).isFile()) throw new Error('not a file');
     const own = join(scratch, randomBytes(16).toString('hex'));
@@ -118,7 +119,7 @@ export function submissionReceiver({
         }),
       keepDraft: ({ name, base, upload }) =>
         serialise(mailbox, async () => {
-          // A catalogue of letters is kept in the same way.
+          // The header index (`c.…`) is stored the same way.
           if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('invalid draft name');
           const path = claimFile(sealedFileAt(folder, 'own', upload));
           const known = await store.item(mailbox, name);

@@ -1,17 +1,17 @@
 /**
- * What the process for browsers may ask of the webmail server. Accounts and networks are named by digests that it makes, and a password
- * goes to the session that opens: the webmail server itself sees nothing that is readable.
+ * The calls that the front end can make to the webmail server. The front end identifies accounts and networks by
+ * digests and passes passwords directly to the session process, so the server itself sees no plaintext.
  */
 import type { Language } from '#domain/kernel/language.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 
-/** Of a session whose password has not been looked at yet. */
+/** Identifies a session process, whose password may not have been checked yet. */
 export interface SessionHandle {
   readonly kind: 'begun';
   readonly id: string;
   /** Unix socket of its process. */
   readonly socket: string;
-  /** Said with each request to it. */
+  /** Sent with each request to the session. */
   readonly key: string;
 }
 
@@ -26,9 +26,9 @@ export interface FrontEndConfig {
 
 export interface FrontEndCalls {
   start(params: Record<never, never>): FrontEndConfig;
-  /** Null: no gateway has been here yet. */
+  /** Returns null if no gateway has connected yet. */
   shared(params: Record<never, never>): Pick<SharedSettings, 'looks' | 'nameKey'> | null;
-  /** An account that does not exist begins as well, and opens with no password. */
+  /** Starts a session even for a nonexistent account, which no password can then open. */
   begin(params: {
     readonly mailbox: string;
     readonly network: string;
@@ -38,10 +38,16 @@ export interface FrontEndCalls {
     | { readonly kind: 'busy' }
     | { readonly kind: 'notReady' }
   >;
-  /** `browser`: digest of its cookie. Asked each time: another process for browsers may have let it in. Null: it has ended. */
+  /**
+   * `browser` is the cookie's digest. Called for every request, since another front end process may have created the
+   * session. Returns null if it has ended.
+   */
   session(params: { readonly browser: string }): SessionHandle | null;
-  /** The password was right, and the browser has a cookie. `before`: the one that it had, whose session ends; or empty. */
+  /**
+   * The password was correct and the browser has a new cookie. `before` is the digest of its previous cookie, whose
+   * session ends, or empty.
+   */
   entered(params: { readonly id: string; readonly browser: string; readonly before: string }): void;
-  /** The partner has chosen it. */
+  /** The partner chose a language. */
   language(params: { readonly id: string; readonly language: Language }): void;
 }

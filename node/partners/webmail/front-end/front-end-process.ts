@@ -1,4 +1,4 @@
-/** The process for browsers: it signs partners in and passes their requests on to the process of their session. */
+/** The webmail front end: signs partners in and proxies their requests to their session's process. */
 import { processLog } from '#node/platform/runtime/log.ts';
 import { parentCalls } from '#node/platform/runtime/parent-calls.ts';
 import type { FrontEndConfig } from './front-end-calls.ts';
@@ -8,7 +8,7 @@ process.on('disconnect', () => process.exit(0));
 const parent = parentCalls();
 const start = await parent.call<FrontEndConfig>('start', {});
 await startFrontEnd(start, parent, processLog('webmail-door')).catch(async (error: Error) => {
-  // A port in use, for example: the operator reads which setting it is.
+  // For example, the port is in use. The parent tells the operator which setting is at fault.
   await parent.call('cannotOpen', { ...error, message: error.message });
   process.exit(1);
 });

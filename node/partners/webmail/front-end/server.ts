@@ -1,7 +1,4 @@
-/**
- * Webmail over HTTP: the page to sign in, and a way to the sessions. What is served behind a sign-in comes from the process of that
- * session, and goes through here as it is.
- */
+/** Webmail's HTTP server: serves the sign-in page and proxies everything after signing in, unchanged, to the session's process. */
 import { randomBytes } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage } from '#domain/kernel/language.ts';
@@ -42,11 +39,11 @@ import type { FrontEndCalls, FrontEndConfig, SessionHandle } from './front-end-c
 import { openSession, proxyRequest } from './session-proxy.ts';
 import { canonicalAddress, mailboxOf, networkDigest, visitors } from './visitor.ts';
 
-/** At the same time; nobody has signed in, and each may hold some MB. */
+/** Limits concurrent reads of anonymous forms, each of which may take a few MB. */
 const READ_MAX = 10;
 let reading = 0;
 
-/** A script keeps what it sends, and wants the answer at once. */
+/** Detects a plain form post. The script keeps its own copy of the text and needs an immediate response. */
 function isComposePost({ method, url, headers }: FastifyRequest): boolean {
   const isPage = headers.accept?.includes('text/html') === true;
   const isForm = headers['content-type']?.startsWith('multipart/form-data') === true;
@@ -72,13 +69,13 @@ async function returnUnsentText(
 const FORM_BYTES_MAX = 64 * 1024;
 const PASSWORD_CHARS_MAX = 1000;
 const ASSET_MAX_AGE_SECONDS = 3600;
-/** Asks for the password of a PDF. */
+/** The page that asks for a PDF's password. */
 const OF_PDF = /^pdf\/[0-9a-f]{32}\/[A-Za-z0-9._-]{1,250}$/;
-/** Places of this server, never another host. */
+/** Only paths on this server, never another host. */
 const NEXT = /^(?:inbox|sent|letters\/[A-Za-z0-9._-]{1,250})$/;
 const ACCOUNT = /^(?:password|account(?:\/[a-z-]{1,20})?|second)$/;
 
-/** Where a session leads to when it ends itself. */
+/** The pages that a session redirects to when it ends itself. */
 const ENDS = [
   ['/signed-out', 'signedOut'],
   ['/too-many-codes', 'tooManyCodes'],
@@ -110,7 +107,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
   rejectCrossSitePosts(app);
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;
-    // Its text may quote what somebody has typed.
+    // The error message could contain user input.
     if (status >= 500) log.error({ fault: error.name, route: request.routeOptions.url }, 'request failed');
     return sendError(reply, status);
   });
@@ -172,7 +169,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     return reply.redirect(`./${opened.isComplete ? form.next : 'second'}`, 303);
   }
 
-  /** Somebody without a session. */
+  /** Handles a request without a session. */
   async function serveAnonymous(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const place = pathOf(request).slice(1);
     const next = NEXT.test(place) ? place : 'inbox';
@@ -183,7 +180,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
       request,
       reply,
       { address: mailboxOfPdf(request), next },
-      // Whoever writes sees then what to do; text and files stay in the window (node/partners/page-kit/assets/portal.js).
+      // On 401 the script tells the author what to do, and keeps the text and files
+      // (node/partners/page-kit/assets/portal.js).
       isOld || request.method === 'POST' ? 401 : 200,
       isOld ? { kind: 'ended' } : null,
     );
@@ -198,7 +196,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     forms.get('/', async (request, reply) =>
       (await sessionOf(request)) ? reply.redirect('./inbox', 303) : serveAnonymous(request, reply),
     );
-    /** Behind the button of a PDF. */
+    /** The target of a PDF's button. */
     forms.get<{ Params: { mailbox: string; letter: string } }>('/pdf/:mailbox/:letter', (request, reply) => {
       const { mailbox, letter: message } = request.params;
       const next = `letters/${message}`;
@@ -207,7 +205,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
         ? showSignIn(request, reply, { address: mailbox, next }, 200, null)
         : reply.redirect('../../', 303);
     });
-    /** Of an invitation. Nothing is opened before the button is pressed: programs that look at links press none. */
+    /** An invitation link. Nothing happens until the button is pressed, so link scanners have no effect. */
     forms.get<{ Params: { token: string } }>(INVITATION_ROUTE, async (request, reply) => {
       const invited = readInvitation(request.params.token);
       if (!invited) return reply.redirect('../', 303);
@@ -257,8 +255,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
 }
 
 /**
- * A link of another site, as that of a mail in a browser: the browser keeps back the cookie of somebody who is signed in (RFC 6265bis
- * §5.2). A page of ours that goes on to the same place brings it.
+ * Browsers withhold the session cookie when following a link from another site, such as another webmail service (RFC
+ * 6265bis §5.2). A redirect from one of our own pages includes it.
  */
 function isCrossSiteNavigation({ method, headers, url }: FastifyRequest): boolean {
   const site = headers['sec-fetch-site'];

@@ -1,11 +1,11 @@
-/** Requests to the process of a session, over its socket. */
+/** Sends requests to a session's process over its socket. */
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
 import { KEY_HEADER, LANGUAGE_HEADER, type SignInForm } from '#node/partners/webmail/session/session.ts';
 import type { SessionHandle } from './front-end-calls.ts';
 
-/** Null: the password is wrong. Not `isComplete`: a second factor is asked for. */
+/** Returns null for a wrong password. `isComplete` is false if a second factor is required. */
 export function openSession(
   { socket, key }: SessionHandle,
   form: SignInForm,
@@ -30,7 +30,7 @@ export function openSession(
   });
 }
 
-/** Answers as the session does. False: it has ended, and nothing was answered. */
+/** Relays the session's response. Returns false, without responding, if the session has ended. */
 export async function proxyRequest(
   session: SessionHandle,
   language: Language,
@@ -40,7 +40,7 @@ export async function proxyRequest(
   const response = await forwardRequest(session, language, request);
   if (response === null) return false;
   const { connection: _, 'transfer-encoding': __, ...headers } = response.headers;
-  // A browser that goes away leaves nothing open behind it.
+  // Release the upstream response if the browser disconnects.
   reply.raw.once('close', () => response.destroy());
   reply
     .code(response.statusCode ?? 502)

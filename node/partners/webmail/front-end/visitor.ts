@@ -1,4 +1,4 @@
-/** What the process for browsers knows of who asks: cookies, language, and digests of account and network. */
+/** How the front end identifies a visitor: cookies, language, and digests of the account and network. */
 
 import { createHash, createHmac } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
@@ -9,15 +9,15 @@ import { browserLanguage, cookieOf, cookieWriter } from '#node/partners/page-kit
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import { networkOf } from '#node/platform/auth/lockout.ts';
 
-const NAME_DIGITS = 32; // Of an account's name (node/pki/keys/process/webmail-keys.ts).
+const NAME_DIGITS = 32; // The length of a mailbox name (node/pki/keys/process/webmail-keys.ts).
 const LANGUAGE_COOKIE = 'sealgate-mailbox-language';
 
 export interface Visitors {
-  /** Digest of the cookie, by which a session is known; empty: there is none. */
+  /** The digest of the session cookie, or empty if there is none. */
   browserOf(request: FastifyRequest): string;
-  /** The mailbox that the password of a PDF has opened in this browser, also when its session has ended; empty: none. */
+  /** The mailbox that a PDF's password opened in this browser, even if its session has ended; otherwise empty. */
   mailboxOfPdf(request: FastifyRequest): string;
-  /** Gives the digest. */
+  /** Returns the cookie's digest. */
   setBrowser(reply: FastifyReply, token: string, ofPdf: string): string;
   forget(reply: FastifyReply): void;
   languageOf(request: FastifyRequest): Language;
@@ -55,15 +55,15 @@ export function visitors(isTls: boolean): Visitors {
 const hidden = (nameKey: string, text: string): string =>
   createHmac('sha256', Buffer.from(nameKey, 'base64url')).update(text).digest('hex').slice(0, NAME_DIGITS);
 
-/** As the accounts have it: people type `müller.example`, mails say `xn--mller-kva.example` (RFC 5890). */
+/** Accounts use the canonical form: users type `müller.example`, while messages have `xn--mller-kva.example` (RFC 5890). */
 export function canonicalAddress(typed: string): string {
   const read = parseMailbox(typed);
   return read.ok ? read.address.text : typed;
 }
 
-/** An account's name for who knows the address; nobody reads the address out of it. */
+/** Derives the mailbox name from an address. The address cannot be recovered from the name. */
 export const mailboxOf = (address: string, nameKey: string): string =>
-  // Behind the button of a PDF stands the name itself.
+  // A PDF's link contains the mailbox name itself.
   MAILBOX_NAME.test(address) ? address : hidden(nameKey, addressKey(address));
 
 export const networkDigest = (address: string, nameKey: string): string =>

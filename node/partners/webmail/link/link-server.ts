@@ -1,12 +1,12 @@
 /**
- * What the gateways ask of a webmail server, over TLS with certificates on both sides. It is the one port that they need, and the
- * server connects to nobody.
+ * The API that gateways use to talk to a webmail server, over mutual TLS. It is the only port that they need, and the
+ * server makes no outgoing connections.
  *
- *   POST /pair          the secret of a token, once
+ *   POST /pair          redeems a pairing token's secret
  *   PUT  /settings      SharedSettings
- *   POST /deliveries    a mail (delivery.ts); 204 when it is on stable storage
- *   /news, /posts       what partners have written (serve-posts.ts)
- *   /copying, /changes, /rows, /items, /seen, /lost: copies between two webmail servers (serve-replication.ts)
+ *   POST /deliveries    a message (delivery.ts); 204 once it is on stable storage
+ *   /news, /posts       submissions from partners (serve-posts.ts)
+ *   /copying, /changes, /rows, /items, /seen, /lost: replication between two servers (serve-replication.ts)
  */
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
@@ -34,7 +34,7 @@ import type { Pairing, PairingResult } from './pairing.ts';
 import { type PostsDeps, servePosts } from './serve-posts.ts';
 import { serveReplication } from './serve-replication.ts';
 
-/** Reads what a gateway gives: what it says of the mail, and the sealed octets behind, as they come. */
+/** The limit for the JSON that precedes the sealed message in a delivery. */
 const JSON_HEADER_BYTES_MAX = 64 * 1024;
 
 class DeliveryError extends Error {
@@ -75,8 +75,8 @@ function jsonOf(bytes: Buffer): unknown {
   }
 }
 
-const JSON_BYTES_MAX = 16 * 1024 * 1024; // Four logos.
-const PAIR_BYTES_MAX = 4096; // From whoever reaches the port.
+const JSON_BYTES_MAX = 16 * 1024 * 1024; // Enough for four logos.
+const PAIR_BYTES_MAX = 4096; // This route is unauthenticated.
 const SEALED = 'application/octet-stream';
 
 const PAIRED: Readonly<Record<PairingResult, readonly [number, string]>> = {
@@ -86,7 +86,7 @@ const PAIRED: Readonly<Record<PairingResult, readonly [number, string]>> = {
   'other-owner': [409, 'this webmail server belongs to another gateway or cluster'],
 };
 
-/** A letter that its sender takes back. */
+/** Handles a sender's recall of a message. */
 export type RecallMessage = (mailbox: string, recall: NonNullable<Delivery['recall']>) => Promise<void>;
 
 export interface LinkDeps extends PostsDeps {
@@ -108,12 +108,12 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
       key: identity.key,
       cert: identity.certificate,
       requestCert: true,
-      rejectUnauthorized: false, // Compared with those that are known, below.
+      rejectUnauthorized: false, // The onRequest hook compares it with the paired certificate.
       minVersion: 'TLSv1.3' as const,
     },
     bodyLimit: JSON_BYTES_MAX,
-    requestTimeout: 0, // A large mail over a slow line.
-    keepAliveTimeout: 75_000, // The gateways end connections earlier: a question never meets a closed one.
+    requestTimeout: 0, // Allows for a large message over a slow connection.
+    keepAliveTimeout: 75_000, // Gateways close idle connections sooner, so a request never hits a closed one.
     forceCloseConnections: true,
   }) as unknown as FastifyInstance;
   const connections = new OpenConnections({ most: 1000, perNetwork: Number.POSITIVE_INFINITY });
@@ -167,7 +167,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
   return { stop: () => app.close() };
 }
 
-/** SHA-256 of the certificate that it has shown, hex; empty: none. */
+/** The SHA-256 of the client certificate in hex, or empty if there is none. */
 function certificateOf({ raw }: FastifyRequest): string {
   const certificate = (raw.socket as TLSSocket).getPeerCertificate();
   return certificate?.raw ? createHash('sha256').update(certificate.raw).digest('hex') : '';

@@ -1,10 +1,10 @@
 /**
- * Which gateways a webmail server knows: those that show the certificate whose digest it has kept. The first one brings the secret of a
- * token that the server has shown; it opens once, within a day.
+ * Pairs a webmail server with its gateways, which it then recognises by their certificate's digest. The first gateway
+ * presents the secret of a token that the server issued, which is valid once and for one day.
  *
- * A server belongs to one gateway or cluster. When that one adds it anew, its old certificate counts no more. Another one is let in
- * with a token that was made for it.
- * The open token is a file of its own, since a command makes one while the server runs (node/admin/cli/commands/webmail.ts).
+ * A server belongs to one gateway or cluster. Pairing again replaces that owner's certificate; a different owner needs
+ * a token issued for that purpose. The pending token has its own file, because the CLI creates it while the server runs
+ * (node/admin/cli/commands/webmail.ts).
  */
 import { createHash, randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
@@ -21,13 +21,13 @@ const tokenSchema = z.object({
   v: z.literal(1),
   secretSha256: z.string(),
   untilMs: z.number(),
-  /** Also for a gateway or cluster that the server does not belong to. */
+  /** Also valid for a gateway or cluster other than the current owner. */
   forNewOwner: z.boolean(),
 });
 
 const ownerSchema = z.object({
   v: z.literal(1),
-  /** Names the gateway or cluster. */
+  /** Identifies the gateway or cluster. */
   owner: z.string(),
   /** SHA-256 of its certificate, hex. */
   certificate: z.string(),
@@ -46,7 +46,7 @@ export interface Pairing {
 const digestOf = (secret: string): string => createHash('sha256').update(secret).digest('hex');
 const tokenFile = (folder: string): string => join(folder, 'token.json');
 
-/** Opens a new token; one that was open before is none any more. */
+/** Issues a new token, invalidating any earlier one. */
 export function newToken(
   folder: string,
   place: { readonly host: string; readonly port: number; readonly fingerprint: string },
@@ -54,7 +54,8 @@ export function newToken(
 ): string {
   const secret = randomBytes(SECRET_BYTES).toString('base64url');
   const token = { v: 1, secretSha256: digestOf(secret), untilMs: nowMs + TOKEN_MS, forNewOwner };
-  // Only a digest. The command line does not know whether a backup reads here by an ACL.
+  // Group-readable, since it holds only a digest and the CLI cannot tell whether a backup reads this folder through an
+  // ACL.
   writeDurable(tokenFile(folder), JSON.stringify(token), 0o640);
   return formatPairingToken({ ...place, secret });
 }
@@ -94,7 +95,7 @@ export function openPairing(folder: string, nowMs: () => number): Pairing {
   };
 }
 
-/** Key and certificate by which the gateways know this webmail server: made at its first start. */
+/** The key and certificate that identify this server to the gateways, generated at first start. */
 export async function ownIdentity(folder: string, name: string, atMs: number): Promise<TlsIdentity> {
   const [keyPath, certificatePath] = [join(folder, 'link-key.pem'), join(folder, 'link-certificate.pem')];
   const [key, certificate] = [readTextIfExists(keyPath), readTextIfExists(certificatePath)];

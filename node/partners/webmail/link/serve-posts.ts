@@ -1,10 +1,10 @@
 /**
- * What partners have written, for the gateways, and whether there is anything at all.
+ * Lets gateways poll for and collect partners' submissions.
  *
- *   GET    /news             answers when there is something, or after a while
- *   GET    /posts/<name>     once a gateway has begun with one, no other gets it
- *   PUT    /posts/<name>     that gateway has it on stable storage
- *   DELETE /posts/<name>     it is in the mail line
+ *   GET    /news             long poll; responds on a change or after a timeout
+ *   GET    /posts/<name>     fetches a submission and reserves it for this gateway
+ *   PUT    /posts/<name>     the gateway has it on stable storage
+ *   DELETE /posts/<name>     it has entered the mail pipeline
  */
 import { createReadStream, statSync } from 'node:fs';
 import type { FastifyInstance, FastifyReply } from 'fastify';
@@ -27,7 +27,7 @@ export interface PostsDeps {
   readonly posts: Outbox;
   readonly sweep: Pick<Sweep, 'lost'>;
   readonly freeBytesMin: number;
-  /** When the certificate of the page for partners ends; null: there is none here. */
+  /** When the public site's certificate expires, or null if this server has none. */
   readonly pageEndsAtMs: () => number | null;
 }
 
@@ -58,7 +58,7 @@ export function servePosts(
     };
   }
 
-  /** Resolves when there is something, when nobody waits any more, or when the time is over. */
+  /** Resolves on a change, a disconnect or the timeout. */
   function waitForChange(mark: string, reply: FastifyReply): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {

@@ -1,14 +1,14 @@
 /**
- * How two webmail servers come to hold the same, though neither connects to the other: a gateway carries the changes of each to the
- * other (node/mail/send/webmail/replicator.ts). A server that was lost and begins anew gets everything.
+ * Replication between two webmail servers. They never connect to each other; a gateway copies each one's changes to the
+ * other (node/mail/send/webmail/replicator.ts). A replacement server receives everything.
  *
- *   POST /copying        a gateway asks to be the one that does it, for a while
- *   GET  /changes        rows that were changed behind `after`, at most CHANGES_MAX
- *   POST /rows           merges rows, and says of which the octets are wanted
- *   GET  /items/<mailbox>/<name>      the sealed octets; `PUT` the same
- *   GET  /failed-sign-ins   those behind `after`, or of the last day; `PUT` merges them
- *   GET  /seen/<store>   how far this server is with another; `PUT` the same
- *   GET  /lost           rows whose octets are gone from its disk
+ *   POST /copying                 requests the lease to be the replicating gateway
+ *   GET  /changes                 rows changed since `after`, at most CHANGES_MAX
+ *   POST /rows                    merges rows and returns those whose content is needed
+ *   GET  /items/<mailbox>/<name>  an item's sealed content; PUT stores it
+ *   GET  /failed-sign-ins         those since `after`, or of the last day; PUT merges them
+ *   GET  /seen/<store>            the last change replicated from that store; PUT sets it
+ *   GET  /lost                    rows whose files are missing from the disk
  */
 import { createReadStream, statSync } from 'node:fs';
 import type { Readable } from 'node:stream';
@@ -51,7 +51,7 @@ export function serveReplication(
     changes: await store.changes(z.coerce.number().nonnegative().parse(query.after), CHANGES_MAX),
   }));
 
-  /** Gives its key when its octets are wanted; it is merged when they are here. */
+  /** Returns the key if the row's content is needed. Such a row is merged when its content arrives. */
   async function merge(key: string, row: unknown): Promise<string[]> {
     const [, kind, mailbox = ''] = KEY.exec(key) ?? [];
     if (kind === 'mailbox') {

@@ -1,8 +1,8 @@
-/** How a file from a letter is answered: a browser saves it, or shows it where nothing in it can reach the mailbox. */
+/** The response headers for an attachment. The browser either downloads it, or shows it isolated from the mailbox. */
 import { lookup } from 'mrmime';
 
 const TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,80}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,80}$/;
-/** What says nothing: the ending of the name knows more. */
+/** Generic types, for which the file extension is a better guide. */
 const VAGUE = /^(?:application\/(?:octet-stream|x-download|download|force-download|binary)|text\/plain)$/;
 const PICTURE = /^image\/(?:jpeg|png|gif|webp|avif|bmp)$/;
 const PDF = 'application/pdf';
@@ -19,7 +19,7 @@ function typeOf({ name, type }: NamedFile): string {
   return lookup(name) ?? (TYPE.test(declared) ? declared : 'application/octet-stream');
 }
 
-/** Nothing else is shown: it could be a page. */
+/** No other type is shown inline, since it could be a web page. */
 export const isViewable = (file: NamedFile): boolean => {
   const type = typeOf(file);
   return PICTURE.test(type) || type === PDF;
@@ -31,13 +31,13 @@ export function fileHeaders(file: NamedFile, isViewed: boolean): Record<string, 
   return {
     'content-type': type,
     'content-disposition': disposition(file.name, isShown ? 'inline' : 'attachment'),
-    // Browsers show no PDF in a sandbox; its viewer is one of its own.
+    // Browsers do not show PDFs in a sandbox, but their viewers are isolated anyway.
     'content-security-policy': type === PDF && isShown ? NO_POLICY : `${NO_POLICY}; sandbox`,
     'x-content-type-options': 'nosniff',
   };
 }
 
-/** RFC 6266 §4.3 and appendix D: the plain name for old programs, then the real one (RFC 8187 §3.2). */
+/** RFC 6266 §4.3 and appendix D: an ASCII name for old clients, then the exact one (RFC 8187 §3.2). */
 function disposition(name: string, kind: 'inline' | 'attachment'): string {
   const plain = name
     .normalize('NFKD')

@@ -1,12 +1,12 @@
 /**
- * The headers of a large mailbox in one file, sealed like a letter: a session writes it, the next one need not open each letter to
- * search them. It is only ever a copy: what is missing in it, or is damaged, is read from the letters.
+ * Caches a large mailbox's headers in one sealed file, so that the next session can search without opening every
+ * message. Anything missing or damaged is read from the messages instead.
  */
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 
-/** Fewer letters are read at once; so many new ones are worth another catalogue. */
+/** Fewer messages than this are read directly, and this many new ones justify a new index. */
 export const INDEXED_MIN = 200;
 
 const isIndex = ({ name }: ItemRow): boolean => name.startsWith('c.');
@@ -14,15 +14,15 @@ export const headerKey = ({ name, version }: ItemRow): string => `${name} ${vers
 
 export interface NewIndex {
   readonly content: Uint8Array;
-  /** Names of those that it replaces. */
+  /** The names of the indexes that it replaces. */
   readonly replaced: readonly string[];
 }
 
-/** `headers` by `headerKey`: what the session knows; it is added to. */
+/** `headers` is the session's header cache, keyed by `headerKey`. Loading the index adds to it. */
 export class HeaderIndex {
   readonly #headers: Map<string, MessageHeader>;
   readonly #open: (row: ItemRow) => Promise<OpenedFile<MessageHeader>>;
-  /** What the one in the mailbox has; null: nobody has looked yet. */
+  /** The keys in the stored index, or null until it has been loaded. */
   #kept: ReadonlySet<string> | null = null;
 
   constructor(
@@ -51,7 +51,7 @@ export class HeaderIndex {
     }
   }
 
-  /** Null: the one that is there will do. One that names a deleted letter will not. */
+  /** Returns a new index, or null if the stored one is good enough. An index that lists a deleted message is always replaced. */
   renewed(items: readonly ItemRow[]): NewIndex | null {
     const kept = this.#kept ?? new Set();
     const entries = items.flatMap((row) => {

@@ -1,8 +1,8 @@
 /** Validates the links in a message and describes where they lead. Pure. */
 
-/** The address to go to; null: it is none, or nowhere that a mail may lead. */
+/** The link's URL, or null if it is invalid or has a forbidden scheme. */
 export function linkTarget(href: string): string | null {
-  // A browser leaves these out wherever they stand (URL Standard, basic URL parser).
+  // Browsers strip these anywhere in a URL (URL Standard, basic URL parser).
   const text = href.replace(/[\u0000-\u001f\u007f-\u009f]+/g, '').trim();
   if (/^#[\w.:-]{1,200}$/.test(text)) return text;
   if (/^www\.\S+$/i.test(text)) return linkTarget(`https://${text}`);
@@ -10,10 +10,10 @@ export function linkTarget(href: string): string | null {
   return URL.canParse(text) ? new URL(text).href : null;
 }
 
-/** Host or mail address, unless the words of the link name it. */
+/** The target's host or email address, or null if the link text already shows it. */
 export function targetNote(target: string, words: string): string | null {
   const declared = words.toLowerCase().replace(/\s+/g, '');
-  if (declared === '') return null; // A picture: its title says it.
+  if (declared === '') return null; // An image link, whose title shows the target.
   const { protocol, hostname, pathname } = new URL(target);
   if (protocol === 'tel:') return null;
   const place = protocol === 'mailto:' ? decoded(pathname) : hostname.replace(/^www\./, '');

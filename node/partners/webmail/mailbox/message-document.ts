@@ -1,6 +1,6 @@
 /**
- * A page made of a letter's own HTML. It runs nothing and fetches nothing: its answer goes out with a policy that no HTML can loosen,
- * and its pictures are written into it.
+ * Builds a document from a message's HTML. It cannot run scripts or fetch anything: its response has a
+ * Content-Security-Policy that the HTML cannot relax, and its images are inlined.
  */
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
@@ -9,7 +9,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 type Pieces = readonly (string | MimeEntity)[];
 
-/** What a mail without any style looks like. One that says colours was written for white paper. */
+/** The default style sheet. A message that specifies colours is assumed to expect a white background. */
 const STYLE = `
 html{font:1.0625rem/1.5 system-ui,"Segoe UI",Roboto,"Noto Sans",sans-serif;color-scheme:light;background:#fff;color:#1f2933}
 body{margin:0;overflow-wrap:anywhere}
@@ -24,7 +24,7 @@ dd{margin:0}
 .plain{white-space:pre-wrap}
 @media(max-width:30rem){table,td,th{width:auto!important;min-width:0!important}td,th{overflow-wrap:break-word;font-size:min(1em,.9rem)}body{overflow-x:auto}}
 `;
-/** White paper on a dark page has a margin. */
+/** Pads a white message on a dark page. */
 const PAPER = '@media(prefers-color-scheme:dark){body{padding:.75rem}}';
 const DARK = `
 @media(prefers-color-scheme:dark){html{color-scheme:dark;background:#1d232a;color:#e6eaee}:where(a[href]){color:#8ec5ff}}
@@ -53,8 +53,8 @@ export function* documentBytes(octets: Octets, document: MessageDocument): Gener
 }
 
 /**
- * `allow-same-origin` lets our own page ask how high the text is; nothing of the mail can use it, as no script runs. `showsRemoteImages`:
- * the reader has asked for pictures.
+ * `allow-same-origin` lets our own page measure the content's height. The message cannot exploit it, since its scripts
+ * never run. `showsRemoteImages` is set if the reader asked for them.
  */
 export const documentHeaders = (showsRemoteImages: boolean): Readonly<Record<string, string>> => ({
   'content-type': 'text/html; charset=utf-8',

@@ -1,19 +1,19 @@
-/** What a letter shows, in its order: texts, pictures, invitations, and the mails that it forwards, flattened. */
+/** Flattens a message into its visible parts, in order: texts, images, invitations and forwarded messages. */
 
-import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import { attachedFiles, type AttachedFile } from '#node/formats/pdf/attach.ts';
-import { decodedPrefix } from '#domain/formats/mime/transfer.ts';
-import { forwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
-import { isUnpackedBefore, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
-import { latin1Text } from '#domain/formats/mime/text.ts';
 import { lookup } from 'mrmime';
-import { mailContent, namedPart, textOf, type MailContent } from '#domain/partners/pdf/mail-content.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { latin1Text } from '#domain/formats/mime/text.ts';
+import { decodedPrefix } from '#domain/formats/mime/transfer.ts';
+import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
+import { isUnpackedBefore, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
+import { type MailContent, mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
+import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { parseMime, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { sanitiseHtml, type SanitisedHtml } from './sanitise-html.ts';
-import { textLines, type TextLine } from '#domain/kernel/text/text-lines.ts';
-import { type Language } from '#domain/kernel/language.ts';
-import { type Octets } from '#domain/formats/mime/octets.ts';
+import { type AttachedFile, attachedFiles } from '#node/formats/pdf/attach.ts';
+import { forwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
+import { type SanitisedHtml, sanitiseHtml } from './sanitise-html.ts';
 
 /** Attachments first, in their order, then the inline images. */
 export const messageFiles = (
@@ -53,17 +53,17 @@ export interface DisplayOptions {
   readonly showsRemoteImages: boolean;
 }
 
-/** A long thread; a phone has to lay it out. */
+/** Enough for a long thread, and still manageable for a phone. */
 const PLAIN_CHARS_MAX = 300_000;
 /** What every browser shows. Other pictures, such as HEIC, TIFF and EMF, are only listed as attachments. */
 const PICTURE =
   /^image\/(?:p?jpe?g|(?:a|x-)?png|gif|webp|avif|(?:x-(?:ms-)?)?bmp|svg\+xml|x-icon|vnd\.microsoft\.icon)$/;
 /** The first bytes of HEIC and TIFF, which some programs label as JPEG. */
 const MISLABELLED = /^(?:.{4}ftyphe|II\*\0|MM\0\*)/s;
-/** Written into the page, each time that a text shows them. */
+/** Images are inlined, so each counts every time that it is referenced. */
 const IMAGES_BYTES_MAX = 40_000_000;
 
-/** A text may name the same picture thousands of times. */
+/** Cached, since a text may reference the same image thousands of times. */
 const showable = new WeakMap<MimeEntity, boolean>();
 
 function browsersShow(octets: Octets, entity: MimeEntity): boolean {
@@ -119,7 +119,7 @@ export async function messageParts(
       else if (part.kind === 'picture') {
         if (browsersShow(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
       } else {
-        // Few letters have one, and what reads it is large.
+        // Loaded on demand, because the parser is large and rarely needed.
         const { invitationRows } = await import('#node/formats/pdf/invitation.ts');
         const rows = invitationRows(textOf(octets, part.entity).text, language, PDF_LABELS[language]);
         if (rows.length > 0) parts.push({ kind: 'invitation', rows });
@@ -132,19 +132,19 @@ export async function messageParts(
   return { parts: parts.filter((part) => !isSeenInText(part)), cutTexts };
 }
 
-/** The structure of a letter: what to show of it, and which files it has. */
+/** A parsed message: its visible content and its attachments. */
 export interface ParsedMessage {
   readonly octets: Octets;
   readonly entity: MimeEntity;
   readonly content: MailContent;
 }
 
-/** Null: it is beyond all limits, and can only be saved as it is. */
+/** Returns null if the message exceeds the parser's limits, in which case it can only be downloaded. */
 export function parseMessage(octets: Octets): ParsedMessage | null {
   const read = treeOf(octets);
   if (!read) return null;
   const mediaTypeOf = (name: string): string => lookup(name) ?? '';
-  // Whoever reads here checks no signature.
+  // Webmail readers do not verify signatures, so signed parts can be unpacked too.
   const unpacked = isUnpackedBefore(read)
     ? null
     : unpackMail(octets, read, { newBoundary, mediaTypeOf, insideSignatures: true });

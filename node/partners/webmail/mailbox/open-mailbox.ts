@@ -1,4 +1,4 @@
-/** A mailbox whose key is open: what lies in it, newest first, and each letter. */
+/** An unlocked mailbox: lists and opens its messages. */
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
@@ -15,33 +15,35 @@ export interface ListedMessage {
 
 export interface OpenMessage extends OpenedFile<MessageHeader> {
   readonly row: ItemRow;
-  /** Names of the letters before and after it in its list. */
+  /** The names of the adjacent messages in its folder. */
   readonly newer: string | null;
   readonly older: string | null;
 }
 
-/** What was written to the partner, and by her. */
 export type Folder = 'inbox' | 'sent';
 
 export interface OpenMailbox {
-  /** Newest first, without a look into them. */
+  /** Newest first, without opening the messages. */
   rows(box: Folder): Promise<readonly ItemRow[]>;
-  /** One that was deleted meanwhile is left out. */
+  /** Messages deleted in the meantime are skipped. */
   listed(rows: readonly ItemRow[]): Promise<readonly ListedMessage[]>;
-  /** To be kept for the next session; null: there is no need. */
+  /** A new header index for the next session, or null if none is needed. */
   newIndex(): Promise<NewIndex | null>;
-  /** To be closed by the caller; null: there is none of this name. Rejects with SealedFileError when it is damaged. */
+  /**
+   * The caller must close the result. Returns null if there is no such message, and rejects with SealedFileError if it
+   * is damaged.
+   */
   message(name: string): Promise<OpenMessage | null>;
 }
 
 const KINDS: Readonly<Record<Folder, string>> = { inbox: 'm.', sent: 's.' };
-/** Read without a pause: other requests of the same browser wait meanwhile. */
+/** The number of headers to read before yielding to the browser's other requests. */
 const BATCH_SIZE = 50;
-/** Later it may be out of date. */
+/** After this, the prefetched list may be stale. */
 const PREFETCH_MS = 2_000;
 
 export function openMailbox(folder: string, privateKey: KeyObject, parent: ParentCalls): OpenMailbox {
-  /** By name and version: a header never changes. */
+  /** Keyed by name and version, since a header never changes. */
   const headers = new Map<string, MessageHeader>();
   const open = (row: ItemRow): Promise<OpenedFile<MessageHeader>> => openOwnFile(folder, privateKey, row);
 
@@ -56,7 +58,7 @@ export function openMailbox(folder: string, privateKey: KeyObject, parent: Paren
 
   const index = new HeaderIndex(headers, open);
   const fetchItems = (): Promise<readonly ItemRow[]> => parent.call<readonly ItemRow[]>('items', {});
-  /** Asked for while the browser is still on its way from the page to sign in; taken once. */
+  /** Fetched while the browser follows the sign-in redirect, and used once. */
   let prefetched: Promise<readonly ItemRow[]> | null = fetchItems();
   prefetched.catch(() => {});
   setTimeout(() => {
@@ -103,7 +105,7 @@ const listOf = (items: readonly ItemRow[], kind: string): readonly ItemRow[] =>
     .filter(({ name }) => name.startsWith(kind))
     .sort((a, b) => b.atMs - a.atMs || (a.name < b.name ? 1 : -1));
 
-/** Of a letter whose file is damaged there is nothing to say but that it is there. */
+/** A damaged message gets an empty header, so that it is still listed. */
 async function readHeader(
   row: ItemRow,
   open: (row: ItemRow) => Promise<OpenedFile<MessageHeader>>,

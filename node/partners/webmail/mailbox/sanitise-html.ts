@@ -1,9 +1,9 @@
 /**
- * HTML of a mail for the frame of a letter: known elements and attributes only, nothing that acts or asks for something, pictures
- * of the mail in their places, and behind each link where it leads.
+ * Sanitises a message's HTML for its frame: keeps only allowlisted elements and attributes, removes active content and
+ * forms, inlines the message's images, and shows each link's destination.
  *
- * It is one of three fences. The other two are the frame's sandbox and the policy of its own answer (message-document.ts), which let
- * no script run and nothing be fetched, whatever came through here.
+ * This is one of three layers of defence. The frame's sandbox and the response's Content-Security-Policy
+ * (message-document.ts) block scripts and fetches even if something gets past it.
  */
 import { Parser } from 'htmlparser2';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
@@ -12,25 +12,28 @@ import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-f
 import { linkTarget, targetNote } from './link-target.ts';
 
 export interface SanitisedHtml {
-  /** A part of the mail stands for its picture, in an attribute. */
+  /** A MIME part is a placeholder for its image's URL inside an attribute. */
   readonly pieces: readonly (string | MimeEntity)[];
   readonly isCut: boolean;
-  /** There are some on the Internet that are not shown. */
+  /** Remote images were blocked. */
   readonly blocksImages: boolean;
   readonly pictures: ReadonlySet<MimeEntity>;
-  /** It was written for a white page, as nearly all are that say any colour. */
+  /** It specifies colours, so it almost certainly expects a white background. */
   readonly hasColours: boolean;
-  /** About, on a phone. */
+  /** The estimated height on a phone. */
   readonly heightPx: number;
 }
 
 export interface SanitiserOptions {
-  /** A picture of the mail by its address (`cid:`). */
+  /** Resolves a `cid:` URL to one of the message's images. */
   picture(source: string): MimeEntity | undefined;
   readonly showsRemoteImages: boolean;
 }
 
-/** As for a PDF (node/formats/pdf/html/html-tree.ts): a newsletter has some thousands, three hundred pages of text. */
+/**
+ * The same limits as for a PDF (node/formats/pdf/html/html-tree.ts). A newsletter has a few thousand elements; the text
+ * limit is 300 pages.
+ */
 const ELEMENTS_MAX = 40_000;
 const TEXT_CHARS_MAX = 600_000;
 const PIECE_CHARS = 65_536;
@@ -43,7 +46,7 @@ const ALLOWED = words(
     'em figcaption figure font footer h1 h2 h3 h4 h5 h6 header hr i img ins kbd li main mark nav ol p pre q s samp section small span ' +
     'strike strong style sub summary sup table tbody td tfoot th thead time tr tt u ul var wbr',
 );
-/** Left out with what is in them; of all others that are not kept the words stay. */
+/** Removed together with their content. Other disallowed elements keep their text. */
 const DROPPED = words(
   'script title iframe frame frameset object embed applet template audio video canvas noembed noframes textarea select datalist svg math',
 );
@@ -54,7 +57,7 @@ const ATTRIBUTES = words(
 );
 const COLOURED = /(?:^|[\s;{"'])(?:background(?:-color|-image)?|color)\s*:/i;
 const REMOTE_CSS_URL = /url\(\s*["']?\s*(?:https?:)?\/\//i;
-/** Pixels that count readers. */
+/** Detects tracking pixels. */
 const isPixel = ({ width = '', height = '' }: Attributes): boolean =>
   /^[012](?:px)?$/.test(width.trim()) || /^[012](?:px)?$/.test(height.trim());
 
@@ -84,7 +87,7 @@ class Sanitiser implements SanitisedHtml {
   hasColours = false;
   heightPx = 0;
   readonly #ports: SanitiserOptions;
-  /** What is open: whether its tag was written, and its font of symbols. */
+  /** The open elements: whether each tag was written, and its symbol font. */
   readonly #open: { readonly isWritten: boolean; readonly font: ReturnType<typeof symbolFontOf> }[] = [];
   #dropped = 0;
   #inStyle = false;
@@ -114,7 +117,7 @@ class Sanitiser implements SanitisedHtml {
     else {
       this.pieces.push(`<${tag}${tag === 'a' ? this.#linkTo(attributes.href) : ''}`);
       const { name } = attributes;
-      // Where a link within the mail leads.
+      // The target of a link within the message.
       this.#attributes(tag === 'a' && name !== undefined ? { id: name, ...attributes } : attributes);
       this.pieces.push('>');
     }
@@ -128,7 +131,7 @@ class Sanitiser implements SanitisedHtml {
     this.isCut = this.#chars > TEXT_CHARS_MAX;
     if (this.#inStyle) {
       this.#inspectStyle(kept);
-      // Old comments around the rules; any other `<` would end the style, or begin something else.
+      // Remove legacy comment markers around the rules. Any other `<` could end the style element or start a tag.
       this.pieces.push(kept.replace(/<!--|-->/g, ' ').replaceAll('<', ' '));
       return;
     }
@@ -147,7 +150,7 @@ class Sanitiser implements SanitisedHtml {
     const { target, words } = this.#link;
     this.#link = null;
     const note = targetNote(target, words);
-    // As an attribute with weight it wins over every sheet of the mail.
+    // An inline `!important` style overrides all of the message's style sheets.
     if (note !== null) this.pieces.push(`<span style="${NOTE_STYLE}"> (<bdi>${escaped(note)}</bdi>)</span>`);
   }
 
@@ -192,7 +195,7 @@ class Sanitiser implements SanitisedHtml {
     if (declared !== '') this.pieces.push(`<i>[<bdi>${escaped(declared)}</bdi>]</i>`);
   }
 
-  /** False: there is no picture to show. */
+  /** Returns false if there is no image to show. */
   #source(key: string, given: string): boolean {
     const source = given.trim();
     if (/^data:image\//i.test(source)) {
@@ -211,7 +214,7 @@ class Sanitiser implements SanitisedHtml {
     return true;
   }
 
-  /** Word writes smileys and bullets as letters of a font that phones do not have. */
+  /** Word writes smileys and bullets in symbol fonts that phones do not have. */
   #fontOf({ style, face }: Attributes): ReturnType<typeof symbolFontOf> {
     const declared = /(?:^|;)\s*font-family\s*:\s*([^;]+)/i.exec(style ?? '')?.[1] ?? face;
     return declared === undefined ? (this.#open.at(-1)?.font ?? null) : symbolFontOf(declared);

@@ -1,9 +1,9 @@
-/** Which letters have all words of a search in their names, their subject or the names of their files. Pure. */
+/** Matches messages that contain every search term in their addresses, subject or attachment names. Pure. */
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 
 const WORDS_MAX = 20;
 
-/** Null: nothing was asked for. */
+/** Returns null for an empty query. */
 export function messageFilter(query: string): ((header: MessageHeader) => boolean) | null {
   const words = plain(query)
     .split(/\s+/)
@@ -16,7 +16,7 @@ export function messageFilter(query: string): ((header: MessageHeader) => boolea
   };
 }
 
-/** Without accents and case, as people type: `Müller`, `muller` and `MÜLLER` are the same. */
+/** Ignores accents and case, so `Müller`, `muller` and `MÜLLER` match. */
 const plain = (text: string): string =>
   text
     .normalize('NFKD')

@@ -1,4 +1,4 @@
-/** What a partner has set up behind the password: an authenticator app, passkeys, and codes for the day on which both are lost. */
+/** A partner's second factors: an authenticator app, passkeys and recovery codes. */
 import { type KeyObject, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import { passkeySchema } from '#node/platform/auth/passkey.ts';
@@ -10,11 +10,11 @@ const schema = z.object({
   v: z.literal(1),
   app: z.object({ secret: z.string(), atMs: z.number(), usedStep: z.number() }).nullable(),
   passkeys: z.array(passkeySchema).max(10),
-  /** SHA-256 of those that are not used yet. */
+  /** The SHA-256 of each unused recovery code. */
   recovery: z.array(z.string()),
 });
 
-/** A storage format, sealed to the mailbox's key: a field is only ever added. */
+/** A storage format, sealed to the mailbox key. Fields may only be added. */
 export type SecondFactor = Readonly<z.infer<typeof schema>>;
 
 export const NO_SECOND_FACTOR: SecondFactor = { v: 1, app: null, passkeys: [], recovery: [] };
@@ -22,21 +22,21 @@ export const NO_SECOND_FACTOR: SecondFactor = { v: 1, app: null, passkeys: [], r
 export const hasSecondFactor = ({ app, passkeys }: SecondFactor): boolean =>
   app !== null || passkeys.length > 0;
 
-/** Null for one that is none. */
+/** Returns null if no factor is set up. */
 export function sealSecondFactor(factor: SecondFactor, publicKey: string): string | null {
   if (!hasSecondFactor(factor)) return null;
   const text = Buffer.from(JSON.stringify(factor));
   return sealToPublicKey(Buffer.from(publicKey, 'base64url'), text).toString('base64url');
 }
 
-/** Throws when it is damaged: whoever damages it does not get past it. */
+/** Throws if it is damaged, so corrupting it cannot bypass two-factor authentication. */
 export function openSecondFactor(sealed: string | null, privateKey: KeyObject): SecondFactor {
   if (sealed === null) return NO_SECOND_FACTOR;
   const text = openWithPrivateKey(privateKey, Buffer.from(sealed, 'base64url')).toString('utf8');
   return schema.parse(JSON.parse(text));
 }
 
-/** The factor without what is used up by this code of the app or for recovery; null: it is neither. */
+/** Returns the factor with this app code or recovery code used up, or null if the code is invalid. */
 export function consumeCode(factor: SecondFactor, typed: string, nowMs: number): SecondFactor | null {
   const { app, recovery } = factor;
   const step = app && totpStepOf(app.secret, typed, app.usedStep, nowMs);

@@ -10,7 +10,7 @@ import nl from '#locales/nl/webmail.json' with { type: 'json' };
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { withPageTexts } from '#node/partners/page-kit/texts.ts';
 
-/** Days as people say them. In UTC, as the server knows no other place; the script makes them those of the reader's. */
+/** Dates are formatted in UTC. The script converts them to the reader's time zone. */
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function format(language: Language, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {

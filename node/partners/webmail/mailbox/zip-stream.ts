@@ -1,4 +1,4 @@
-/** The files of a letter as one ZIP, packed while it is sent: no file is ever in memory as a whole. */
+/** Streams a message's attachments as a ZIP archive, without buffering any of them. */
 import { Readable } from 'node:stream';
 import { ZipFile } from 'yazl';
 
@@ -8,7 +8,7 @@ interface PackedFile {
   content(): Iterable<Uint8Array>;
 }
 
-/** Most files are packed already. */
+/** Most attachments are already compressed. */
 const options = { compressionLevel: 1, mode: 0o100600 };
 
 export function zipStream(files: readonly PackedFile[], atMs: number): Readable {
@@ -23,7 +23,7 @@ export function zipStream(files: readonly PackedFile[], atMs: number): Readable 
   return out;
 }
 
-/** A piece is only lent by whoever reads it. */
+/** Copies each chunk, since the source may reuse it. */
 export function* copied(bytes: Iterable<Uint8Array>): Generator<Uint8Array> {
   for (const piece of bytes) yield Uint8Array.from(piece);
 }

@@ -1,4 +1,4 @@
-/** A partner's own account: password, second factor, where somebody is or was signed in, and its end. */
+/** A partner's account pages: password, two-factor authentication, sign-in history and account deletion. */
 
 import { alertBox, type Frame, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
@@ -10,7 +10,7 @@ import { accountNav } from './navigation.ts';
 export interface ShownSignIn {
   readonly id: string;
   readonly atMs: number;
-  /** Empty: no browser that we know. */
+  /** Empty if the browser is not recognised. */
   readonly browser: string;
   readonly system: string;
   /** Network address. */
@@ -79,7 +79,7 @@ ${accountNav(frame, formToken)}`,
   );
 }
 
-/** The one in use. */
+/** The input for the current password. */
 export function passwordField({ language }: Frame, id = 'password', name = 'password'): Html {
   return html`<label for="${id}">${webmailTexts(language)('account.currentPassword')}</label>
 <input id="${id}" name="${name}" type="password" autocomplete="current-password" autocapitalize="none" spellcheck="false" maxlength="512" required>`;
@@ -94,12 +94,12 @@ export function deletedPage(frame: Frame): string {
   );
 }
 
-/** Choosing another password, of one's own accord or after the first sign-in. */
+/** The form for changing the password, voluntarily or after the first sign-in. */
 export interface AccountPasswordForm extends PasswordForm {
   readonly isFirst: boolean;
-  /** What was typed as the password in use is not it. */
+  /** The current password was entered incorrectly. */
   readonly isWrong: boolean;
-  /** For programs that keep passwords. */
+  /** For password managers. */
   readonly address: string;
 }
 
@@ -123,7 +123,7 @@ ${isFirst ? null : passwordField(frame, 'current', 'current')}`;
   return choosePasswordPage(frame, { ...words, before }, form);
 }
 
-/** Where a partner uploads a certificate or OpenPGP key of her own. */
+/** The page on which a partner uploads their own certificate or OpenPGP key. */
 export function ownKeyPage(frame: Frame, formToken: string, problem: OwnKeyProblem | null): string {
   const t = webmailTexts(frame.language);
   return page(
@@ -142,7 +142,7 @@ ${accountNav(frame, formToken)}`,
   );
 }
 
-/** `isTaken`: a gateway has it. */
+/** `isTaken`: a gateway has collected it. */
 export function ownKeySentPage(frame: Frame, formToken: string, isTaken: boolean): string {
   const t = webmailTexts(frame.language);
   return page(

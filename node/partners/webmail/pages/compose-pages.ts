@@ -1,4 +1,4 @@
-/** Writing a message: to whom, about what, and the form that it shares with the portal. */
+/** The compose page: recipients, subject, and the form that it shares with the portal. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import {
@@ -17,21 +17,20 @@ import { accountNav } from './navigation.ts';
 
 export interface ComposePage {
   readonly form: ComposeForm;
-  /** Who can be written to. */
+  /** The possible recipients. */
   readonly people: readonly Contact[];
-  /** What is answered or passed on. */
+  /** The message being replied to or forwarded. */
   readonly about: Pick<OriginalMessage, 'quoted' | 'forwarded'> | null;
   readonly draft: DraftRef;
   readonly limits: ComposeLimits;
   readonly formToken: string;
-  /** Names whose text the browser keeps; the same for each session of a mailbox. */
+  /** The key under which the browser saves the text; the same for all sessions of a mailbox. */
   readonly owner: string;
   readonly submission: string;
-  /** What is wrong. */
   readonly error: string | null;
-  /** What went well. */
+  /** A success message. */
   readonly notice: string | null;
-  /** Of the session, to sign out. */
+  /** The session's form token, for signing out. */
   readonly sessionToken: string;
 }
 
@@ -82,7 +81,7 @@ ${accountNav(frame, rest.sessionToken)}`,
   );
 }
 
-/** Mail programs write `Alice@Example.org` in one mail and `alice@example.org` in the next. */
+/** Mail clients vary the case of an address from one message to the next. */
 const isSame =
   (one: string) =>
   (other: string): boolean =>
@@ -93,11 +92,11 @@ interface Choice {
   readonly legend: string;
   readonly people: readonly Contact[];
   readonly chosen: readonly string[];
-  /** What the others are behind, when there are many. */
+  /** The label of the collapsed list of further contacts. */
   readonly more: string;
 }
 
-/** Chosen ones first. Where nobody is chosen yet a few stand open, but those for a copy. */
+/** Selected contacts come first. If none is selected, a short list is shown expanded, except for Cc. */
 function recipientChoice({ name, legend, people, chosen, more }: Choice): Html {
   const isChosen = ({ address }: Contact): boolean => chosen.some(isSame(address));
   const strangers = chosen.filter((address) => !people.some((person) => isSame(address)(person.address)));
@@ -125,7 +124,7 @@ function originalHtml(
 <details><summary>${t('compose.quoted')}</summary><pre class="quoted">${quoted.trim()}</pre></details>`;
 }
 
-/** `isTaken`: a gateway has it. */
+/** `isTaken`: a gateway has collected the message. */
 export function sentPage(
   frame: Frame,
   { people, isTaken }: { readonly people: string; readonly isTaken: boolean },
@@ -141,7 +140,7 @@ ${accountNav(frame, formToken)}`,
   );
 }
 
-/** A text that cannot be sent as the one who wrote it. */
+/** Shows a text that was written in a different account and so cannot be sent. */
 export function otherAccountPage(frame: Frame, message: string): string {
   const t = webmailTexts(frame.language);
   return page(
@@ -175,7 +174,7 @@ ${accountNav(frame, formToken)}`,
   );
 }
 
-/** `fields`: of the form to write. */
+/** `fields` are those of the compose form. */
 export function unsentTextPage(frame: Frame, fields: URLSearchParams): string {
   const t = webmailTexts(frame.language);
   const hidden = [...fields]

@@ -1,4 +1,7 @@
-/** The parts of a letter as HTML: within its page, where foreign HTML stands in frames, and as one page for printing. */
+/**
+ * Renders a message's parts as HTML: for its page, where the message's own HTML goes into frames, and as one document
+ * for printing.
+ */
 
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
@@ -9,7 +12,7 @@ import { Html, html } from '#node/partners/page-kit/html.ts';
 import type { MessagePart } from '#node/partners/webmail/mailbox/message-parts.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 
-/** Signs behind an address belong to the sentence around it. */
+/** Trailing punctuation belongs to the sentence, not to the URL. */
 const ADDRESS = /\bhttps?:\/\/[^\s<>"'`\u2066-\u2069]{1,2000}/gi;
 const BEHIND = /[.,;:!?)\]}»”’*_]+$/;
 
@@ -47,17 +50,17 @@ function linked(text: string): Html {
   return joined([...pieces, html`${text.slice(at)}`]);
 }
 
-/** In pixels, where no script tells the real height. */
+/** The frame's height in pixels when no script can measure it. */
 const FRAME_HEIGHT_MIN = 160;
 const FRAME_HEIGHT_MAX = 8_000;
 
-/** Rather too high: a text that ends in the middle of its frame is taken for the whole. */
+/** Overestimate, since a text that is cut off by its frame could be mistaken for the whole. */
 const SPARE = 1.3;
 const frameHeight = (heightPx: number): number =>
   Math.round(Math.min(FRAME_HEIGHT_MAX, Math.max(FRAME_HEIGHT_MIN, heightPx * SPARE)));
 
 interface Places {
-  /** Of the HTML with this number among those of the letter. */
+  /** The URL of the message's nth HTML part. */
   frame(number: number): string;
   picture(entity: MimeEntity): string | null;
 }
@@ -82,7 +85,7 @@ export function partsInPage(
   });
 }
 
-/** Pictures stand for themselves in attributes. */
+/** MIME parts are placeholders for image URLs in attributes. */
 export function partsInOne(
   parts: readonly MessagePart[],
   language: Language,
@@ -102,7 +105,7 @@ function ownHtml(part: Exclude<MessagePart, { kind: 'html' | 'picture' }>, langu
 ${rowsHtml(part.rows)}`;
 }
 
-/** Those without a value are left out. */
+/** Rows with an empty value are omitted. */
 export const rowsHtml = (rows: readonly (readonly [string, string])[]): Html =>
   html`<dl class="about">${rows
     .filter(([, value]) => value !== '')

@@ -1,4 +1,4 @@
-/** A list of letters: what came, or what was sent. */
+/** The message list of the inbox or the Sent folder. */
 
 import type { Language } from '#domain/kernel/language.ts';
 import { type Frame, page, tokenField } from '#node/partners/page-kit/frame.ts';
@@ -14,14 +14,14 @@ const EXPIRY_WARNING_MS = 14 * 86_400_000;
 export interface MessageList {
   readonly box: Folder;
   readonly messages: readonly ListedMessage[];
-  /** From 1. */
+  /** Starts at 1. */
   readonly page: number;
   readonly pages: number;
-  /** Words that were searched for, and how many letters have them; null: no search. */
+  /** The search terms and the number of matches, or null without a search. */
   readonly search: { readonly words: string; readonly found: number } | null;
-  /** There is something to search. */
+  /** The folder is empty, so there is nothing to search. */
   readonly isEmpty: boolean;
-  /** Names of sent ones that no gateway has yet. */
+  /** The names of sent messages that no gateway has collected yet. */
   readonly waiting: readonly string[];
   readonly formToken: string;
   readonly nowMs: number;

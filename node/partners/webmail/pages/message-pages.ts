@@ -1,4 +1,4 @@
-/** One letter, and what is asked about letters. */
+/** The page for one message, and the related confirmation and error pages. */
 
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { formatSize } from '#domain/partners/pdf/date-format.ts';
@@ -21,17 +21,17 @@ interface ShownFile {
 export interface MessageView {
   readonly name: string;
   readonly header: MessageHeader;
-  /** Null: it is beyond all limits. */
+  /** Null if the message exceeds the parser's limits. */
   readonly text: MessageParts | null;
   readonly files: readonly ShownFile[];
-  /** Number among the files. */
+  /** The image's index in `files`. */
   readonly fileOf: (picture: MimeEntity) => number;
   readonly showsRemoteImages: boolean;
-  /** Names of the letters before and after this one. */
+  /** The names of the adjacent messages. */
   readonly newer: string | null;
   readonly older: string | null;
   readonly formToken: string;
-  /** It went out as PDF: its reader has no account. */
+  /** The message was sent as a PDF, so its reader has no account. */
   readonly ofPdf: boolean;
 }
 
@@ -111,7 +111,7 @@ ${text === null || ofPdf ? null : html`<li><a href="./${name}/pdf">${t('mailbox.
 </ul></details></section>`;
 }
 
-/** On the page where the answers to all PDFs are written. */
+/** Replies to a PDF are written in the portal. */
 const pdfReplyLink = (language: Frame['language'], { answerAt }: MessageHeader): Html | null =>
   answerAt === undefined
     ? null
@@ -127,7 +127,7 @@ ${older === null ? html`<span></span>` : html`<a href="./${older}" rel="next">${
 </nav>`;
 }
 
-/** Asked before letters are deleted. */
+/** Asks for confirmation before deleting messages. */
 export function deletePage(
   frame: Frame,
   messages: readonly { readonly name: string; readonly subject: string }[],
@@ -150,7 +150,7 @@ ${messages.map(({ name }) => html`<input type="hidden" name="letter" value="${na
   );
 }
 
-/** Its file, or that of a draft. */
+/** Shown if the file of a message or draft is damaged. */
 export function damagedPage(frame: Frame): string {
   const t = webmailTexts(frame.language);
   return page(frame, t('mailbox.damagedTitle'), html`<p>${t('mailbox.damagedText')}</p>`);

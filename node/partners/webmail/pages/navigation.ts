@@ -1,4 +1,4 @@
-/** Below each page of a mailbox: what concerns the account. */
+/** The account links at the bottom of every mailbox page. */
 
 import type { Frame } from '#node/partners/page-kit/frame.ts';
 import { signOutButton } from '#node/partners/page-kit/frame.ts';
@@ -19,7 +19,7 @@ ${
 </nav>`;
 }
 
-/** Above each page of an open mailbox: its lists. */
+/** The folder links at the top of every page of an open mailbox. */
 export function mailboxNav({
   language,
   root,

@@ -1,4 +1,4 @@
-/** Address and password; and a page for who comes by a link of another site. */
+/** The sign-in pages, and the redirect page for visitors who follow a link from another site. */
 
 import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
@@ -9,7 +9,7 @@ export type SignInError =
   | { readonly kind: 'wrong' | 'linkUsed' | 'busy' | 'notReady' | 'ended' | 'signedOut' | 'tooManyCodes' }
   | { readonly kind: 'locked'; readonly waitMs: number };
 
-/** `next`: where to go then, below the root. */
+/** `next` is the path to open afterwards, relative to the root. */
 export function signInPage(
   frame: Frame,
   { address, next }: { readonly address: string; readonly next: string },
@@ -17,7 +17,7 @@ export function signInPage(
 ): string {
   const t = webmailTexts(frame.language);
   const errorMessage = problem && signInErrorText(frame, problem);
-  // Where the address is known already, the password is what is missing.
+  // Focus the password if the address is already filled in.
   const [first, second] = [address === '', address !== ''].map((is) => (is ? new Html(' autofocus') : null));
   return page(
     frame,
@@ -36,7 +36,7 @@ export function signInPage(
   );
 }
 
-/** Goes on by itself, without a script; `?` shows that it has been here. */
+/** Redirects without a script. The query string prevents a loop. */
 export function redirectPage(frame: Frame, place: string): string {
   const t = webmailTexts(frame.language);
   const target = `${frame.root}${place}?again`;
@@ -56,7 +56,7 @@ const signInErrorText = ({ language }: Frame, problem: SignInError): string =>
     ? lockedText(language, problem.waitMs)
     : webmailTexts(language)(`account.${problem.kind}`);
 
-/** Asks for the password of a PDF, whose button leads here: its mailbox is named by the link, and nobody has an account. */
+/** Asks for the password of the PDF whose button leads here. The link names the mailbox, and there is no account. */
 export function pdfSignInPage(
   frame: Frame,
   { address, next }: { readonly address: string; readonly next: string },
@@ -78,7 +78,7 @@ export function pdfSignInPage(
   );
 }
 
-/** `password`: of the link; it opens the mailbox until another one is chosen. */
+/** `password` comes from the link, and opens the mailbox until the partner chooses one. */
 export function welcomePage(
   frame: Frame,
   { address, password }: { readonly address: string; readonly password: string },

@@ -1,4 +1,4 @@
-/** Setting up the second step behind the password, and taking it off. */
+/** The pages for using, setting up and removing two-factor authentication. */
 
 import {
   alertBox,
@@ -14,12 +14,12 @@ import { webmailTexts } from '../mailbox/texts.ts';
 import { passwordField } from './account-pages.ts';
 import { accountNav } from './navigation.ts';
 
-/** Behind the password: a code of the app, of a mail or for recovery, or a passkey. */
+/** The prompt after the password: an app, email or recovery code, or a passkey. */
 export interface TwoFactorPrompt {
   readonly formToken: string;
-  /** What the field for a code is for; `mailAway`: no gateway is there to send it. */
+  /** The kind of code expected. `mailAway`: no gateway is connected to send the email. */
   readonly code: 'app' | 'recovery' | 'mail' | 'mailAway';
-  /** Null: there is none to use. */
+  /** Null if the account has no passkey. */
   readonly passkey: PasskeyChallenge | null;
   readonly isWrong: boolean;
 }
@@ -100,7 +100,7 @@ ${accountNav(frame, formToken)}`,
   );
 }
 
-/** `picture`: of the QR code, a data address. */
+/** `picture` is the QR code as a `data:` URL. */
 export function appPage(
   frame: Frame,
   { secret, picture }: { readonly secret: string; readonly picture: string },
@@ -136,14 +136,14 @@ export function recoveryPage(frame: Frame, codes: readonly string[]): string {
   );
 }
 
-/** A form that the script fills with what the browser says of a passkey (node/partners/webmail/assets/passkey.js). */
+/** The data of a form that the script fills with the browser's passkey response (node/partners/webmail/assets/passkey.js). */
 export interface PasskeyChallenge {
   readonly act: 'make' | 'use';
   readonly challenge: string;
   readonly rpId: string;
-  /** Ids of those that there are. */
+  /** The ids of the existing passkeys. */
   readonly known: readonly string[];
-  /** The partner's address; an id that says nothing of it. */
+  /** `account` is the partner's address, and `user` an opaque id. */
   readonly account: string;
   readonly user: string;
 }

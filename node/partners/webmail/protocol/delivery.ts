@@ -1,15 +1,15 @@
 /**
- * What the gateways give to a webmail server: a mail for one mailbox, with what there is to know of the mailbox. The server makes
- * one that it does not know, so that a new server needs nothing but the next mail.
+ * A delivery from a gateway to a webmail server: a message together with its mailbox's record. The server creates
+ * unknown mailboxes, so a new server needs nothing but the next message.
  *
- * On the line: length of the JSON (four octets, big endian), JSON, the sealed mail.
+ * Wire format: the JSON length (four bytes, big endian), the JSON, then the sealed message.
  */
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { passwordLockSchema } from '#domain/partners/webmail/password-lock.ts';
 
-/** Of one mail on the line, with what stands in front of it. */
+/** The size limit of a delivery, including its JSON. */
 export const DELIVERY_BYTES_MAX = 1024 ** 3;
 
 const atMs = z.number().int().nonnegative();
@@ -21,46 +21,49 @@ export const ITEM_NAME = /^[a-z]\.[A-Za-z0-9._-]{1,200}$/;
 export const mailboxRecordSchema = z.strictObject({
   v: z.literal(1),
   mailbox: z.string().regex(MAILBOX_NAME),
-  /** Raw X25519, base64url. Another one than before: nobody can read any more what lies there. */
+  /** Raw X25519, base64url. If it changes, the existing messages become unreadable. */
   publicKey: z.string().regex(/^[\w-]{43}$/),
-  /** Grows with each password from inside, which replaces whatever the partner has chosen before, and when the account is closed. */
+  /** Increases with each gateway-issued password, which replaces any that the partner chose, and when the account is closed. */
   series: z.number().int().positive(),
-  /** The private key under that password; null: it opens nothing any more, since the partner has chosen another one. */
+  /** The private key encrypted with that password, or null once the partner has chosen another. */
   lock: passwordLockSchema.nullable(),
-  /** Nobody signs in. */
+  /** Signing in is blocked. */
   isClosed: z.boolean(),
-  /** Grows with each change of the account: of two records of one series the later one counts. */
+  /** Increases with each change to the account. Within a series, the higher value wins. */
   changes: z.number().int().nonnegative(),
   language: z.enum(LANGUAGES),
-  /** For letters that went out as PDF: opened by the PDF's password, which is not changed here. */
+  /** The mailbox holds messages that were sent as PDFs. It opens with the PDF's password, which cannot be changed here. */
   ofPdf: z.literal(true).optional(),
-  /** Grows when the second step is removed from inside: one that was set up before is dropped. Absent: that never happened. */
+  /**
+   * Increases when an operator removes two-factor authentication, which voids any factor set up earlier. Absent if that
+   * never happened.
+   */
   secondRemoved: z.number().int().positive().optional(),
 });
 
-/** Nothing in it names its owner. */
+/** Contains nothing that identifies the owner. */
 export type MailboxRecord = z.infer<typeof mailboxRecordSchema>;
 
 export const deliverySchema = z.strictObject({
   v: z.literal(1),
   record: mailboxRecordSchema,
-  /** Null: only the mailbox has changed, or a letter is taken back. */
+  /** Null for a mailbox update or a recall. */
   item: z
     .strictObject({
       name: z.string().regex(ITEM_NAME),
       atMs,
       expiresAtMs: atMs.nullable(),
-      /** For the gateways, who get it back with each note on the letter (message-metadata.ts). */
+      /** Returned to the gateways with each note about the message (message-metadata.ts). */
       about: z.string().regex(SEALED_METADATA).optional(),
-      /** Not announced yet: the server says then that it is there, unless it is read. */
+      /** When the server should announce the message if it is still unread. Absent if it was already announced. */
       announceAtMs: atMs.optional(),
     })
     .nullable(),
-  /** Taken back by its sender, unless it is read; `server`: by which name the gateways know this one. */
+  /** Recalls a message unless it has been read. `server` is the gateways' name for this server. */
   recall: z.strictObject({ name: z.string().regex(ITEM_NAME), server: z.string().max(100) }).optional(),
 });
 
 export type Delivery = z.infer<typeof deliverySchema>;
 
-/** Of a mail from inside; the same on each server and at each try. */
+/** The item name of a delivered message; the same on every server and for every attempt. */
 export const itemOfMail = (spoolId: string, group: number): string => `m.${spoolId}.${group}`;

@@ -1,14 +1,14 @@
 /**
- * The time as the gateways have it, who say it with each question: a webmail server whose own clock is wrong must not delete letters. No
- * gateway, no time.
+ * The gateways' time, which they send with every request, so that a webmail server with a wrong clock does not delete
+ * messages. Without a gateway, the time is unknown.
  */
 export const TIME_HEADER = 'x-sealgate-time';
 
-const KNOWN_MS = 600_000; // They come each second.
+const KNOWN_MS = 600_000; // Gateways normally call every second.
 
 export interface GatewayTime {
   heard(field: string | readonly string[] | undefined): void;
-  /** Null: not known now. */
+  /** Returns null if the time is currently unknown. */
   readonly now: () => number | null;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The link by which an invited partner chooses the first password: the address, and a password that opens the mailbox until then. The
- * mailbox is empty: mails wait inside until a password is chosen.
+ * The link with which an invited partner chooses their first password. It contains the address and a temporary password
+ * for the mailbox. The mailbox is empty, since messages wait on the gateway until a password is chosen.
  */
 const PLACE = 'welcome';
 const TOKEN = /^([\w-]{4,430})\.([\w-]{8,200})$/;
@@ -13,7 +13,7 @@ export function invitationLink(url: string, address: string, password: string): 
   return `${url.replace(/\/+$/, '')}/${PLACE}/${name}.${secret}`;
 }
 
-/** Null: a part of it is missing. */
+/** Returns null for an incomplete token. */
 export function readInvitation(
   token: string,
 ): { readonly address: string; readonly password: string } | null {

@@ -1,15 +1,15 @@
 /**
- * What the gateways want to know of a letter when a webmail server has something to say about it: sealed to their own key, so that the
- * server keeps it and cannot read it.
+ * The metadata that the gateways need when a webmail server reports on a message. It is sealed to their own key, so the
+ * server stores it but cannot read it.
  */
 import { z } from 'zod';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 
 const metadataSchema = z.object({
   v: z.literal(1),
-  /** The letter's name: what is about another one is none of this one's. */
+  /** The item name, which binds the metadata to its message. */
   item: z.string(),
-  /** One of ours. */
+  /** One of our users. */
   sender: z.string(),
   /** Empty where a rule hides it. */
   subject: z.string(),
@@ -21,10 +21,10 @@ const metadataSchema = z.object({
 
 export type MessageMetadata = z.infer<typeof metadataSchema>;
 
-const SUBJECT_CHARS_MAX = 100; // The sender finds it by its beginning.
+const SUBJECT_CHARS_MAX = 100; // The beginning is enough for the sender to identify the message.
 const MESSAGE_ID_CHARS_MAX = 500;
 
-/** `publicKey`: of the gateways, raw X25519. */
+/** `publicKey` is the gateways' raw X25519 key. */
 export function sealMetadata(about: MessageMetadata, publicKey: Uint8Array): string {
   const { subject, messageId } = about;
   const short = {
@@ -35,7 +35,7 @@ export function sealMetadata(about: MessageMetadata, publicKey: Uint8Array): str
   return sealToPublicKey(publicKey, Buffer.from(JSON.stringify(short))).toString('base64url');
 }
 
-/** Null: it is about another letter, or nothing was said. Rejects when the keys are away. */
+/** Returns null if the metadata is absent or belongs to another message. Rejects if `keys` is unavailable. */
 export async function openMetadata(
   { item, about }: { readonly item: string; readonly about?: string | undefined },
   openBox: (box: Uint8Array) => Promise<Uint8Array>,

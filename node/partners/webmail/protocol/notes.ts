@@ -1,6 +1,6 @@
 /**
- * What a webmail server has to say to the gateways beside the answers of partners: small facts about one mailbox, sealed to the same
- * key and taken in the same way. A field is only ever added.
+ * Notes are small events about one mailbox that a webmail server reports to the gateways. They are sealed and collected
+ * in the same way as partners' submissions. Fields may only be added.
  */
 
 import { z } from 'zod';
@@ -9,29 +9,29 @@ import { ITEM_NAME, MAILBOX_NAME, SEALED_METADATA } from './delivery.ts';
 
 const about = { mailbox: z.string().regex(MAILBOX_NAME), atMs: z.number().int().nonnegative() };
 const item = z.string().regex(ITEM_NAME);
-/** With what the gateways have said about the letter. */
+/** Includes the message's sealed metadata. */
 const message = { ...about, item, about: z.string().regex(SEALED_METADATA).optional() };
 
-/** How long the code of a note is good for. */
+/** How long an emailed code is valid. */
 export const CODE_MINUTES = 10;
 
 export const noteSchema = z.discriminatedUnion('note', [
-  /** The partner has chosen a password; the one from inside does not open the mailbox any more. */
+  /** The partner chose a password, so the gateway-issued one no longer opens the mailbox. */
   z.strictObject({
     note: z.literal('password-chosen'),
     ...about,
-    /** Of the mailbox record: a password that was set anew inside meanwhile counts more. */
+    /** The mailbox record's series. A later reset by the gateway takes precedence. */
     series: z.number().int().positive(),
   }),
   z.strictObject({ note: z.literal('read'), ...message }),
   z.strictObject({ note: z.literal('answered'), ...message }),
-  /** It is there and unread at the time when it was to be announced; `cameAtMs`: the last of those that are. */
+  /** The message is still unread at its announcement time. `cameAtMs` is the arrival of the latest such message. */
   z.strictObject({ note: z.literal('waiting'), ...message, cameAtMs: about.atMs }),
-  /** The first of unread letters that will go soon. */
+  /** The first of the unread messages that will expire soon. */
   z.strictObject({ note: z.literal('ending'), ...message, endsAtMs: about.atMs }),
-  /** Its time was over, or the mailbox was closed by its owner, and it was never read. */
+  /** The message was never read before it expired or its owner closed the mailbox. */
   z.strictObject({ note: z.literal('ended'), ...message }),
-  /** The answer to a recall. */
+  /** The result of a recall. */
   z.strictObject({
     note: z.literal('recalled'),
     ...message,
@@ -39,14 +39,14 @@ export const noteSchema = z.discriminatedUnion('note', [
     found: z.enum(['unread', 'read', 'gone']),
   }),
   z.strictObject({ note: z.literal('language'), ...about, language: z.enum(LANGUAGES) }),
-  /** The second proof of somebody who has given the right password: it is mailed to the owner. */
+  /** A second-factor code to email to the owner, after a correct password. */
   z.strictObject({
     note: z.literal('code'),
     ...about,
     code: z.string().regex(/^\d{8}$/),
     language: z.enum(LANGUAGES),
   }),
-  /** By its owner. */
+  /** The owner closed the mailbox. */
   z.strictObject({ note: z.literal('closed'), ...about }),
 ]);
 

@@ -1,4 +1,7 @@
-/** The token that a webmail server shows and an operator gives to the gateways: where it is, what proves it, and a secret for once. */
+/**
+ * The token that a webmail server prints and an operator gives to the gateways: its address, its certificate
+ * fingerprint and a one-time secret.
+ */
 import { z } from 'zod';
 
 const tokenSchema = z.strictObject({
@@ -16,7 +19,7 @@ const FORM = /^SGW1\.([\w-]{100,800})$/;
 export const formatPairingToken = (token: PairingToken): string =>
   `SGW1.${Buffer.from(JSON.stringify(token)).toString('base64url')}`;
 
-/** Null: it is none, or a part of one is missing. */
+/** Returns null for an invalid or incomplete token. */
 export function parsePairingToken(text: string): PairingToken | null {
   const [, inside = ''] = FORM.exec(text.replace(/\s+/g, '')) ?? [];
   try {

@@ -1,4 +1,4 @@
-/** What the gateways tell their webmail servers beside the mails: how pages look, what is allowed, whom answers are sealed to. */
+/** The settings that gateways push to their webmail servers: branding, limits and the key that submissions are sealed to. */
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
@@ -15,17 +15,20 @@ export const sharedSettingsSchema = z.strictObject({
   /** Where partners sign in. */
   url: z.string().max(500),
   looks: z.record(z.enum(LANGUAGES), brandingSchema),
-  /** Names mailboxes by addresses (HMAC-SHA-256, base64url): whoever has it can find out whether an address has one. */
+  /**
+   * The HMAC-SHA-256 key (base64url) that derives mailbox names from addresses. Its holder can test whether an address
+   * has a mailbox.
+   */
   nameKey: z.string().regex(/^[\w-]{43}$/),
-  /** Raw X25519, base64url: what partners write is sealed to it. */
+  /** The key that submissions are sealed to; raw X25519, base64url. */
   spoolKey: z.string().regex(/^[\w-]{43}$/),
-  /** Of a password that a partner chooses. */
+  /** The minimum length of a chosen password. */
   charactersMin: z.number().int().min(1).max(100),
   secondFactor: z.enum(['none', 'mail']),
   keepDays: z.number().int().positive(),
   filesMax: z.number().int().positive(),
   attachmentsBytesMax: z.number().int().positive(),
-  /** Mail domains of the company: a partner writes to nobody else. */
+  /** The company's mail domains, the only ones that a partner may write to. */
   domains: z.array(z.string().max(253)),
 });
 

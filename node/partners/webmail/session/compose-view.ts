@@ -1,6 +1,6 @@
 /**
- * The page on which a partner writes, for all who show it: what it offers, and the token of its form, which is the same in each session of
- * a mailbox. Whoever was signed out while writing signs in again in another window, and sends what is still in this one.
+ * Renders the compose page for all routes that show it. Its form token is the same in every session of a mailbox, so a
+ * partner who was signed out while writing can sign in again in another window and still send the text.
  */
 
 import { createHmac } from 'node:crypto';
@@ -18,7 +18,7 @@ import { composePage } from '#node/partners/webmail/pages/compose-pages.ts';
 import { LANGUAGE_HEADER, type Session } from './session.ts';
 
 const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
-/** Who wrote longer ago is offered in the answer to that letter only. */
+/** Senders of older messages are offered only when replying to one of them. */
 const MESSAGES_MAX = 500;
 
 interface Shown {
@@ -34,7 +34,7 @@ export interface ComposeView {
   readonly limits: ComposeLimits;
   formToken(): string;
   people(): Promise<readonly Contact[]>;
-  /** The letter that is answered or passed on, to be closed by the caller; null: none, or it is gone. */
+  /** The message being replied to or forwarded, which the caller must close. Null if there is none or it is gone. */
   about(request: FastifyRequest, form: Pick<ComposeForm, 'kind' | 'about'>): Promise<OriginalMessage | null>;
   problem(request: FastifyRequest, problem: FormProblem): string;
   show(request: FastifyRequest, reply: FastifyReply, status: number, shown: Shown): Promise<FastifyReply>;

@@ -1,4 +1,4 @@
-/** A request about one letter: it is open for as long as the answer takes. */
+/** Handles a request for one message, keeping the message open until the response is complete. */
 
 import { Readable } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
@@ -13,7 +13,7 @@ export interface MessageRoute {
   readonly Querystring: { readonly pictures?: string; readonly look?: string };
 }
 
-/** The octets as they are taken; the letter stays open until the last one, or until the browser has gone. */
+/** Streams a response body. The message stays open until the stream ends or the browser disconnects. */
 type Streamed = (bytes: Iterable<Uint8Array> | Readable) => Readable;
 
 export async function withMessage(
@@ -22,16 +22,16 @@ export async function withMessage(
   reply: FastifyReply,
   respond: (message: OpenMessage, stream: Streamed) => Promise<FastifyReply>,
 ): Promise<FastifyReply> {
-  // A browser that fetches what might be wanted next: shown later, it would not count as read.
+  // Reject prefetches, since a page shown later from the cache would not be marked as read.
   if (request.headers['sec-purpose'] !== undefined) return reply.code(503).send();
   const message = await session.mailbox().message(request.params.name);
   if (!message) return sendNotFound(session, request, reply);
   let isStreamed = false;
   try {
     const { name, readAtMs } = message.row;
-    // Before anything of it is shown: a letter that was read cannot be taken back.
+    // Mark it as read before showing anything, so that it can no longer be recalled.
     const isFirst = readAtMs === undefined && name.startsWith('m.') && isOpenedByReader(request);
-    if (isFirst) for (const _ of message.octets.chunks()); // One that is damaged was not read: it throws.
+    if (isFirst) for (const _ of message.octets.chunks()); // Throws for a damaged message, which must not count as read.
     if (isFirst && !(await session.parent.call<boolean>('mark', { name, what: 'read' })))
       return sendNotFound(session, request, reply);
     return await respond(message, (bytes) => {
@@ -44,7 +44,7 @@ export async function withMessage(
   }
 }
 
-/** A picture or a frame of some mail must not mark letters as read. */
+/** An image or frame embedded in some message must not mark messages as read. */
 export const isOpenedByReader = ({ headers }: Pick<FastifyRequest, 'headers'>): boolean =>
   ['document', undefined].includes(headers['sec-fetch-dest'] as string | undefined);
 

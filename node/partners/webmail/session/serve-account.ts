@@ -1,4 +1,4 @@
-/** The partner's account: where somebody is signed in, the way out, and the end of the account. */
+/** The account routes: listing and ending sessions, and deleting the account. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
@@ -61,7 +61,7 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
   });
 }
 
-/** Another password: after the first sign-in, and whenever the partner wants one. Nobody inside learns it. */
+/** Changes the password, after the first sign-in or on request. The gateways never learn the new one. */
 export function servePassword(app: FastifyInstance, session: Session): void {
   const { formToken, start } = session;
   const { charactersMin } = start.shared;
@@ -97,7 +97,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
   app.post('/password', async (request, reply) => {
     const fields = formOf(request, session);
     if (!fields) return reply.code(403).send();
-    // Whoever finds a telephone with an open mailbox must not keep it.
+    // Require the current password, so that someone who finds an unlocked phone cannot take over the mailbox.
     const isOwner = session.mustChange || (await session.isPassword(fields.get('current') ?? ''));
     if (!isOwner) return show(request, reply, null, true);
     const password = fields.get('password') ?? '';
@@ -108,7 +108,10 @@ export function servePassword(app: FastifyInstance, session: Session): void {
   });
 }
 
-/** The partner's own certificate or OpenPGP key: looked at here, then sealed to the gateways. A private key is neither kept nor sent. */
+/**
+ * Uploads the partner's own certificate or OpenPGP key, which is checked here and then sealed to the gateways. A
+ * private key is neither stored nor sent.
+ */
 export function serveOwnKey(root: FastifyInstance, session: Session): void {
   const { start, parent, formToken } = session;
   const pages = composeView(session);

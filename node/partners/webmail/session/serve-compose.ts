@@ -1,6 +1,6 @@
 /**
- * Writing in a mailbox: answers, new messages, what is passed on. It is sealed here, while it comes in; the webmail server takes the
- * sealed files (compose/submissions.ts).
+ * The compose routes: new messages, replies and forwards. Uploads are sealed here as they arrive, and the webmail
+ * server collects the sealed files (compose/submissions.ts).
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -26,19 +26,19 @@ import { type ComposeView, composeView, languageOf } from './compose-view.ts';
 import type { Session } from './session.ts';
 import { formOf, waitingNames } from './session.ts';
 
-const UPLOADS_MAX = 10; // At the same time, in one session; some MB of memory each.
+const UPLOADS_MAX = 10; // Concurrent uploads per session, each using a few MB of memory.
 
 export function serveCompose(root: FastifyInstance, session: Session): void {
   const { start, parent } = session;
   const { shared } = start;
   const pages = composeView(session);
-  /** The address is known when somebody has signed in. */
+  /** A function, because the address is known only after signing in. */
   const own = () => ({ address: start.address, domains: shared.domains });
   const isOurs = (one: string): boolean => isOfDomains(one, shared.domains);
   const composer = (): Composer => composerOf(session);
   let uploads = 0;
 
-  /** Before anything is read: a text that cannot be taken is given back. */
+  /** Checked before reading the upload, so that the text can be returned if it cannot be accepted. */
   async function isReady(sizeBytes: number): Promise<boolean> {
     try {
       await composer().files();
@@ -130,7 +130,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     } catch {
       return again('unavailableText', 503, submission);
     }
-    // It is on its way: what only tidies up does not make it a failure.
+    // The message has been submitted, so a failed cleanup is not an error.
     if (kind === 'answer' || kind === 'all')
       await parent.call('mark', { name, what: 'answered' }).catch(() => {});
     await drafts.remove(draft.name).catch(() => {});
@@ -140,7 +140,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
   root.register(async (app) => {
     app.addContentTypeParser('multipart/form-data', (_request, _body, notice) => notice(null));
 
-    // From the page of a letter.
+    // The links on a message's page.
     app.get<{ Params: { name: string }; Querystring: { all?: string } }>(
       '/letters/:name/answer',
       async ({ params, query }, reply) =>
@@ -154,7 +154,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const query = new URL(request.url, 'http://webmail').searchParams;
       const draft = query.get('draft');
       const found = draft === null ? null : await composer().drafts.read(draft);
-      if (draft !== null && !found) return reply.redirect('./drafts', 303); // Sent, or deleted.
+      if (draft !== null && !found) return reply.redirect('./drafts', 303); // The draft was sent or deleted.
       const form = found?.form ?? readForm(query) ?? EMPTY_FORM;
       const original = await pages.about(request, form);
       try {
@@ -206,11 +206,11 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
   });
 }
 
-/** `app` hands over forms with files unread. */
+/** `app` must pass multipart bodies through unparsed. */
 function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView): void {
   const composer = (): Composer => composerOf(session);
 
-  /** The script asks for JSON; without one it is a button. */
+  /** The script requests JSON. Without JavaScript, the button gets a page. */
   app.post('/draft', async (request, reply) => {
     const fields = await readFields(request.raw, request.headers);
     const form = readForm(fields);
@@ -229,7 +229,7 @@ function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView)
       original?.close();
       return shown;
     } catch {
-      // A full disk, or a server that ends: the text is still there.
+      // The disk is full or the server is stopping, so show the form again with the text.
       const error = pages.problem(request, 'unavailableText');
       return pages.show(request, reply, 503, { form, draft, about: null, error });
     }

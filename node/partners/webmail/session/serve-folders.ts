@@ -1,4 +1,4 @@
-/** The lists of letters, and all that a letter's own pages need. */
+/** The folder routes, and the registration of all routes for single messages. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
@@ -14,7 +14,7 @@ import { serveFiles, serveMessage, servePdf } from './serve-message.ts';
 import type { Session } from './session.ts';
 import { formOf, waitingNames } from './session.ts';
 
-/** Leaves the headers of a large mailbox for the next session (mailbox/header-index.ts). */
+/** The placeholder header of the sealed index file (mailbox/header-index.ts). */
 const EMPTY_HEADER: Omit<MessageHeader, 'atMs' | 'sizeBytes'> = {
   ...{ v: 1, from: '', to: '', cc: '', subject: '' },
   ...{ files: 0, writer: '', messageId: '' },
@@ -30,7 +30,7 @@ async function saveIndex(session: Session): Promise<void> {
   await removeAll(session, created.replaced);
 }
 
-/** After letters were deleted: nothing of them is to stay. */
+/** Called after deleting messages, so that no trace of them remains. */
 async function dropIndex(session: Session): Promise<void> {
   const items = await session.parent.call<readonly { readonly name: string }[]>('items', {});
   await removeAll(
@@ -67,7 +67,7 @@ export function serveFolders(app: FastifyInstance, session: Session): void {
     const words = one(query.q).trim();
     const fits = messageFilter(words);
     const found = fits && (await mailbox.listed(rows)).filter(({ header }) => fits(header));
-    // It only saves time: without it the next session reads the letters.
+    // The index is only a cache, so a failure can be ignored.
     if (found) saveIndex(session).catch(() => {});
     const count = found?.length ?? rows.length;
     const pages = Math.max(1, Math.ceil(count / PAGE_SIZE));
@@ -91,11 +91,11 @@ export function serveFolders(app: FastifyInstance, session: Session): void {
   serveRemoval(app, session);
 }
 
-/** Deleting letters, after a question, and calling one new again. */
+/** Deleting messages after confirmation, and marking one as unread. */
 function serveRemoval(app: FastifyInstance, session: Session): void {
   const { parent, formToken } = session;
 
-  /** Of this mailbox; others are as if they were not named. */
+  /** Names that are not in this mailbox are ignored. */
   async function named(names: readonly string[]): Promise<readonly ListedMessage[]> {
     const mailbox = session.mailbox();
     const rows = [...(await mailbox.rows('inbox')), ...(await mailbox.rows('sent'))];

@@ -1,4 +1,4 @@
-/** A letter's page, the HTML in its frames, and the page for printing. */
+/** The routes for one message: its page, its HTML frames, the print view and downloads. */
 
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { safeName } from '#domain/partners/pdf/attachment-name.ts';
@@ -21,7 +21,7 @@ import { webmailTexts } from '../mailbox/texts.ts';
 import { isOpenedByReader, type MessageRoute, sendNotFound, withMessage } from './message-request.ts';
 import type { Session } from './session.ts';
 
-/** Our own pages show foreign HTML in frames of this server; all else stays forbidden (node/platform/http/security-headers.ts). */
+/** Allows same-origin frames for the message's HTML. Everything else stays forbidden (node/platform/http/security-headers.ts). */
 const PAGE_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -60,7 +60,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
     }),
   );
 
-  /** The HTML with this number. */
+  /** The message's nth HTML part. */
   app.get<MessageRoute>('/letters/:name/text/:number', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
       const { language } = session.frame(request, null);
@@ -101,7 +101,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
   );
 }
 
-/** What a partner takes along from a letter: its files, or the letter itself. */
+/** Downloads of the attachments and of the message itself. */
 export function serveFiles(app: FastifyInstance, session: Session): void {
   app.get<MessageRoute>('/letters/:name/files/:number', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
@@ -141,7 +141,7 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
   );
 }
 
-/** A letter to take along as a PDF that only a password of the partner's own choice opens. */
+/** Downloads a message as a PDF, encrypted with a password that the partner chooses. */
 export function servePdf(app: FastifyInstance, session: Session): void {
   const { formToken, start } = session;
   const { charactersMin } = start.shared;
@@ -177,7 +177,7 @@ export function servePdf(app: FastifyInstance, session: Session): void {
       if (problem !== null) return sendPage(reply, 422, form(frame, problem));
       const read = parseMessage(octets);
       if (!read) return sendNotFound(session, request, reply);
-      // Nine of ten sessions never need it, and it is larger than all else.
+      // Loaded on demand, since it is the largest module and few sessions need it.
       const { makePdf } = await import('#node/formats/pdf/make-pdf.ts');
       const created = makePdf({
         ...{ octets: read.octets, entity: read.entity, language, password },

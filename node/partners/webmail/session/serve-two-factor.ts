@@ -1,4 +1,7 @@
-/** Setting up an authenticator app, passkeys and recovery codes, and taking them off. */
+/**
+ * Two-factor authentication: the prompt at sign-in, and setting up or removing an authenticator app, passkeys and
+ * recovery codes. Partners without a factor get an emailed code if the organisation requires one.
+ */
 
 import { randomBytes, randomInt, timingSafeEqual } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -24,12 +27,11 @@ import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
 import { formOf, type Session } from './session.ts';
 
-/** The second step of a sign-in: what the partner has set up, or a code by mail where the organisation asks for one. */
-const TRIES_MAX = 4; // Then the password is asked for again, and its lock-out counts.
+const TRIES_MAX = 4; // After that the password is required again, and its lockout applies.
 const MAIL_CODE_DIGITS = 8;
 
 export interface Step {
-  /** Both were right. */
+  /** Called when both factors have been verified. */
   enter(): Promise<void>;
   readonly next: () => string;
   readonly language: () => Language;
@@ -67,7 +69,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
     return sendPage(reply, isWrong ? 403 : 200, page);
   }
 
-  /** The factor as it is then; null: wrong. */
+  /** Returns the updated factor, or null if verification fails. */
   function proven(form: URLSearchParams): SecondFactor | null {
     const factor = session.secondFactor();
     const code = form.get('code') ?? '';
@@ -92,7 +94,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
     const form = formOf(request, session);
     if (!form) return reply.code(403).send();
     if (isEntered) return reply.redirect(`./${step.next()}`, 303);
-    // Counted before it is looked at, so that many at once gain nothing.
+    // Count the attempt before checking it, so that concurrent attempts gain nothing.
     tries += 1;
     if (tries > TRIES_MAX) return reply.code(403).send();
     const factor = proven(form);
@@ -113,7 +115,7 @@ const PASSKEYS_MAX = 10;
 
 export function serveSecondFactor(app: FastifyInstance, session: Session): void {
   const { formToken, start } = session;
-  /** The same while the page is open, so that a wrong digit does not mean another picture. */
+  /** Fixed for the session, so that a mistyped code does not require scanning a new QR code. */
   const secret = newTotpSecret();
   let challenge = randomBytes(32).toString('base64url');
 
@@ -143,7 +145,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     return sendPage(reply, problem ? 403 : 200, page);
   }
 
-  /** The first one comes with recovery codes. */
+  /** Saves a factor. The first one also gets recovery codes. */
   async function keep(
     request: FastifyRequest,
     reply: FastifyReply,

@@ -1,4 +1,4 @@
-/** What the process of one session may ask of the webmail server: all of it is about its own mailbox. */
+/** The calls that a session process can make to the webmail server, all limited to its own mailbox. */
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
@@ -7,30 +7,29 @@ import type { SharedSettings } from '#node/partners/webmail/protocol/shared-sett
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { SignIn } from '#node/partners/webmail/store/owner-row.ts';
 
-/** No session lasts longer. */
+/** The maximum lifetime of a session. */
 export const SESSION_MS_MAX = 12 * 3_600_000;
 
-/** What a session begins with. */
 export interface SessionStart {
   readonly id: string;
   /** Where it listens. */
   readonly socket: string;
   readonly key: string;
-  /** Null: there is no such account, and no password opens it. */
+  /** Null if the account does not exist, so that no password opens it. */
   readonly lock: PasswordLock | null;
-  /** The password from inside is still in force: it has to be changed first. */
+  /** The gateway-issued password is still in use and must be changed first. */
   readonly mustChange: boolean;
-  /** It holds letters that went out as PDF: there is no account, and the password is that of the PDF. */
+  /** The mailbox holds messages that were sent as PDFs. There is no account, and the password is the PDF's. */
   readonly ofPdf: boolean;
   readonly publicKey: string;
-  /** The second factor, a sealed box; null: none is set up. */
+  /** The second factor as a sealed box, or null if none is set up. */
   readonly second: string | null;
   /** The sealed files of its mailbox. */
   readonly folder: string;
-  /** Its own: what the partner writes is put there, sealed. */
+  /** The session's own folder for sealed uploads. */
   readonly written: string;
   readonly shared: SharedSettings;
-  /** Of this machine, against the gateways' clock: the codes of an app depend on the minute. */
+  /** How far this machine's clock is behind the gateways', which matters for authenticator codes. */
   readonly clockLateMs: number;
 }
 
@@ -40,26 +39,26 @@ export interface ListedSignIn extends SignIn {
 
 export interface SessionCalls extends ComposeCalls {
   start(params: Record<never, never>): Promise<SessionStart>;
-  /** In no order. */
+  /** Unordered. */
   items(params: Record<never, never>): Promise<readonly ItemRow[]>;
-  /** False: there is no such letter; its sender may just have taken it back. */
+  /** Returns false if there is no such message; its sender may just have recalled it. */
   mark(params: { readonly name: string; readonly what: 'read' | 'answered' | 'gone' }): Promise<boolean>;
-  /** For its reader only. */
+  /** Marks a message as unread or read for the reader only. */
   setNew(params: { readonly name: string; readonly is: boolean }): Promise<void>;
-  /** Ends the other sessions of the mailbox. */
+  /** Stores a new password, and ends the mailbox's other sessions. */
   choose(params: { readonly lock: PasswordLock }): Promise<void>;
-  /** Password and second factor were right. `about`: a sealed box for the list of sign-ins. */
+  /** Both factors were verified. `about` is a sealed box for the sign-in history. */
   opened(params: { readonly about: string }): Promise<void>;
   /** Counts like a wrong password. */
   wrongCode(params: Record<never, never>): void;
-  /** To be mailed to the partner from inside; false: no gateway has been here for a while. */
+  /** Has a gateway email the code to the partner. Returns false if no gateway has connected recently. */
   mailCode(params: { readonly code: string; readonly language: Language }): boolean;
-  /** A sealed box; null takes it off. */
+  /** Stores the second factor as a sealed box; null removes it. */
   keepSecond(params: { readonly sealed: string | null }): Promise<void>;
   /** Newest first. */
   signIns(params: Record<never, never>): Promise<readonly ListedSignIn[]>;
   /** Another session of the same mailbox, or this one. */
   endSession(params: { readonly id: string }): Promise<void>;
-  /** Removes everything, on all servers, and tells the gateways. */
+  /** Deletes everything on all servers and notifies the gateways. */
   closeAccount(params: Record<never, never>): Promise<void>;
 }

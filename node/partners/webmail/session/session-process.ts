@@ -1,6 +1,6 @@
 /**
- * The process of one session: it opens the mailbox's key with the partner's password, and serves the pages of that mailbox until
- * the partner signs out, is idle, or the server ends. With it ends what was ever readable.
+ * The process of one session. It unlocks the mailbox key with the partner's password, and serves that mailbox's pages
+ * until sign-out, idle timeout or server shutdown. All plaintext disappears with the process.
  */
 import { processLog } from '#node/platform/runtime/log.ts';
 import { parentCalls } from '#node/platform/runtime/parent-calls.ts';
@@ -9,7 +9,7 @@ import { serveSession } from './session-server.ts';
 
 process.on('disconnect', () => process.exit(0));
 const parent = parentCalls();
-/** Somebody who signs in is awaited here. */
+/** Blocks until someone signs in. */
 const start = await parent.call<SessionStart>('start', {});
 await serveSession(start, parent, processLog('webmail-session'));
 process.send?.('ready');

@@ -1,6 +1,6 @@
 /**
- * The pages of one mailbox, behind the process for browsers. Nothing is served before the password was right and the second factor, if
- * there is one; and nothing but another password while the one from inside is in force.
+ * Serves one mailbox's pages behind the front end. Nothing is served until the password and any second factor have been
+ * verified, and only the password change page is served while the gateway-issued password is in use.
  */
 
 import { type KeyObject, randomBytes } from 'node:crypto';
@@ -35,13 +35,13 @@ import { SESSION_MS_MAX, type SessionStart } from './session-calls.ts';
 import { sealSignIn } from './sign-in-details.ts';
 
 const IDLE_MS = 30 * 60_000;
-/** Until the second factor is there. */
+/** The timeout for providing the second factor. */
 const HALF_OPEN_MS = 15 * 60_000;
-/** Whoever found an open mailbox and guesses its password has to sign in then, where wrong ones are counted. */
+/** After this many wrong passwords the session ends, so further guesses must go through the rate-limited sign-in. */
 const GUESSES_MAX = 6;
 const EXIT_DELAY_MS = 500;
 const FORM_BYTES_MAX = 1024 * 1024;
-/** Of somebody who does not exist: it takes as long as a wrong password. */
+/** Used for a nonexistent account, so that it takes as long as a wrong password. */
 const DUMMY_LOCK = lockWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
 
 const moreOf = (frame: Frame): Frame['more'] => ({
@@ -74,7 +74,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     privateKey: () => opened(privateKey),
     boxKey: () => opened(boxKey),
     async isPassword(password) {
-      guesses += 1; // Counted before it is looked at, so that many at once gain nothing.
+      guesses += 1; // Count the attempt before checking it, so that concurrent attempts gain nothing.
       if (guesses > GUESSES_MAX || lock === null) return false;
       const isRight = (await openWithPassword(password, lock)) !== null;
       if (isRight) guesses = 0;
@@ -104,7 +104,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     endAfter: (reply) => void reply.raw.once('close', () => process.exit(0)),
   };
 
-  /** Both are right. */
+  /** Called when both factors have been verified. */
   async function enter(): Promise<void> {
     const { browser, peer } = opened(signIn);
     mailbox = openMailbox(start.folder, session.boxKey(), parent);
@@ -116,7 +116,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
   acceptForms(app);
   app.addHook('onRequest', async (request, reply) => {
     if (request.headers[KEY_HEADER] !== start.key) return reply.code(403).send();
-    const { url: route } = request.routeOptions; // However the place is written.
+    const { url: route } = request.routeOptions; // Use the matched route, however the path was encoded.
     if (route === '/open') return signIn === null ? undefined : reply.code(403).send();
     if (boxKey === null) return reply.code(403).send();
     if (route === '/sign-out') return;
@@ -131,7 +131,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
   });
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;
-    // Its text may quote a mail.
+    // The error message could quote a message.
     const isDamaged = error instanceof SealedFileError;
     const fault = isDamaged ? 'damaged file' : error.name;
     if (status >= 500) log.error({ fault, route: request.routeOptions.url }, 'request failed');
@@ -139,13 +139,13 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     return sendError(reply, status);
   });
 
-  /** Once: a wrong password ends the process. 202: a second factor is asked for. */
+  /** Allowed once; a wrong password ends the process. 202 means that a second factor is required. */
   app.post('/open', async (request, reply) => {
     const form = request.body as SignInForm;
     signIn = { ...form, password: '' };
     Object.assign(start, { address: form.address, peer: form.peer });
     const found = await openWithPassword(form.password, lock ?? (await DUMMY_LOCK));
-    // The mailbox of a PDF is named in its link; an account belongs to an address.
+    // A PDF's mailbox is opened by the name in its link, and an account by its address.
     const isNamed = MAILBOX_NAME.test(form.address) === start.ofPdf;
     if (found === null || lock === null || !isNamed) {
       session.endAfter(reply);

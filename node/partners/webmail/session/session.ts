@@ -8,46 +8,46 @@ import type { SecondFactor } from '#node/partners/webmail/mailbox/second-factor.
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import type { SessionStart } from './session-calls.ts';
 
-/** What the process for browsers brings when somebody signs in. */
+/** The sign-in data that the front end passes on. */
 export interface SignInForm {
   readonly address: string;
   readonly password: string;
-  /** Where to go then, below the root. */
+  /** The path to open afterwards, relative to the root. */
   readonly next: string;
   readonly language: Language;
-  /** As it calls itself, and where it is. */
+  /** The User-Agent, followed by the IP address. */
   readonly browser: string;
   readonly peer: string;
 }
 
 export interface Session {
-  /** `address` as the partner has typed it, `peer` the browser's network address: empty until then. */
+  /** `address` is as the partner typed it, and `peer` is the browser's IP address. Both are empty before signing in. */
   readonly start: SessionStart & { readonly address: string; readonly peer: string };
   readonly parent: ParentCalls;
   readonly mailbox: () => OpenMailbox;
-  /** In every form: a page of another site cannot know it. */
+  /** The CSRF token of every form. */
   readonly formToken: string;
   mustChange: boolean;
-  /** Where the partner goes when the password is changed: to the letter whose link it was. */
+  /** Where to go after the password change: the message that the link pointed to. */
   nextPath: string;
-  /** PKCS#8; to lock it with another password. */
+  /** PKCS#8, for re-encrypting with a new password. */
   readonly privateKey: () => Buffer;
   readonly boxKey: () => KeyObject;
-  /** Again, before something that cannot be taken back. */
+  /** Confirms the password before an irreversible action. */
   isPassword(password: string): Promise<boolean>;
   setPassword(password: string): Promise<void>;
   readonly secondFactor: () => SecondFactor;
   setSecondFactor(factor: SecondFactor): Promise<void>;
   frame(request: FastifyRequest, returnPath: string | null): Frame;
-  /** When the answer is out, the process ends, and with it all that was readable. */
+  /** Exits once the response has been sent, discarding all plaintext. */
   endAfter(reply: FastifyReply): void;
 }
 
-/** What the process for browsers says of each request. */
+/** The headers that the front end adds to each request. */
 export const KEY_HEADER = 'x-sealgate-session';
 export const LANGUAGE_HEADER = 'x-sealgate-language';
 
-/** Null when it was not sent by a page of this session. */
+/** Returns null unless the form has this session's token. */
 export function formOf(
   request: FastifyRequest,
   { formToken }: Pick<Session, 'formToken'>,
@@ -56,7 +56,7 @@ export function formOf(
   return fields instanceof URLSearchParams && fields.get('token') === formToken ? fields : null;
 }
 
-/** Sent messages that no gateway has yet, by their names in the mailbox. */
+/** The item names of sent messages that no gateway has collected yet. */
 export async function waitingNames(parent: ParentCalls): Promise<readonly string[]> {
   return (await parent.call<readonly string[]>('waiting', {})).map((id) => `s.${id}`);
 }

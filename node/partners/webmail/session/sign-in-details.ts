@@ -1,4 +1,4 @@
-/** From where a partner signed in, for the partner alone: sealed to the mailbox, so that no server keeps it readable. */
+/** The browser and IP address of a sign-in. They are sealed to the mailbox key, so only the partner can read them. */
 import type { KeyObject } from 'node:crypto';
 import { z } from 'zod';
 import { openWithPrivateKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
@@ -12,7 +12,7 @@ export function sealSignIn(facts: SignInDetails, publicKey: string): string {
   return sealToPublicKey(Buffer.from(publicKey, 'base64url'), text).toString('base64url');
 }
 
-/** Null: of an earlier account at the same address. */
+/** Returns null for a sign-in to an earlier account with the same address. */
 export function openSignIn(sealed: string, privateKey: KeyObject): SignInDetails | null {
   try {
     const text = openWithPrivateKey(privateKey, Buffer.from(sealed, 'base64url')).toString('utf8');
@@ -22,7 +22,7 @@ export function openSignIn(sealed: string, privateKey: KeyObject): SignInDetails
   }
 }
 
-/** In this order: nearly every browser says that it is Chrome or Safari, too. */
+/** The order matters, since nearly every browser also claims to be Chrome or Safari. */
 const BROWSERS = [
   [/\bEdgA?(?:iOS)?\//, 'Edge'],
   [/\bOPR\//, 'Opera'],
@@ -41,7 +41,7 @@ const SYSTEMS = [
   [/\bLinux\b/, 'Linux'],
 ] as const;
 
-/** What a browser calls itself, in words that its user knows; empty where we do not. */
+/** The familiar browser and system names for a User-Agent; empty if unknown. */
 export function browserNames(userAgent: string): { readonly browser: string; readonly system: string } {
   const nameIn = (names: readonly (readonly [RegExp, string])[]): string =>
     names.find(([form]) => form.test(userAgent))?.[1] ?? '';

@@ -1,10 +1,10 @@
 /**
- * Failed sign-ins, and how long the next one has to wait: per account and per network. They survive a restart, and two servers that
- * hear of each other's count them together.
+ * Tracks failed sign-ins and the resulting delay, per account and per network. The counts survive a restart and are
+ * shared between two replicating servers.
  *
- * An attempt is counted before its password is looked at, so that many at once gain nothing; a right one takes away those of its own
- * account only, so that nobody earns tries at the accounts of others by signing in to his own. An account that does not exist is counted
- * as one that does. Accounts and networks are known by digests.
+ * An attempt is counted before its password is checked, so concurrent attempts gain nothing. A success clears only its
+ * own account's failures, so signing in to one account earns no guesses at others. Nonexistent accounts are treated
+ * like real ones. Accounts and networks are identified by digests.
  */
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
@@ -13,12 +13,12 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const DELAY_FIRST_MS = 2_000;
 const FORGET_AFTER_MS = 24 * 3_600_000;
-const FAILURES_MAX = 20_000; // Some 3 MB; the oldest go first.
+const FAILURES_MAX = 20_000; // About 3 MB; the oldest are dropped first.
 const WRITE_AFTER_MS = 500;
 
-/** A person mistypes, looks at the paper, finds Caps Lock. Longer than five minutes would lock the owner out for whoever likes to. */
+/** Allows for typing errors. A delay over five minutes would let anyone lock the owner out. */
 const OF_ACCOUNT = { free: 5, delayMsMax: 5 * 60_000 };
-/** An office, or all customers of a mobile network, may be one. */
+/** A whole office or mobile network may share one address. */
 const OF_NETWORK = { free: 20, delayMsMax: 30 * 60_000 };
 
 const atMs = z.number().nonnegative();
@@ -26,29 +26,29 @@ const digest = z.string().regex(/^[\w-]{1,64}$/);
 
 export const failuresSchema = z.object({
   failures: z.array(z.tuple([atMs, digest, digest])).max(FAILURES_MAX),
-  /** By account: the last right sign-in. */
+  /** The last successful sign-in of each account. */
   right: z.record(digest, atMs),
 });
 
-/** When, at which account, from which network. */
+/** Each failure is [time, account, network]. */
 export type Failures = z.infer<typeof failuresSchema>;
 
-/** What has happened at this server since an earlier answer. */
+/** This server's events since an earlier response. */
 export interface NewFailures extends Failures {
-  /** Asks for what comes after it. */
+  /** The cursor for the next call. */
   readonly mark: string;
 }
 
 export interface FailedSignIns {
-  /** Milliseconds to wait, 0 = now; counts the attempt as failed when it is 0. */
+  /** Returns the milliseconds to wait. If that is 0, the attempt is counted as failed. */
   attempt(account: string, network: string, nowMs: number): number;
-  /** One more at an account whose owner may be there already: a wrong code. */
+  /** Counts a failure unconditionally, as for a wrong second-factor code. */
   count(account: string, network: string, nowMs: number): void;
   succeeded(account: string, nowMs: number): void;
-  /** For another server. Everything, if `mark` is none or of long ago. */
+  /** For replication. Returns everything if `mark` is empty or too old. */
   since(mark: string): NewFailures;
   merge(other: Failures, nowMs: number): void;
-  /** Writes what is not written yet. */
+  /** Flushes pending changes. */
   close(): void;
 }
 
@@ -72,7 +72,7 @@ export function failedSignIns(path: string): FailedSignIns {
   const changed = (): void => {
     timer ??= setTimeout(write, WRITE_AFTER_MS);
   };
-  /** A clock that was set back makes nobody wait until it is there again. */
+  /** Drops old entries, and future ones too, so that setting the clock back locks nobody out. */
   const forget = (nowMs: number): void => {
     const isRecent = (at: number): boolean => nowMs - at < FORGET_AFTER_MS && at <= nowMs + WRITE_AFTER_MS;
     right = Object.fromEntries(
@@ -144,7 +144,7 @@ export function failedSignIns(path: string): FailedSignIns {
   };
 }
 
-/** A file that was damaged locks nobody out. */
+/** A damaged file locks nobody out. */
 function readFailures(path: string): Failures {
   try {
     const text = readTextIfExists(path);

@@ -1,4 +1,4 @@
-/** The sealed files of a webmail server: one folder a mailbox, since a session may read its own one and no other. */
+/** A webmail server's sealed files. Each mailbox has its own folder, so that a session can be confined to it. */
 
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
@@ -12,10 +12,10 @@ import type { ItemRow } from './mailbox-rows.ts';
 const WRITE_BYTES = 1024 * 1024;
 const FILE = /^(.+)\.(\d{1,15})\.sgf$/;
 
-/** The disk has no room; it may have some later. */
+/** The disk is full; a later attempt may succeed. */
 export class StoreFull extends Error {}
 
-/** A complete file that has no name yet. */
+/** A complete temporary file. */
 export interface Draft {
   readonly path: string;
   readonly sizeBytes: number;
@@ -27,13 +27,13 @@ export interface ItemFiles {
   folderOf(mailbox: string): string;
   pathOf(mailbox: string, item: Named): string;
   exists(mailbox: string, item: Named): boolean;
-  /** Synced. Rejects with `StoreFull`; nothing is left of one that breaks off. */
+  /** Writes and syncs a temporary file. Rejects with `StoreFull`, and leaves nothing behind on failure. */
   write(content: AsyncIterable<Uint8Array>): Promise<Draft>;
-  /** Durable when it resolves. */
+  /** Moves the file into the mailbox. It is durable once this resolves. */
   name(draft: Draft, mailbox: string, item: Named): Promise<void>;
   drop(draft: Draft): void;
   remove(mailbox: string, item: Named): void;
-  /** What lies in the folder of a mailbox. */
+  /** The files in a mailbox's folder. */
   list(mailbox: string): Promise<Named[]>;
   readonly freeBytes: number;
   close(): Promise<void>;

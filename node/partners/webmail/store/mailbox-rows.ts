@@ -1,6 +1,6 @@
 /**
- * What a webmail server knows of mailboxes and of what lies in them, and how two of its kind come to the same: each row is merged
- * with the other server's, in any order and as often as you like. Pure. A storage format: a field is only ever added.
+ * The rows that describe mailboxes and their items, and how two servers' rows converge: merging is commutative and
+ * idempotent. Pure. This is a storage format, so fields may only be added.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
@@ -15,16 +15,16 @@ import { mergeOwnerRows, type OwnerRow, ownerRowSchema } from './owner-row.ts';
 
 export interface MailboxRow {
   readonly record: MailboxRecord;
-  /** The partner's own password, chosen since the one of `record`; null: that one counts. */
+  /** The password that the partner chose after the one in `record`, or null if that one still applies. */
   readonly chosen: { readonly lock: PasswordLock; readonly atMs: number } | null;
   /** Absent: nobody has ever signed in. */
   readonly owner?: OwnerRow;
 }
 
 export interface ItemRow {
-  /** `m.…` from inside, `s.…` sent by the partner, `d.…` a draft, `c.…` the headers of all letters. */
+  /** `m.…` is a received message, `s.…` a sent one, `d.…` a draft and `c.…` the header index. */
   readonly name: string;
-  /** A draft is written again and again; the highest counts. */
+  /** Drafts are rewritten; the highest version wins. */
   readonly version: number;
   readonly atMs: number;
   readonly expiresAtMs: number | null;
@@ -33,25 +33,25 @@ export interface ItemRow {
   readonly about?: string;
   /** When to announce the message to its reader. */
   readonly announceAtMs?: number;
-  /** Of what partners write: tells two texts of one version apart, written at two servers that were cut off from each other. */
+  /** For items that partners write: distinguishes two texts with the same version, written on two servers during a partition. */
   readonly edition?: string;
-  /** Beginning of the public key that it is sealed to (`keyMark`). */
+  /** A prefix of the public key that it is sealed to (`keyMark`). */
   readonly sealedTo?: string;
-  /** When it happened first. */
+  /** Each of these marks records the first occurrence. */
   readonly readAtMs?: number;
-  /** What the partner has said last: the letter counts as new once more, or not. */
+  /** The partner's latest explicit choice of unread or read. */
   readonly newAgain?: { readonly is: boolean; readonly atMs: number };
   readonly answeredAtMs?: number;
-  /** By its sender. It counts only when the letter was read nowhere, which another server may know (`isTakenBack`). */
+  /** When the sender recalled it. This counts only if it was not read on any server (`isRecalled`). */
   readonly recalledAtMs?: number;
   /** When the gateways were asked to announce the message, and to warn of its expiry. */
   readonly waitingToldAtMs?: number; // legacy name
   readonly endingToldAtMs?: number; // legacy name
-  /** Its file is removed; the row stays until the other server has removed its own. */
+  /** When its file was removed. The row stays until the other server has removed its copy. */
   readonly goneAtMs?: number;
 }
 
-/** Each keeps its earliest time. */
+/** Merging keeps the earliest time of each. */
 const MARKS = [
   'readAtMs',
   'answeredAtMs',
@@ -62,15 +62,15 @@ const MARKS = [
 ] as const;
 const mark = z.number().optional();
 
-/** From inside; a partner's own letters and drafts are not read. */
+/** Applies only to received messages. */
 export const isUnread = ({ name, readAtMs }: ItemRow): boolean =>
   name.startsWith('m.') && readAtMs === undefined;
 
-/** Nobody sees it any more. */
+/** A recalled message is hidden. */
 export const isRecalled = ({ recalledAtMs, readAtMs }: ItemRow): boolean =>
   recalledAtMs !== undefined && readAtMs === undefined;
 
-/** As another server tells it. */
+/** Validates a row from another server. */
 export const itemRowSchema: z.ZodType<ItemRow> = z.object({
   name: z.string().regex(ITEM_NAME),
   version: z.number().int().positive(),
@@ -83,7 +83,7 @@ export const itemRowSchema: z.ZodType<ItemRow> = z.object({
   announceAtMs: z.number().optional(),
   newAgain: z.object({ is: z.boolean(), atMs: z.number() }).optional(),
   ...(Object.fromEntries(MARKS.map((name) => [name, mark])) as Record<(typeof MARKS)[number], typeof mark>),
-}) as unknown as z.ZodType<ItemRow>; // A mark that is absent has no value at all.
+}) as unknown as z.ZodType<ItemRow>; // An absent mark is omitted, not undefined.
 
 export const mailboxRowSchema: z.ZodType<MailboxRow> = z.object({
   record: mailboxRecordSchema,
@@ -94,15 +94,15 @@ export const mailboxRowSchema: z.ZodType<MailboxRow> = z.object({
 const KEY_MARK_CHARS = 16;
 export const keyMark = (publicKey: string): string => publicKey.slice(0, KEY_MARK_CHARS);
 
-/** Its owner can read it: it is not of an account that was given another key since. */
+/** False for an item from before the account was given a new key. */
 export const isReadableBy = ({ record }: MailboxRow, { sealedTo }: ItemRow): boolean =>
   sealedTo === undefined || sealedTo === keyMark(record.publicKey);
 
-/** A later password from inside opens it again. */
+/** A later gateway-issued password reopens the mailbox. */
 export const isClosedByOwner = ({ record, owner }: MailboxRow): boolean =>
   (owner?.closedSeries ?? 0) >= record.series;
 
-/** Of two that say the same of themselves any will do, as long as each server takes the same one. */
+/** An arbitrary tie-break that gives the same result on every server. */
 const greater = <T>(one: T, other: T): T => (JSON.stringify(other) > JSON.stringify(one) ? other : one);
 
 export function mergeMailboxRows(known: MailboxRow, other: MailboxRow): MailboxRow {
@@ -137,11 +137,11 @@ function laterOf<T extends { readonly atMs: number }>(one: T | null, other: T | 
 const earliest = (one?: number, other?: number): number | undefined =>
   one === undefined || other === undefined ? (one ?? other) : Math.min(one, other);
 
-/** To its reader; when it was opened first stays known. */
+/** Whether the reader sees it as unread. The time of first reading is kept regardless. */
 export const isNew = ({ readAtMs, newAgain }: ItemRow): boolean =>
   readAtMs === undefined || (newAgain?.is ?? false);
 
-/** The octets of `other` count, not those of `known`. */
+/** Whether the content of `other` supersedes that of `known`. */
 export function isNewer(known: ItemRow, other: ItemRow): boolean {
   if (other.version !== known.version) return other.version > known.version;
   return (other.edition ?? '') > (known.edition ?? '');
@@ -159,7 +159,7 @@ export function mergeItemRows(known: ItemRow, other: ItemRow): ItemRow {
   return isDeepStrictEqual(merged, known) ? known : merged;
 }
 
-/** Without its marks, in one order, so that rows can be compared as text. */
+/** The row without its marks and with a fixed key order, so that rows can be compared as text. */
 function contentOf(row: ItemRow): ItemRow {
   const { name, version, atMs, expiresAtMs, sizeBytes } = row;
   const others = (['edition', 'sealedTo', 'about', 'announceAtMs'] as const).map((one) => [one, row[one]]);

@@ -1,9 +1,10 @@
 /**
- * The mailboxes of a webmail server: rows in a LevelDB, sealed files beside it. All of it is closed to the server itself.
+ * A webmail server's mailboxes: rows in LevelDB, with sealed files beside it. The server itself cannot decrypt any of
+ * them.
  *
- * What `keep…`, `merge…` and `choose` resolve for is on stable storage. A file is there before its row names it; one without a row
- * is found by the sweep (sweep.ts).
- * Errors: `StoreFull` when the disk is; `RowsDamaged` at the start; others are the machine's.
+ * Writes (`put…`, `merge…` and `choose`) are on stable storage when they resolve. A file is written before its row, and
+ * the sweep finds files without one (sweep.ts). Throws `StoreFull` if the disk is full and `RowsDamaged` at startup;
+ * other errors come from the system.
  */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
@@ -24,12 +25,12 @@ import {
 } from './mailbox-rows.ts';
 import { type Change, type Derived, RowStore } from './row-store.ts';
 
-/** How long two servers may be apart and still agree on what is gone. */
+/** How long tombstones are kept, and so how long two servers may be apart and still agree on deletions. */
 const GONE_KEPT_MS = 30 * DAY_MS;
-/** The same, of what would have stayed for ever. */
+/** The same, for items without an expiry. */
 const GONE_FOREVER_MS = 400 * DAY_MS;
 const TIME_DIGITS = 15;
-/** The clock of letters (message-timers.ts) comes first: it tells who has to know. */
+/** Gives the message timers (message-timers.ts) time to act first, since they send the notifications. */
 const LATE_MS = 3_600_000;
 
 const mailboxKey = (mailbox: string): string => `mailbox/${mailbox}`;
@@ -49,7 +50,7 @@ export interface DueItem {
 export class MailboxStore {
   readonly #rows: RowStore;
   readonly #files: ItemFiles;
-  /** Items that are being written: the next one of the same name waits. */
+  /** Items being written. Another write to the same name waits. */
   readonly #busy = new Map<string, Promise<unknown>>();
 
   private constructor(rows: RowStore, files: ItemFiles) {
@@ -74,12 +75,11 @@ export class MailboxStore {
     }
   }
 
-  /** Another one after a loss. */
+  /** Changes if the store is lost. */
   get id(): string {
     return this.#rows.id;
   }
 
-  /** Null: there is none of this name. */
   async mailbox(mailbox: string): Promise<MailboxRow | null> {
     return (await this.#rows.get<MailboxRow>(mailboxKey(mailbox))) ?? null;
   }
@@ -88,16 +88,16 @@ export class MailboxStore {
     await this.mergeMailbox({ record, chosen: null });
   }
 
-  /** The partner's own password. */
+  /** Stores the password that the partner chose. */
   async choose(mailbox: string, lock: PasswordLock, atMs: number): Promise<void> {
     const known = await this.mailbox(mailbox);
     if (known) await this.mergeMailbox({ record: known.record, chosen: { lock, atMs } });
   }
 
-  /** A letter goes that nobody has read, since its reader has a new account with another key. */
+  /** Called when an unread message is dropped because its reader has a new account with a different key. */
   onUnreadable: (mailbox: string, message: ItemRow) => void = () => {};
 
-  /** What lies there sealed to another key goes: nobody can read it any more. */
+  /** Drops any items that are sealed to a previous key, since nobody can read them. */
   async mergeMailbox(row: MailboxRow): Promise<void> {
     const { mailbox } = row.record;
     const { before, after } = await this.#rows.merge(mailboxKey(mailbox), row, mergeMailboxRows);
@@ -106,14 +106,14 @@ export class MailboxStore {
       if (!isReadableBy(after, item)) await this.dropUnreadable(mailbox, item);
   }
 
-  /** Sealed to another key than that of its owner. */
+  /** Drops an item that is not sealed to its owner's key. */
   async dropUnreadable(mailbox: string, item: ItemRow): Promise<void> {
     if (item.goneAtMs !== undefined) return;
     if (isUnread(item) && !isRecalled(item)) this.onUnreadable(mailbox, item);
     await this.mergeItem(mailbox, { ...item, goneAtMs: Date.now() });
   }
 
-  /** Those that are there, in no order. */
+  /** The visible items, unordered. */
   async items(mailbox: string): Promise<ItemRow[]> {
     const owner = await this.mailbox(mailbox);
     const rows = await this.#rows.below<ItemRow>(itemKey(mailbox, ''));
@@ -122,7 +122,7 @@ export class MailboxStore {
     );
   }
 
-  /** Also one that is gone; null: there was none. */
+  /** Includes deleted items. Returns null if there is no row. */
   async item(mailbox: string, name: string): Promise<ItemRow | null> {
     return (await this.#rows.get<ItemRow>(itemKey(mailbox, name))) ?? null;
   }
@@ -131,12 +131,12 @@ export class MailboxStore {
     return this.#files.folderOf(mailbox);
   }
 
-  /** Where its sealed octets are. */
+  /** The path of an item's sealed file. */
   fileOf(mailbox: string, item: Pick<ItemRow, 'name' | 'version'>): string {
     return this.#files.pathOf(mailbox, item);
   }
 
-  /** `content` is read to its end in any case. The same one again changes nothing. */
+  /** Idempotent. Always consumes `content` completely. */
   async putItem(
     mailbox: string,
     given: Omit<ItemRow, 'sizeBytes'>,
@@ -159,13 +159,13 @@ export class MailboxStore {
     });
   }
 
-  /** Whether the octets of `row` are needed here: they are newer, or those that were here are lost. */
+  /** Whether the content of `row` is needed here, because it is newer or the local file is lost. */
   isWanted(mailbox: string, known: ItemRow | null, row: ItemRow): boolean {
     if (row.goneAtMs !== undefined || known?.goneAtMs !== undefined) return false;
     return known === null || isNewer(known, row) || !this.#files.exists(mailbox, known);
   }
 
-  /** What is known of an item whose octets are here, or are not needed. */
+  /** Merges the row of an item whose content is already here or is not needed. */
   async mergeItem(mailbox: string, row: ItemRow): Promise<void> {
     const { before, after } = await this.#rows.merge(itemKey(mailbox, row.name), row, mergeItemRows);
     const isGone = after.goneAtMs !== undefined;
@@ -173,7 +173,7 @@ export class MailboxStore {
       if (one && (isGone || after.version !== one.version)) this.#files.remove(mailbox, one);
   }
 
-  /** By what the row is at that very moment; gives what it is then. Null: there is none. */
+  /** Updates a row atomically and returns the result, or null if there is no row. */
   async changeItem(
     mailbox: string,
     name: string,
@@ -186,7 +186,7 @@ export class MailboxStore {
     return after;
   }
 
-  /** Items whose time is over, and what is left of those that are long gone. */
+  /** Expired items, and tombstones that are due for removal. */
   async due(nowMs: number, limit: number): Promise<DueItem[]> {
     const marks = await this.#rows.keys('due/', dueMark(nowMs, ''), limit);
     const found = await Promise.all(
@@ -198,22 +198,22 @@ export class MailboxStore {
     return found.flatMap(({ mailbox, row }) => (row ? [{ mailbox, row }] : []));
   }
 
-  /** Its row, too: the other server has removed its own long ago. */
+  /** Removes a tombstone. The other server has long since deleted its copy. */
   async forgetItem(mailbox: string, { name }: ItemRow): Promise<void> {
     await this.#rows.forget(itemKey(mailbox, name));
   }
 
-  /** Changes behind `number`, in order, with their rows. */
+  /** The changes after `number`, in order, with their rows. */
   changes(number: number, limit: number): Promise<Change[]> {
     return this.#rows.changes(number, limit);
   }
 
-  /** The row of a change as it is now; null: there is none any more. */
+  /** The current row for a change's key, or null if it was removed. */
   async row(key: string): Promise<unknown> {
     return (await this.#rows.get(key)) ?? null;
   }
 
-  /** How far this store has what another one knew; 0: nothing. */
+  /** The last change replicated from another store, or 0. */
   seenOf(store: string): Promise<number> {
     return this.#rows.noted(`seen/${store}`);
   }
@@ -250,7 +250,7 @@ export class MailboxStore {
     await this.#files.close();
   }
 
-  /** With what tells it from others of its name and version. */
+  /** Adds the fields that distinguish the item from others with the same name and version. */
   async #described(mailbox: string, item: Omit<ItemRow, 'sizeBytes'>): Promise<Omit<ItemRow, 'sizeBytes'>> {
     const owner = item.sealedTo === undefined ? await this.mailbox(mailbox) : null;
     const isWritten = !item.name.startsWith('m.') && item.edition === undefined;
@@ -272,7 +272,7 @@ export class MailboxStore {
   }
 }
 
-/** Only what is on disk counts now, and the next start reads it from there. */
+/** Exits, since only the state on disk can be trusted now. The next start reloads it. */
 function endProcess(error: Error): void {
   setImmediate(() => {
     throw error;

@@ -1,6 +1,7 @@
 /**
- * What partners have written, sealed to the gateways. It stays until one of them has it in its mail line; in a cluster that is the one
- * that has fetched it, so that it arrives once. Another one takes it over when that gateway has been silent for long.
+ * Partners' submissions, sealed to the gateways. Each stays until a gateway has it in its mail pipeline. In a cluster
+ * it is reserved for the gateway that fetched it, so that it is delivered once; another takes over only after that
+ * gateway has been silent for a long time.
  */
 
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
@@ -13,31 +14,31 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 const NAME = /^[A-Za-z0-9._-]{1,200}$/;
 const SUFFIX = '.sgf';
 const HOLDER_SUFFIX = '.holder';
-/** Its other gateways have taken over all that it had accepted long before. */
+/** Long after the other gateways have taken over everything that it had accepted. */
 const SILENT_MS = 600_000;
 
 export interface Outbox {
-  /** Oldest first: names begin with their time. */
+  /** Oldest first, since names start with a timestamp. */
   list(): { readonly name: string; readonly sizeBytes: number }[];
-  /** Null: there is none of this name, or another gateway has fetched it. */
+  /** Returns the file's path, or null if it does not exist or another gateway has reserved it. */
   fetch(name: string, gateway: string): string | null;
-  /** Takes a synced file; durable when it returns. */
+  /** Moves in a synced file. It is durable when this returns. */
   put(name: string, path: string): void;
   /** The gateway has it on stable storage. */
   kept(name: string): void;
-  /** It is in the mail line. */
+  /** The submission has entered the mail pipeline. */
   taken(name: string): void;
-  /** Resolves when a gateway has it; false after `withinMs`. */
+  /** Resolves true when a gateway has it, or false after `withinMs`. */
   whenTaken(name: string, withinMs: number): Promise<boolean>;
-  /** This gateway is there. */
+  /** Records that a gateway is alive. */
   heard(gateway: string): void;
-  /** Calls back at the next `put`, until the given function is called. */
+  /** Calls `notify` on every `put`. Returns a function that unsubscribes. */
   onPut(notify: () => void): () => void;
 }
 
 export function openOutbox(folder: string, nowMs: () => number = () => performance.now()): Outbox {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  /** Of the same mail there are several after a double click. */
+  /** A double click can leave several waiters for one message. */
   const waiting = new Set<{ readonly name: string; readonly end: () => void }>();
   const keptOnes = new Set<string>();
   const heardMs = new Map<string, number>();

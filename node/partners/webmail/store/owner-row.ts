@@ -1,6 +1,6 @@
 /**
- * What a partner has set up at a mailbox beside the password, and when the partner was there: the second factor, sign-ins, the end of
- * the account. What names a person or a place is sealed to the mailbox's own key. Pure; merged with another server's in any order.
+ * The part of a mailbox's state that the partner controls, apart from the password: second factor, sign-in history and
+ * account closure. Personal data is sealed to the mailbox key. Pure; rows from two servers can be merged in any order.
  */
 import { z } from 'zod';
 
@@ -15,24 +15,24 @@ const signInSchema = z.object({
   atMs,
   /** Browser and network address, a sealed box. */
   about: z.string().max(4000),
-  /** Null: it was not ended that anybody knows; its process may have ended with its server. */
+  /** Null if no end was recorded, though the process may have died with its server. */
   endedAtMs: atMs.nullable(),
 });
 
 export const ownerRowSchema = z.object({
-  /** `sealed`: a box for `publicKey`, null when it was taken off; it counts for a mailbox with this key only. */
+  /** `sealed` is a box for `publicKey`, or null if the factor was removed. It applies only while the mailbox has that key. */
   second: z
     .object({
       sealed: z.string().max(40_000).nullable(),
       publicKey: z.string().max(43),
       atMs,
-      /** `secondRemoved` of the mailbox's record when the session began in which it was set up. */
+      /** The mailbox record's `secondRemoved` at the start of the session that set it up. */
       afterRemoval: z.number().int().nonnegative().optional(),
     })
     .nullable(),
   /** Newest first. */
   signIns: z.array(signInSchema).max(SIGN_INS_MAX),
-  /** The owner has closed the account as it was under this password from inside; a later one opens it again. */
+  /** The password series under which the owner closed the account. A later gateway-issued password reopens it. */
   closedSeries: z.number().int().nonnegative(),
 });
 
@@ -43,11 +43,11 @@ export const NO_OWNER_ROW: OwnerRow = { second: null, signIns: [], closedSeries:
 
 const removalBefore = (second: OwnerRow['second']): number => second?.afterRemoval ?? 0;
 
-/** Null: none that counts. */
+/** Returns null if no second factor applies. */
 export const secondFactorOf = (owner: OwnerRow | undefined, publicKey: string): string | null =>
   owner?.second?.publicKey === publicKey ? owner.second.sealed : null;
 
-/** `removed`: `secondRemoved` of the mailbox's record. No clock decides whether a second factor came before or after. */
+/** `removed` is the mailbox record's `secondRemoved`, so ordering a factor against its removal does not depend on clocks. */
 export function mergeOwnerRows(
   known: OwnerRow = NO_OWNER_ROW,
   other: OwnerRow = NO_OWNER_ROW,

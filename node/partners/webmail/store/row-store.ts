@@ -1,21 +1,20 @@
 /**
- * Rows by key in a LevelDB, each merged with what is known of it, in numbered changes, so that another server can be brought up to
- * date. All who wait share one sync.
+ * A LevelDB store of mergeable rows with numbered changes, for replication to another server. Concurrent writes share
+ * one sync.
  *
- * Numbers grow with the clock, also over a restore from a backup: what is written afterwards is behind all that others have seen.
- * Errors: `RowsDamaged` when the database cannot be read as a whole. A write that fails ends the process by `onBroken`: LevelDB takes
- *         no more after it, and only what is on disk counts.
+ * Change numbers follow the clock, so even after a restore from backup, new writes come after everything that other
+ * servers have seen. Throws `RowsDamaged` if the database is incomplete. A failed write ends the process through
+ * `onBroken`, since LevelDB accepts no further writes and only the state on disk can be trusted.
  */
 import { randomBytes } from 'node:crypto';
 import { ClassicLevel } from 'classic-level';
 
 const NUMBER_DIGITS = 16;
-const PER_MS = 1000; // Changes have room within a millisecond; 16 digits last until the year 2255.
+const PER_MS = 1000; // Change numbers per millisecond; 16 digits last until the year 2255.
 const BATCH_SIZE_MAX = 500;
 
 export class RowsDamaged extends Error {}
 
-/** Which row, by its key. */
 export interface Change {
   readonly number: number;
   readonly key: string;
@@ -28,7 +27,7 @@ interface Kept<Row = unknown> {
   readonly number: number;
 }
 
-/** What follows from a row: `tallies` are summed up over all rows, `marks` are keys that lead to it. */
+/** Data derived from a row: `tallies` are summed over all rows, and `marks` are index keys that point to it. */
 export interface Derived {
   readonly tallies: Readonly<Record<string, number>>;
   readonly marks: readonly string[];
@@ -42,7 +41,7 @@ export interface RowStoreOptions {
 
 interface Waiting {
   readonly key: string;
-  /** Null: the row goes. */
+  /** Returning null deletes the row. */
   readonly next: (known: unknown) => unknown;
   readonly resolve: (rows: Merged<unknown>) => void;
 }
@@ -56,12 +55,12 @@ type Level = ClassicLevel<string, unknown>;
 type Batch = Map<string, unknown>;
 
 const changeKey = (number: number): string => `change/${String(number).padStart(NUMBER_DIGITS, '0')}`;
-/** All keys that begin so. */
+/** The range of all keys with this prefix. */
 const below = (prefix: string) => ({ gte: prefix, lt: `${prefix}\uffff` });
 const NOTHING: Derived = { tallies: {}, marks: [] };
 
 export class RowStore {
-  /** Another one after a loss: what others know of its changes does not count then. */
+  /** Changes if the store is lost, which invalidates other servers' replication positions. */
   readonly id: string;
   readonly #level: Level;
   readonly #ports: RowStoreOptions;
@@ -112,24 +111,24 @@ export class RowStore {
     return ((await this.#level.values(below(prefix)).all()) as Kept<Row>[]).map(({ row }) => row);
   }
 
-  /** Keys and marks from `first` on that come before `end`, in order. */
+  /** The keys and marks in [first, end), in order. */
   keys(first: string, end: string, limit = Number.POSITIVE_INFINITY): Promise<string[]> {
     return this.#level.keys({ gte: first, lt: end, limit }).all();
   }
 
-  /** Resolves when it is on stable storage, or known already. */
+  /** Resolves once the row is on stable storage, even if it already was. */
   merge<Row>(key: string, row: Row, merged: (known: Row, other: Row) => Row): Promise<Merged<Row>> {
     return this.#write(key, (known) => (known === undefined ? row : merged(known as Row, row))) as Promise<
       Merged<Row>
     >;
   }
 
-  /** Without a word to others: nobody needs it any more. */
+  /** Deletes a row without replicating the deletion. */
   async forget(key: string): Promise<void> {
     await this.#write(key, () => null);
   }
 
-  /** Changes behind `number`, in order; of several of one row the last one only. */
+  /** The changes after `number`, in order. Only the latest change of each row is included. */
   async changes(number: number, limit: number): Promise<Change[]> {
     const range = { gt: changeKey(number), lt: 'change/\uffff', limit };
     const entries = (await this.#level.iterator(range).all()) as [string, string][];
@@ -165,7 +164,7 @@ export class RowStore {
   }
 
   #write(key: string, next: Waiting['next']): Promise<Merged<unknown>> {
-    // A request that was under way when the server stopped: it fails, and nothing is broken.
+    // A request that was in flight at shutdown fails without breaking the store.
     if (this.#isClosed) return Promise.reject(new Error('the store is closed'));
     return new Promise((resolve) => {
       this.#waiting.push({ key, next, resolve });
@@ -183,7 +182,7 @@ export class RowStore {
         await new Promise(() => {}); // Pending writes are never acknowledged.
       }
     }
-    this.#running = null; // In one step with the look above: who comes now begins anew.
+    this.#running = null; // No await since the check above, so the next write starts a new loop.
   }
 
   async #writeTurn(turn: readonly Waiting[]): Promise<void> {
@@ -235,7 +234,7 @@ export class RowStore {
   }
 }
 
-/** Each row has one change: how many there are, and the last one. */
+/** Each row has exactly one change entry. Returns their count and the last number. */
 async function counted(level: Level): Promise<{ changes: number; last: number }> {
   let changes = 0;
   let last = 0;

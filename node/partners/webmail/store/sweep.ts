@@ -13,13 +13,13 @@ import type { MailboxStore } from './mailbox-store.ts';
 const EXPIRE_EVERY_MS = 60_000;
 const POLL_MS = 86_400_000;
 const BATCH_SIZE = 500;
-const YOUNG_MS = 3_600_000; // Its row may still be on the way.
+const YOUNG_MS = 3_600_000; // The row of a newer file may still be being written.
 
 export interface SweepPorts {
   readonly store: MailboxStore;
-  /** Null: not known for sure. A clock that is wrong must not empty the mailboxes. */
+  /** Returns null if the time is not known reliably. A wrong clock must not empty the mailboxes. */
   readonly nowMs: () => number | null;
-  /** How long a mail stays that says nothing of it. */
+  /** The retention of a message without its own expiry. */
   readonly keepMs: () => number;
   readonly log: Log;
 }
@@ -30,7 +30,7 @@ export interface LostItem {
 }
 
 export interface Sweep {
-  /** Mails whose files are gone. */
+  /** The messages whose files are missing. */
   lost(): LostItem[];
   stop(): Promise<void>;
 }
@@ -49,7 +49,7 @@ export async function removeDue(store: MailboxStore, nowMs: number): Promise<voi
   }
 }
 
-/** Gives the mails whose files are gone. */
+/** Returns the messages whose files are missing. */
 export async function compareFiles(store: MailboxStore, nowMs: number, keepMs: number): Promise<LostItem[]> {
   const lost: LostItem[] = [];
   for (const mailbox of await store.mailboxes()) {
