@@ -1,12 +1,12 @@
 /**
- * The actions of rules, and the passes they stand in. With `rule-set.ts` this is the storage format of a published rule book
- * and the reference of the rule language (docs/guides/rules.md). `plan.ts` says what each comes to.
+ * Rule actions and the passes that contain them. Together with `rule-set.ts`, this defines the storage format of a
+ * published rule set and the rule language (docs/guides/rules.md). `plan.ts` determines the effect of each action.
  */
 import { z } from 'zod';
 import { FIELD_NAME } from './message-conditions.ts';
 
 const headerName = z.string().regex(FIELD_NAME, 'expected a header field name');
-/** A line break would begin a header field of its own. */
+/** A line break would inject another header field. */
 const headerValue = z
   .string()
   .max(2000)
@@ -18,52 +18,58 @@ const mailbox = z
   .max(320)
   .regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'expected an email address');
 
-/** Of one action; a list of people is the mail server's matter. */
+/** Per action. Distribution lists belong on the mail server. */
 const ADDRESSES_MAX = 20;
 const mailboxes = z.array(mailbox).min(1).max(ADDRESSES_MAX);
 
 const actionSchema = z.discriminatedUnion('do', [
-  /** The mail leaves exactly as it came. Must stand alone in its pass. */
+  /** Delivers the message unchanged. Must be the only action in its pass. */
   z.strictObject({ do: z.literal('nothing') }),
-  /** Signed with the method that `encrypt` chose; `method` says which where that cannot sign (none, PDF; default S/MIME); what goes to webmail is not signed. */
+  /**
+   * Signs with the method that `encrypt` chose. If that method cannot sign (no encryption, or PDF), `method` applies,
+   * by default S/MIME. Webmail messages are not signed.
+   */
   z.strictObject({
     do: z.literal('sign'),
     method: signMethod.optional(),
     form: z.enum(['clear', 'opaque']).default('clear'),
-    /** Of S/MIME signatures, when no authority gives one: the mail leaves without, or it waits and then goes back. */
+    /**
+     * Timestamps S/MIME signatures. If no timestamp authority responds, `if-possible` sends the message without a
+     * timestamp; `required` defers and eventually bounces it.
+     */
     timeStamp: z.enum(['if-possible', 'required']).optional(),
-    /** With the keys of the author's mail domain: always, or where the author has none. Absent: with the author's own. */
+    /** Signs with the keys of the author's domain, always or only if the author has none. Default: the author's own keys. */
     as: z.enum(['domain', 'domain-if-needed']).optional(),
   }),
   z.strictObject({
     do: z.literal('encrypt'),
     /** In order of preference. */
     methods: z.array(method).min(1),
-    /** When none of them is possible for the recipient. There is no default: never silently in clear. */
+    /** What to do if no method is possible for the recipient. There is no default, so mail is never sent unencrypted implicitly. */
     otherwise: z.enum(['back-to-sender', 'hold', 'clear']),
-    /** RFC 9788: what outsiders see of the subject. */
+    /** Whether the subject is visible outside the encryption (RFC 9788). */
     headers: z.enum(['copied', 'hidden']).default('copied'),
-    /** Only what the recipient's own mail program opens. Absent: so for incoming mail alone. */
+    /** Encrypts only to keys held by the recipient's mail client. If absent, this applies to incoming mail only. */
     to: z.literal('client').optional(),
   }),
   z.strictObject({ do: z.literal('decrypt') }),
-  /** `problems`: the subject says it only where something is wrong, or was left closed. */
+  /** `problems` tags the subject only if a check failed or something could not be decrypted. */
   z.strictObject({
     do: z.literal('verify'),
     tagSubject: z.union([z.boolean(), z.literal('problems')]).default(false),
-    /** The report for people also stands in the text. Absent: only in the header. */
+    /** Also inserts the readable report into the body. By default it appears only in the header. */
     inBody: z.enum(['top', 'bottom']).optional(),
   }),
-  /** The author's keys and certificates, as `{send_keys}` attaches them. */
+  /** Attaches the author's keys and certificates, like `{send_keys}`. */
   z.strictObject({
     do: z.literal('attachKeys'),
     kinds: z.array(signMethod).min(1).default(['smime', 'openpgp']),
   }),
-  /** Files that are together larger than `above` megabytes travel by webmail, and a link stands in their place. */
+  /** Moves attachments to webmail and replaces them with a link if their total size exceeds `above` megabytes. */
   z.strictObject({
     do: z.literal('linkFiles'),
     above: z.number().positive().max(1000),
-    /** When the recipient can have no mailbox there. */
+    /** What to do if the recipient cannot have a webmail mailbox. */
     otherwise: z.enum(['in-the-mail', 'back-to-sender', 'hold']).default('in-the-mail'),
   }),
   z.strictObject({ do: z.literal('addHeader'), name: headerName, value: headerValue }),
@@ -71,9 +77,9 @@ const actionSchema = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('backToSender'), text: headerValue.optional() }),
   z.strictObject({ do: z.literal('hold'), reason: headerValue.optional() }),
   z.strictObject({ do: z.literal('delete') }),
-  /** The same mail to others, protected for each of them as the pass says; `instead`: its recipient gets none. */
+  /** Forwards the message, protected for each target as the pass specifies. With `instead`, the original recipient gets no copy. */
   z.strictObject({ do: z.literal('forward'), to: mailboxes, instead: z.boolean().default(false) }),
-  /** Missing keys and certificates are made, whether they are needed for this mail or not. */
+  /** Generates missing keys and certificates, whether or not this message needs them. */
   z.strictObject({
     do: z.literal('makeKeys'),
     for: z.enum(['sender', 'recipient']),
@@ -81,12 +87,12 @@ const actionSchema = z.discriminatedUnion('do', [
   }),
   /** Notifies the sender of the outcome for each recipient. */
   z.strictObject({ do: z.literal('acknowledge') }),
-  /** A notice to others: rule, people, time, trace id; nothing of what the mail says. */
+  /** Sends a notification with the rule, sender, recipients, time and trace ID, but none of the message's content. */
   z.strictObject({ do: z.literal('alert'), to: mailboxes }),
 ]);
 
 export const passSchema = z.strictObject({
-  /** Where this copy goes; absent = the recipient of the envelope. */
+  /** The address that receives this copy. Default: the envelope recipient. */
   deliverTo: mailbox.optional(),
   actions: z.array(actionSchema).min(1),
 });
@@ -94,7 +100,7 @@ export const passSchema = z.strictObject({
 export type Action = z.infer<typeof actionSchema>;
 export type Pass = z.infer<typeof passSchema>;
 
-/** How often an action may stand in a pass. `beside`: once, also with one that stands alone, and never as the only one. */
+/** How often an action may appear in a pass. `beside`: once, even next to an `alone` action, but never as the only action. */
 const STANDS: Readonly<Record<Action['do'], 'alone' | 'once' | 'often' | 'beside'>> = {
   nothing: 'alone',
   sign: 'once',
@@ -115,13 +121,13 @@ const STANDS: Readonly<Record<Action['do'], 'alone' | 'once' | 'often' | 'beside
 };
 const SENDS_NOTHING: readonly Action['do'][] = ['backToSender', 'hold', 'delete'];
 
-/** Its recipient gets no copy of this pass. */
+/** Whether the pass forwards the message instead of delivering it to the original recipient. */
 export const isMoved = ({ actions }: Pass): boolean =>
   actions.some((action) => action.do === 'forward' && action.instead);
 
 export const ACTION_NAMES: readonly string[] = Object.keys(STANDS);
 
-/** Passes of one rule that contradict each other, by the index of the pass. */
+/** Finds passes of a rule that contradict each other. Each problem is returned with the index of its pass. */
 export function passOrderProblems(passes: readonly Pass[]): [number, string][] {
   const endOf = ({ actions }: Pass): string | null =>
     actions.find((action) => SENDS_NOTHING.includes(action.do))?.do ?? null;
@@ -144,7 +150,7 @@ export function passOrderProblems(passes: readonly Pass[]): [number, string][] {
   });
 }
 
-/** What a schema cannot refuse: actions that exclude each other. */
+/** Finds mutually exclusive actions, which the schema cannot detect. */
 export function passProblems(pass: Pass): string[] {
   const { actions, deliverTo } = pass;
   const words = actions.map((action) => action.do);
@@ -157,7 +163,7 @@ export function passProblems(pass: Pass): string[] {
   return [
     ...(alone && main.length > 1 ? [`'${alone}' must be the only action in its pass`] : []),
     ...[...new Set(twice)].map((word) => `'${word}' appears twice`),
-    // Else it would leave in clear, or not at all, by a rule that only wanted to tell of it.
+    // Otherwise a rule that was only meant to notify someone would send the message unencrypted, or not at all.
     ...(main.length === 0
       ? [`'${words[0]}' must be combined with an action for the message, for example 'nothing'`]
       : []),

@@ -1,4 +1,4 @@
-/** Conditions about who writes, who reads, and what is known of them. */
+/** Conditions on the sender and the recipient. */
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import { type ConditionDefinition, choice, type Seen, type Test, text, yesNo } from './condition-kind.ts';
@@ -11,9 +11,9 @@ interface Addresses {
 }
 
 /**
- * `*` stands for any run of characters, `?` for one; `example.org` or `@example.org` for the whole domain,
- * `.example.org` for its subdomains; `/…/` is a regular expression (no look-around, no back reference); `list:NAME` for all
- * that is in a list of the book.
+ * Address patterns: `*` matches any sequence of characters and `?` a single one; `example.org` or `@example.org`
+ * matches the whole domain and `.example.org` its subdomains; `/…/` is a regular expression (no lookaround or
+ * backreferences); `list:NAME` matches any entry of a named list.
  */
 const addresses = (row: Addresses): ConditionDefinition<string | string[]> => ({
   since: 1,
@@ -23,7 +23,7 @@ const addresses = (row: Addresses): ConditionDefinition<string | string[]> => ({
   problems: (operand, { lists }) => operandProblems(operand, 'address', lists),
   doubts: (operand, { lists }) => addressWarnings(operand, lists),
   field: { type: 'patterns' },
-  begin: [], // Whatever stood here first would stay beside what is typed.
+  begin: [], // An example value would remain next to whatever the user types.
 });
 
 const METHODS = ['smime', 'openpgp', 'pdf', 'webmail'] as const;

@@ -1,4 +1,4 @@
-/** The condition about attached files: their number, names and types. */
+/** The condition on attachments: their number, names and types. */
 import { z } from 'zod';
 import { isRegExp, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
 import type { PartialMatch } from './condition-kind.ts';
@@ -7,7 +7,7 @@ import type { MailFacts } from './facts.ts';
 import { compileOperand, isList, operandProblems, quoteWarnings } from './named-lists.ts';
 import type { Definitions } from './rule-set-definitions.ts';
 
-/** All that are given hold. */
+/** All specified properties must match. */
 interface Attachment {
   any?: boolean | undefined;
   name?: string | undefined;
@@ -15,7 +15,7 @@ interface Attachment {
   countOver?: number | undefined;
 }
 
-/** The whole name counts, and none has a slash. */
+/** A pattern is matched against the whole file name, which never contains a slash. */
 function nameWarnings(name: string): string[] {
   if (isRegExp(name)) return [];
   if (name.includes('/'))
@@ -25,11 +25,11 @@ function nameWarnings(name: string): string[] {
   return /^\.\w+$/.test(name) ? [`'${name}' is not a complete file name: use '*${name}'`] : [];
 }
 
-/** Whether the attachments, as far as they can be inspected, leave open what some attachment condition answers. */
+/** Whether some attachment cannot be fully inspected, so that the result of an attachment condition may be uncertain. */
 export const hasUnknownFiles = ({ attachments }: MailFacts): boolean =>
   attachments.some(({ isOpaque, type }) => isOpaque || type === '');
 
-/** The condition with a third answer, `perhaps`, where it depends on content that cannot be inspected. */
+/** The three-valued form of the condition: `perhaps` if the result depends on content that cannot be inspected. */
 export function attachmentMatch(operand: Attachment, names: Definitions): (mail: MailFacts) => PartialMatch {
   const holds = (part: Attachment): ((attachments: MailFacts['attachments']) => boolean) =>
     filesTest(part, names);
@@ -83,10 +83,10 @@ export const attachment: ConditionDefinition<Attachment> = {
         ({ name, type, isOpaque }) => `${name || '–'} (${type || '?'}${isOpaque ? ', content unknown' : ''})`,
       )
       .join(', '),
-  // Older versions took a wrong expression here.
+  // Invalid regular expressions are not errors here, because older versions accepted them.
   problems: ({ name = '', type = '' }, { lists }) => operandProblems([name, type], 'part', lists),
   doubts: ({ name = '', type = '' }, { lists }) => [
-    // Older versions took such a book, and it stays valid.
+    // Only a warning: older versions accepted such rule sets, and they must stay valid.
     ...regExpProblems([name, type]).map((problem) => `${problem}: it can never match`),
     ...quoteWarnings(name, 'text', lists),
     ...(name === '' || isList(name, lists) ? [] : nameWarnings(name)),

@@ -1,9 +1,9 @@
 /**
- * Which rules may be the right ones while a directory has not said all about the sender or a recipient, or when a message has
- * content that cannot be inspected. Pure.
+ * Finds the rules that might apply when directory data for the sender or a recipient is incomplete, or when a message
+ * has content that cannot be inspected. Pure.
  *
- * A condition about either has three answers. `perhaps` stays `perhaps` under a `not`, so that nothing that is not known
- * ever speaks for a rule, or against one.
+ * Conditions on such facts are three-valued. `not` leaves `perhaps` unchanged, so an unknown fact never counts for or
+ * against a rule.
  */
 import { attachmentMatch, hasUnknownFiles } from './attachment-condition.ts';
 import { type CompiledRule, type CompiledRuleSet, isSkipped } from './compile.ts';
@@ -18,9 +18,9 @@ import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 interface Asked {
   readonly mail: MailFacts;
   readonly recipient: RecipientFacts;
-  /** Of whom something was asked that nobody knows. */
+  /** Collects the parties whose unknown directory data a condition needed. */
   readonly sides: Set<Who>;
-  /** The mail was not looked at yet for SPF, DKIM and the like. */
+  /** SPF, DKIM and the other authentication checks have not run yet. */
   readonly isEarly: boolean;
 }
 
@@ -33,10 +33,10 @@ const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
 };
 
 export interface CandidateRules {
-  /** In their order. Where the last one is not certain, no rule may be right, too. */
+  /** In rule set order. Unless `endsSurely` is set, it is also possible that no rule applies. */
   readonly rules: readonly CompiledRule[];
   readonly endsSurely: boolean;
-  /** Who would have to be known to be sure. */
+  /** The parties whose directory data would settle the result. */
   readonly sides: ReadonlySet<Who>;
 }
 
@@ -68,9 +68,9 @@ export function candidateRules(
 const sieve = ruleFilter<CompiledRule>();
 const earlyFilter = ruleFilter<CompiledRule>();
 
-/** Compiled when a rule is first in doubt: most books never need it. */
+/** Compiled the first time a rule is uncertain, which never happens for most rule sets. */
 const compiled = new WeakMap<CompiledRule, Answering>();
-/** A list is compiled once, however many rules name it. */
+/** Each list is compiled once, however many rules refer to it. */
 const definitionsByRuleSet = new WeakMap<RuleSet, Definitions>();
 
 function answeringOf({ book }: CompiledRuleSet, rule: CompiledRule): Answering {
@@ -107,7 +107,7 @@ function answering(c: Condition, names: Definitions): Answering {
   };
 }
 
-/** `decides`: the answer of one member that is enough. */
+/** `decisive` is the member result that short-circuits the group. */
 function grouped(
   members: readonly Condition[],
   names: Definitions,
@@ -116,7 +116,7 @@ function grouped(
 ): Answering {
   const all = members.map((member) => answering(member, names));
   return (asked) => {
-    // A person counts only where nothing that is known has decided already.
+    // A party's directory data is needed only if the known facts have not already decided the group.
     const sides = new Set<Who>();
     const answers: PartialMatch[] = [];
     for (const member of all) {

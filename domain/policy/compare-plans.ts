@@ -1,4 +1,4 @@
-/** Whether a plan for a recipient demands at least what another one does. Pure. */
+/** Compares two plans for a recipient by the protection they provide. Pure. */
 import type { Method } from './facts.ts';
 import type { Copy, Protection, RecipientPlan } from './plan.ts';
 import { serialiseFacts } from './recorded-facts.ts';
@@ -6,7 +6,10 @@ import type { SideEffects } from './side-effects.ts';
 
 const STRENGTH: Readonly<Record<Method, number>> = { smime: 3, openpgp: 3, webmail: 2, pdf: 1 };
 
-/** Everybody gets by `plan` what he gets by `other`, as well protected; or nobody gets anything, and nothing is lost. */
+/**
+ * True if `plan` delivers the same copies as `other` with at least the same protection, or if it delivers nothing and
+ * loses nothing (bounce or quarantine).
+ */
 export function protectsAsWell(plan: RecipientPlan, other: RecipientPlan): boolean {
   if (!coversSideEffects(plan.asks, other.asks) || other.end.kind === 'deleted') return false;
   if (plan.end.kind === 'back-to-sender' || plan.end.kind === 'hold') return plan.copies.length === 0;

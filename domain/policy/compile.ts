@@ -1,6 +1,4 @@
-/**
- * Turns a rule book into one function per rule, so that a decision costs no parsing: 1,000 rules in a millisecond.
- */
+/** Compiles a rule set into one function per rule, so that decisions involve no parsing: 1,000 rules take about a millisecond. */
 
 import { compileCondition } from './condition.ts';
 import type { Test } from './condition-kind.ts';
@@ -20,7 +18,7 @@ export interface CompiledRuleSet {
   readonly rules: readonly CompiledRule[];
 }
 
-/** The book must have passed `readRuleBook`. */
+/** The rule set must have passed `parseRuleSet`. */
 export function compileRuleSet(book: RuleSet): CompiledRuleSet {
   const names = definitionsOf(book);
   return { book, rules: book.rules.map((rule) => ({ rule, matches: compileCondition(rule.when, names) })) };
@@ -28,7 +26,10 @@ export function compileRuleSet(book: RuleSet): CompiledRuleSet {
 
 const sieve = ruleFilter<CompiledRule>();
 
-/** The first rule that holds for this recipient, or null. A rule of `past` is left out while it says `hold`. */
+/**
+ * The first rule that matches for this recipient, or null. A rule listed in `past` is skipped as long as it has a
+ * `hold` action.
+ */
 export function chooseRule(
   compiled: CompiledRuleSet,
   mail: MailFacts,
@@ -41,6 +42,6 @@ export function chooseRule(
   });
 }
 
-/** An operator released the mail in spite of it. */
+/** Whether an operator has released the message from this rule's quarantine. */
 export const isSkipped = ({ name, passes }: Rule, past: readonly string[]): boolean =>
   past.includes(name) && passes.some(({ actions }) => actions.some(({ do: word }) => word === 'hold'));

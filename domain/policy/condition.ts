@@ -10,7 +10,7 @@ import type { DirectoryNames } from './facts.ts';
 import { AUTHENTICATION_CONDITIONS, MESSAGE_CONDITIONS } from './message-conditions.ts';
 import type { Definitions } from './rule-set-definitions.ts';
 
-const DEPTH_MAX = 16; // Deeper groups are not readable by an auditor.
+const DEPTH_MAX = 16; // An auditor could not follow deeper nesting.
 
 export const CONDITION_KINDS = {
   ...ADDRESS_CONDITIONS,
@@ -23,12 +23,12 @@ type Kind = keyof Kinds;
 type Row = ConditionDefinition<unknown>;
 type Operand<R> = R extends { readonly schema: z.ZodType<infer Value> } ? Value : never;
 
-/** Exactly one kind and what it asks, as `{ direction: 'outgoing' }`. */
+/** Exactly one kind with its operand, such as `{ direction: 'outgoing' }`. */
 export type SingleCondition = { [K in Kind]: { [P in K]: Operand<Kinds[K]> } }[Kind];
 export type Condition = { all: Condition[] } | { any: Condition[] } | { not: Condition } | SingleCondition;
 
 const KINDS = Object.keys(CONDITION_KINDS) as readonly Kind[];
-/** Each kind must be a whole row. That a value belongs to its kind has been seen by the schema. */
+/** Checks that every kind has a complete definition. Operand types can be erased because the schema has validated them. */
 const ROWS: Readonly<Record<Kind, Row>> = CONDITION_KINDS;
 
 export const conditionSchema: z.ZodType<Condition> = z.lazy(() =>
@@ -56,35 +56,35 @@ export function compileCondition(c: Condition, names: Definitions): Test {
     const test = compileCondition(c.not, names);
     return (m, r) => !test(m, r);
   }
-  const { row, asked: operand } = definitionOf(c);
-  return row.test(operand, names);
+  const { definition, operand } = definitionOf(c);
+  return definition.test(operand, names);
 }
 
-export function definitionOf(single: SingleCondition): { row: Row; asked: unknown } {
+export function definitionOf(single: SingleCondition): { definition: Row; operand: unknown } {
   const [kind, operand] = Object.entries(single)[0] as [Kind, unknown];
-  return { row: ROWS[kind], asked: operand };
+  return { definition: ROWS[kind], operand };
 }
 
 export interface ConditionProblem {
-  /** Path within the condition, e.g. `.all.1.not`; empty for itself. */
+  /** Path within the condition, such as `.all.1.not`; empty for the condition itself. */
   readonly path: string;
   readonly message: string;
 }
 
-type Check = (row: Row, operand: unknown) => readonly string[] | undefined;
+type Check = (definition: Row, operand: unknown) => readonly string[] | undefined;
 
-/** What a schema cannot refuse. */
+/** Errors that the schema cannot detect. */
 export function conditionProblems(c: Condition, names: Definitions): ConditionProblem[] {
-  return collectProblems(c, (row, operand) => row.problems?.(operand, names));
+  return collectProblems(c, (definition, operand) => definition.problems?.(operand, names));
 }
 
-/** What can never hold as it is written: the rule looks right. */
+/** Warnings about conditions that are valid but can never match. */
 export function conditionWarnings(
   c: Condition,
   names: Definitions,
   people: DirectoryNames | null,
 ): ConditionProblem[] {
-  return collectProblems(c, (row, operand) => row.doubts?.(operand, names, people));
+  return collectProblems(c, (definition, operand) => definition.doubts?.(operand, names, people));
 }
 
 function collectProblems(c: Condition, check: Check, path = '', depth = 0): ConditionProblem[] {
@@ -94,17 +94,17 @@ function collectProblems(c: Condition, check: Check, path = '', depth = 0): Cond
   if ('all' in c) return c.all.flatMap((member, i) => inner(member, `all.${i}`));
   if ('any' in c) return c.any.flatMap((member, i) => inner(member, `any.${i}`));
   if ('not' in c) return inner(c.not, 'not');
-  const { row, asked: operand } = definitionOf(c);
-  return (check(row, operand) ?? []).map((message) => ({ path, message }));
+  const { definition, operand } = definitionOf(c);
+  return (check(definition, operand) ?? []).map((message) => ({ path, message }));
 }
 
-/** The schema of events that a gateway must read to know all kinds in here. */
+/** The lowest event schema version that supports every kind in the condition. */
 export function schemaOfCondition(c: Condition): number {
   if ('all' in c) return Math.max(1, ...c.all.map(schemaOfCondition));
   if ('any' in c) return Math.max(1, ...c.any.map(schemaOfCondition));
   if ('not' in c) return schemaOfCondition(c.not);
-  const { row, asked: operand } = definitionOf(c);
-  return row.sinceOf?.(operand) ?? row.since;
+  const { definition, operand } = definitionOf(c);
+  return definition.sinceOf?.(operand) ?? definition.since;
 }
 
 /** The subject commands that a condition refers to. */

@@ -1,7 +1,7 @@
-/** Who gets something of a mail beside its recipients: copies, forwarded mail, alerts. */
+/** The addresses to which a rule set sends copies, forwarded messages or alerts. */
 import type { RuleSet } from './rule-set.ts';
 
-/** Addresses as the book writes them, each once. */
+/** Distinct addresses, as written in the rule set. */
 export function copyRecipients(book: RuleSet): string[] {
   const found = book.rules
     .flatMap(({ passes }) => passes)

@@ -1,18 +1,18 @@
 /**
- * Whether a rule book has a rule for every mail of a direction. A mail that none fits goes back to its sender, and a book
- * without a part for incoming mail returns all of it. Pure.
+ * Checks that a rule set has a rule for every message in each direction. A message that matches no rule is bounced, so
+ * a rule set without rules for incoming mail would bounce all of it. Pure.
  */
 
 import type { Direction } from './facts.ts';
 import { partialMatch } from './partial-match.ts';
 import type { Rule } from './rule.ts';
 
-/** Of mail that rules are asked about. */
+/** The directions for which rules are evaluated. */
 export const DIRECTIONS = ['outgoing', 'incoming', 'internal'] as const satisfies readonly Direction[];
 
 export interface CoverageGap {
   readonly direction: (typeof DIRECTIONS)[number];
-  /** `none`: no rule can hold; `some`: none holds for every such mail, whatever else is in it. */
+  /** `none`: no rule can match. `some`: no rule is certain to match every message in this direction. */
   readonly covered: 'none' | 'some';
 }
 

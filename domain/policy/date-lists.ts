@@ -1,11 +1,11 @@
 /**
- * Days that a rule book knows by a name, as public holidays: `2026-12-25`, a range `2026-12-24 to 2027-01-06`, or a day of each
- * year `12-25`.
+ * Named lists of dates in a rule set, such as public holidays. An entry is a date (`2026-12-25`), a range (`2026-12-24
+ * to 2027-01-06`) or a yearly date (`12-25`).
  */
 import { z } from 'zod';
 import { isDate } from './local-time.ts';
 
-const ENTRIES_MAX = 2000; // The holidays of a century.
+const ENTRIES_MAX = 2000; // Enough for a century of holidays.
 
 export const namedDaysSchema = z.record(
   z.string().regex(/^[a-z][a-z0-9_-]{0,59}$/, 'use only lower-case letters, digits, - and _'),
@@ -15,7 +15,7 @@ export const namedDaysSchema = z.record(
 export type NamedDays = z.infer<typeof namedDaysSchema>;
 
 const RANGE = /^(\S+) to (\S+)$/;
-/** 2000 had a 29 February. */
+/** Uses the leap year 2000, so that 29 February is valid. */
 const isYearly = (text: string): boolean => /^\d\d-\d\d$/.test(text) && isDate(`2000-${text}`);
 
 function dayProblem(written: string): string | null {
@@ -37,7 +37,7 @@ export const namedDayProblems = (days: NamedDays): { readonly path: string; read
     }),
   );
 
-/** Whether a date (`2026-12-25`) is one of the days. */
+/** Returns a test for whether a date (`2026-12-25`) is in the list. */
 export function compileDays(written: readonly string[]): (date: string) => boolean {
   const single = new Set(written);
   const ranges = written.flatMap((day) => {

@@ -1,6 +1,6 @@
 /**
- * The decision about a mail, from all that it depends on and a rule book. Pure: the mail line decides by it, and so do the
- * dry run, the replay of an old decision, and a draft that is tried on the mail of the last days.
+ * Decides what happens to a message, given its facts and a rule set. Pure, and shared by the mail pipeline, dry runs,
+ * the replay of past decisions and the testing of a draft against recent mail.
  */
 import type { CompiledRuleSet } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
@@ -12,32 +12,32 @@ import { failedLookupsOf, planFailedLookup, withKeysAssumed } from './plan-faile
 import { planKeys } from './plan-keys.ts';
 import { reason } from './reasons.ts';
 
-/** What a decision sees. Whatever a rule could ask stands in here, so that it can be recorded (decision-record.ts). */
+/** The input of a decision. It contains everything a rule can test, so that it can be recorded (decision-record.ts). */
 export interface DecisionView {
   readonly mail: MailFacts;
-  /** Those of the envelope, in its order. */
+  /** The envelope recipients, in envelope order. */
   readonly recipients: readonly RecipientFacts[];
-  /** Whom rules may name beside a recipient (referenced-addresses.ts); absent: nobody. */
+  /** Facts about other addresses that rules refer to (referenced-addresses.ts). */
   readonly others?: readonly RecipientFacts[];
-  /** Rules that said `hold` and that an operator let the mail pass. */
+  /** The names of `hold` rules from whose quarantine an operator has released the message. */
   readonly past: readonly string[];
-  /** The partner's own copy of an answer given in the portal: no rule is asked. */
+  /** The message is an external user's own copy of a reply written in the portal. No rules are evaluated. */
   readonly isPortalCopy: boolean;
-  /** Of `mail.commands`: what was written, for a book with other commands (subject-commands.ts). */
+  /** The raw words behind `mail.commands`, for replay with a rule set that defines other commands (subject-commands.ts). */
   readonly wordsGiven: readonly string[];
 }
 
-/** What the decision about one of the recipients sees: a rule may name the others of the envelope, too. */
+/** The view for a single recipient. The other envelope recipients stay available, because a rule may refer to them. */
 export const viewOfOne = (view: DecisionView, recipient: RecipientFacts): DecisionView => ({
   ...view,
   recipients: [recipient],
   others: [...view.recipients, ...(view.others ?? [])],
 });
 
-/** The rule book that decides about a recipient. */
+/** Returns the rule set that applies to a recipient. */
 export type RuleSetFor = (recipient: string) => CompiledRuleSet;
 
-/** One plan for each recipient. */
+/** Returns one plan per recipient. */
 export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPlan[] {
   const { mail, recipients, past, isPortalCopy } = view;
   const others = new Map([...recipients, ...(view.others ?? [])].map((one) => [one.address, one]));
@@ -62,14 +62,14 @@ export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPla
   });
 }
 
-/** The partner's own copy of an answer given in the portal: a PDF, whatever the rules are (SpoolHeader.portalCopy). */
+/** An external user's own copy of a portal reply is always a PDF, regardless of the rules (SpoolHeader.portalCopy). */
 function planPortalCopy(recipient: string): RecipientPlan {
   const copy: Copy = {
     deliverTo: recipient,
     untouched: false,
     decrypt: false,
     verify: null,
-    // Unsigned: what came from outside never gets a signature of ours.
+    // Unsigned: the gateway never signs content that came from outside.
     protection: { ...UNPROTECTED, encrypt: 'pdf' },
     headerEdits: [],
   };

@@ -1,8 +1,9 @@
 /**
- * The record of a decision: all that it saw and what came of it, so that it can be made again, with the same rule book or with
- * another one. Pure.
+ * The record of a decision: its input and its result, so that it can be replayed with the same or another rule set.
+ * Pure.
  *
- * It holds subjects, names of attachments and what is known of people: it lies sealed (node/storage/decisions/). Never a body.
+ * A record contains subjects, attachment names and directory data, so it is stored encrypted (node/storage/decisions/).
+ * It never contains a message body.
  */
 import type { Condition } from './condition.ts';
 import { type DecisionView, decide, type RuleSetFor } from './decide.ts';
@@ -13,18 +14,21 @@ import type { RuleSet } from './rule-set.ts';
 export interface DecisionRecord {
   readonly spoolId: string;
   readonly atMs: number;
-  /** Of the log. */
+  /** The event log position. */
   readonly position: string;
-  /** Schema of the newest rule book that the program knew: newer words may ask for facts that it had not. */
+  /** The newest rule set schema that the recording version supported. Newer conditions may need facts that it did not record. */
   readonly words: number;
   readonly view: DecisionView;
-  /** For each recipient whose rules decided, and the log position of their publication. */
+  /** Per recipient: the organisation whose rules applied, and the log position at which they were published. */
   readonly ruleBooks: readonly { readonly organisation: string; readonly position: string }[];
-  /** For each recipient. */
+  /** One per recipient. */
   readonly plans: readonly RecipientPlan[];
 }
 
-/** Decides, and remembers what was asked. `fields`: of the header, that another book may ask for. */
+/**
+ * Decides, and records which facts were read. `fields` lists further header fields to record because another rule set
+ * may test them.
+ */
 export function decideAndRecord(
   ruleSetFor: RuleSetFor,
   view: DecisionView,
@@ -39,19 +43,19 @@ export function decideAndRecord(
 
 export const serialiseDecision = (record: DecisionRecord): string => serialiseFacts(record);
 
-/** Functions of its facts throw `NotRecorded` for what was not asked then. */
+/** Function-valued facts throw `NotRecorded` for arguments that were not recorded. */
 export function parseDecision(text: string): DecisionRecord {
   const record = parseFacts(text) as DecisionRecord;
   return { ...record, view: inAnyCase(record.view) };
 }
 
-/** Fields of a header are recorded under one name each, however a rule writes it. */
+/** Records each header field under its lower-case name, however a rule spells it. */
 function inAnyCase(view: DecisionView): DecisionView {
   const { mail } = view;
   return { ...view, mail: { ...mail, header: (name) => mail.header(name.toLowerCase()) } };
 }
 
-/** Header fields that the rules ask for, lower case. */
+/** The header fields that the rules test, in lower case. */
 export function referencedFields({ rules }: RuleSet): Set<string> {
   return new Set(rules.flatMap(({ when }) => fieldsIn(when)).map((name) => name.toLowerCase()));
 }

@@ -1,9 +1,7 @@
-/**
- * The rule book a new gateway starts with: nothing leaves in clear, everything that comes in is opened and checked.
- */
+/** The rule set of a new gateway: nothing is sent unencrypted, and all incoming mail is decrypted and verified. */
 import type { RuleSet } from './rule-set.ts';
 
-/** The same in the words of format 2 of the log, for a gateway that reads no newer one. */
+/** The default rule set, restricted to what log format 2 supports if the gateway cannot read a newer format. */
 export function defaultRuleSetIn(format: number): RuleSet {
   if (format > 2) return DEFAULT_RULE_SET;
   const text = JSON.stringify(DEFAULT_RULE_SET);
@@ -15,7 +13,8 @@ export const DEFAULT_RULE_SET: RuleSet = {
   commands: {},
   rules: [
     {
-      // A bounce of the own mail server may quote what we decrypted: it never leaves in clear by itself.
+      // A bounce from the internal mail server may quote decrypted content, so it is never sent unencrypted
+      // automatically.
       name: 'Bounces to the outside',
       when: { all: [{ direction: 'outgoing' }, { isBounce: true }] },
       passes: [
@@ -37,7 +36,7 @@ export const DEFAULT_RULE_SET: RuleSet = {
     {
       name: 'Incoming',
       when: { direction: 'incoming' },
-      // Readers look at the subject, not at our header fields.
+      // Users look at the subject, not at the gateway's header fields.
       passes: [{ actions: [{ do: 'decrypt' }, { do: 'verify', tagSubject: 'problems' }] }],
     },
     {

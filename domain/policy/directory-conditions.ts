@@ -1,4 +1,4 @@
-/** Conditions about what the directory of people says of sender and recipient. */
+/** Conditions on the directory attributes and groups of the sender and the recipient. */
 import { z } from 'zod';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { type ConditionDefinition, text } from './condition-kind.ts';
@@ -24,7 +24,7 @@ const patterns = z.union([text, z.array(text).min(1)]);
 export const personOf = (of: Who, mail: MailFacts, recipient: RecipientFacts): PersonFacts =>
   (of === 'sender' ? mail.senderPerson : recipient.person) ?? UNLISTED;
 
-/** An attribute under any of its names, in any case. */
+/** The values of an attribute, looked up case-insensitively under any of its aliases. */
 function valuesOf(attributes: PersonFacts['attributes'], operand: string): readonly string[] {
   const wanted = attributeName(operand).toLowerCase();
   return Object.entries(attributes).flatMap(([name, values]) =>
@@ -32,13 +32,13 @@ function valuesOf(attributes: PersonFacts['attributes'], operand: string): reado
   );
 }
 
-/** With a word about what a directory has not said. */
+/** Adds a note if the directory data is incomplete. */
 function seen(values: readonly string[], { unknown }: PersonFacts): string {
   const silent = unknown ? [`incomplete: no response from the directory ${unknown.directory}`] : [];
   return [...(values.length > 0 ? [values.join(', ')] : []), ...silent].join('; ');
 }
 
-/** Of the patterns, those that fit none of the values. */
+/** The patterns that match none of the values. */
 const idle = (operand: string | readonly string[], values: readonly string[], lists: NamedLists): string[] =>
   [operand].flat().filter((pattern) => !values.some(compileOperand(pattern, 'text', lists)));
 

@@ -1,6 +1,6 @@
 /**
- * Whom a directory has to be asked about before a mail is decided: only people on whom a rule depends, whatever else it asks.
- * Pure.
+ * Determines which addresses must be looked up in a directory before a message is decided: only those on which the
+ * choice of rule actually depends. Pure.
  */
 
 import { candidateRules } from './candidate-rules.ts';
@@ -8,7 +8,7 @@ import type { CompiledRuleSet } from './compile.ts';
 import { personOf } from './directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 
-/** Also where only the results of checks decide that are not made yet (mail-authentication.ts). */
+/** Includes lookups whose need depends on authentication checks that have not run yet (mail-authentication.ts). */
 export function requiredDirectoryLookups(
   book: CompiledRuleSet,
   mail: MailFacts,
@@ -17,7 +17,7 @@ export function requiredDirectoryLookups(
 ): string[] {
   const isAsked = [mail.senderPerson, recipient.person].some((one) => one?.unknown?.because === 'not-asked');
   if (!isAsked) return [];
-  // A command that would take a protection away is not obeyed: the rules are asked without it, too.
+  // A command that would remove protection is ignored, so the rules are also evaluated without commands.
   const asked = mail.commands.size > 0 ? [mail, { ...mail, commands: new Set<string>() }] : [mail];
   const sides = new Set(asked.flatMap((one) => [...candidateRules(book, one, recipient, past, true).sides]));
   return [...sides].flatMap((side) => {

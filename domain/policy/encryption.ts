@@ -1,6 +1,6 @@
 /**
- * By which method a mail is encrypted for one recipient, and to whose keys: those that are known of a partner, or what the own
- * mail program of one of ours opens. Pure.
+ * Chooses the encryption method and keys for one recipient: the known keys of an external recipient, or the keys held
+ * by an internal user's mail client. Pure.
  */
 
 import type { Action, Pass } from './actions.ts';
@@ -9,7 +9,10 @@ import { methodName, type Reason, reason } from './reasons.ts';
 
 type EncryptAction = Extract<Action, { do: 'encrypt' }>;
 
-/** Why a mail waits that only a key of the recipient's own program can free, not one that the gateway holds. */
+/**
+ * The quarantine reason for a message that needs a key held by the recipient's mail client; a key held by the gateway
+ * does not release it.
+ */
 export const CLIENT_KEY_MISSING = 'client-key-missing';
 
 export type EncryptionChoice =
@@ -41,7 +44,8 @@ export function chooseEncryption(
     reasons.push(reason('step.alreadyEncrypted'));
     return { method: null };
   }
-  // A key that the gateway holds may have been exported to the program: without `to: client` it serves, too.
+  // A key held by the gateway may have been exported to the client, so it is also acceptable unless the rule says `to:
+  // client`.
   const toClient = goesInwards && (action.to === 'client' || hasClientKey(action, recipient));
   return toClient
     ? encryptToClient(action, recipient, reasons)
@@ -51,11 +55,14 @@ export function chooseEncryption(
 const hasClientKey = ({ methods }: EncryptAction, { client }: RecipientFacts): boolean =>
   methods.some((method) => isSignMethod(method) && client?.possible[method]);
 
-/** What our keys have not opened is for the recipient's own, or for nobody's. */
+/**
+ * Whether the message is still encrypted on delivery. What the gateway could not decrypt is encrypted to the
+ * recipient's own key, or is unreadable anyway.
+ */
 function arrivesClosed(mail: MailFacts, { closed }: RecipientFacts, decrypts: boolean): boolean {
   // From inside, only a message that its recipient resent is decrypted.
   if (mail.zone === 'inside') return mail.isEncrypted && !(decrypts && closed?.asItCame && !closed.opened);
-  // A dry run opens nothing: what the rule decrypts counts as opened.
+  // A dry run decrypts nothing, so assume that the rule's decryption succeeds.
   if (!closed) return mail.isEncrypted && !decrypts;
   return decrypts ? closed.opened : closed.asItCame;
 }
@@ -95,11 +102,11 @@ function chooseMethod(
   const { exactProfile } = recipient;
   const comesBack = recipient.comesBack === true && !exactProfile;
   for (const [i, method] of methods.entries()) {
-    // PDF and webmail are for who has no gateway: this one opens everything else for its own people.
+    // PDF and webmail are for recipients without a gateway. This gateway decrypts the other methods for its own users.
     if (comesBack && !isSignMethod(method) && methods.length > 1) continue;
     if (recipient.possible[method] && (method === 'smime' || !exactProfile)) {
       reasons.push(encryptedWith(method));
-      // Whoever waits for a password goes on with a key that arrives meanwhile.
+      // A message that is waiting for a password can proceed with a key that arrives in the meantime.
       if (!isSignMethod(method)) return i > 0 ? { method, preferred: methods.slice(0, i) } : { method };
       return { method, toClient };
     }

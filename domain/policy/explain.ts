@@ -1,8 +1,7 @@
 /**
- * Why the rules decided as they did: every rule that was asked, with the answer of each of its conditions and the value that
- * it saw. Pure.
+ * Explains a decision: every rule that was evaluated, with the result of each condition and the value it tested. Pure.
  *
- * Slower than the decision itself, which asks no more than it needs: for who wants to know.
+ * This is slower than the decision itself, which short-circuits, so it runs only on request.
  */
 
 import { isSkipped } from './compile.ts';
@@ -20,7 +19,7 @@ export type EvaluatedCondition =
   | {
       readonly condition: SingleCondition;
       readonly holds: boolean;
-      /** Empty: there was nothing to see. */
+      /** The tested value; empty if there is none. */
       readonly saw: string;
     };
 
@@ -32,25 +31,25 @@ export interface EvaluatedRule {
   readonly when: EvaluatedCondition;
 }
 
-/** A header field of a stranger may be long; its beginning tells enough. */
+/** Header fields from outside can be very long, and the beginning is enough. */
 const SAW_CHARS_MAX = 300;
 
-/** All rules up to the one that decides. */
+/** Evaluates the rules up to and including the one that decides. */
 export function explainRules(
   book: RuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[] = [],
 ): EvaluatedRule[] {
-  const asked: EvaluatedRule[] = [];
+  const evaluated: EvaluatedRule[] = [];
   const names = definitionsOf(book);
   for (const rule of book.rules) {
     const when = evaluate(rule.when, mail, recipient, names);
     const letPast = isSkipped(rule, past);
-    asked.push({ rule: rule.name, holds: when.holds, isLetPast: letPast, when });
+    evaluated.push({ rule: rule.name, holds: when.holds, isLetPast: letPast, when });
     if (when.holds && !letPast) break;
   }
-  return asked;
+  return evaluated;
 }
 
 function evaluate(
@@ -65,8 +64,8 @@ function evaluate(
   if ('all' in condition) return { group: 'all', holds, members: members(condition.all) };
   if ('any' in condition) return { group: 'any', holds, members: members(condition.any) };
   if ('not' in condition) return { group: 'not', holds, members: members([condition.not]) };
-  const { row, asked } = definitionOf(condition);
-  const saw = row.sees(mail, recipient, asked);
+  const { definition, operand } = definitionOf(condition);
+  const saw = definition.sees(mail, recipient, operand);
   const shortened = saw.length <= SAW_CHARS_MAX ? saw : `${saw.slice(0, SAW_CHARS_MAX).toWellFormed()}…`;
   return { condition, holds, saw: shortened };
 }

@@ -1,6 +1,4 @@
-/**
- * What a rule may ask about a mail and about one of its recipients, taken from one snapshot at one log position.
- */
+/** The facts that rules can test about a message and its recipients, all taken from one snapshot at one log position. */
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
@@ -8,89 +6,88 @@ import type { CheckResults } from './mail-authentication.ts';
 import type { Reason } from './reasons.ts';
 
 export type Direction = 'outgoing' | 'incoming' | 'internal' | 'relay';
-/** What a signature is made with. */
 export type SignMethod = 'smime' | 'openpgp';
 export type Method = SignMethod | 'pdf' | 'webmail';
 
 export const isSignMethod = (method: Method): method is SignMethod =>
   method === 'smime' || method === 'openpgp';
 
-/** Of webmail: absent where there is no webmail server. */
+/** `webmail` is absent if there is no webmail server. */
 type PerMethod<T> = Readonly<Record<SignMethod | 'pdf', T>> & { readonly webmail?: T };
 
-/** Of Microsoft 365. */
+/** A Microsoft 365 sensitivity label. */
 export interface SensitivityLabel {
   /** Lower case. */
   readonly guid: string;
-  /** Unique in its organisation, and not always what people see; empty: the mail does not say it. */
+  /** Unique within its organisation, but not always the display name. Empty if the message does not include it. */
   readonly name: string;
 }
 
-/** What the directory of people says of somebody (node/mail/protect/directory/user-directory.ts). */
+/** A user's directory data (node/mail/protect/directory/user-directory.ts). */
 export interface PersonFacts {
-  /** `department` → its values; the names are those of domain/users/attribute-names.ts. */
+  /** Values by attribute name, such as `department`. The names are those of domain/users/attribute-names.ts. */
   readonly attributes: Readonly<Record<string, readonly string[]>>;
-  /** With the groups that these are in. */
+  /** Includes the groups that contain these groups. */
   readonly groups: readonly string[];
-  /** Absent: nobody knows more. */
+  /** Absent if the data is complete. */
   readonly unknown?: UnknownPerson;
 }
 
-/** A directory that has to be asked has not said, or not lately, what it knows of somebody. */
+/** Describes a directory lookup whose result is missing or out of date. */
 export interface UnknownPerson {
-  /** Whom it has to be asked about: of a sender there may be two. */
+  /** The addresses to look up. There may be two for a sender. */
   readonly addresses: readonly string[];
-  /** `not-asked`: no rule needed it yet. `silent`: it gives no answer. */
+  /** `not-asked`: no rule has needed the lookup yet. `silent`: the directory does not respond. */
   readonly because: 'not-asked' | 'silent';
-  /** By its name here. */
+  /** The directory's configured name. */
   readonly directory: string;
-  /** What is known besides may not be so any more. */
+  /** The data that is available may be stale. */
   readonly isOld?: true;
-  /** `strictest`: a mail whose rule depends on it goes by the rule that protects most. */
+  /** `strictest`: if the choice of rule depends on the missing data, the most protective rule applies. */
   readonly otherwise: 'hold' | 'strictest';
-  /** So long a mail waits for an answer first. */
+  /** How long a message first waits for the directory to respond. */
   readonly waitMs: number;
 }
 
-/** Who is in no directory. */
+/** The facts for an address that is in no directory. */
 export const UNLISTED: PersonFacts = { attributes: {}, groups: [] };
 
 export interface AttachmentFacts {
   readonly name: string;
   /** Empty if the encoding carries no media type, as with uuencode. */
   readonly type: string;
-  /** Outlook's `winmail.dat`: what is in it stands beside it. */
+  /** Outlook's `winmail.dat`. The files it contains are listed separately. */
   readonly isPackage?: boolean;
-  /** Not counted: it is in an attached message, or another name of the attachment before it. */
+  /** Not counted, because it is inside an attached message or is another name of the previous attachment. */
   readonly isInside?: boolean;
   /** A wrapper that cannot be inspected: it may hold any files, or none. */
   readonly isOpaque?: boolean;
 }
 
-/** Answers about the mail; `header` returns the decoded values of a field, in order. */
+/** Facts about the message. `header` returns the decoded values of a field, in order. */
 export interface MailFacts {
   readonly zone: Zone;
   readonly listener: string;
   readonly peerTls: boolean;
-  /** The device that brought it and proved itself; absent: none. */
+  /** The authenticated device that submitted the message, if any. */
   readonly submittedBy?: string;
-  /** When the gateway took it: a decision is the same whenever it is made. */
+  /** When the gateway accepted the message. Rules use this time, so a decision does not depend on when it is made. */
   readonly receivedAtMs: number;
   /** Envelope sender; null for the null reverse-path. */
   readonly sender: string | null;
-  /** Whose mail it is, of ours: who signs it. Null: nobody's of ours; `whyNotOurs` says why (domain/mail/author.ts). */
+  /** The internal user on whose behalf the message is signed. If null, `whyNotOurs` gives the reason (domain/mail/author.ts). */
   readonly author: string | null;
   readonly whyNotOurs: Reason;
-  /** A report of a mail system, not a reply or a receipt that has no envelope sender either. */
+  /** A mail system's delivery report, as opposed to an automatic reply or a receipt, which also have no envelope sender. */
   readonly isBounce: boolean;
   readonly senderIsOurs: boolean;
   readonly senderEnrolled: boolean;
-  /** Of the envelope sender and of the author together; absent: nobody knows them. */
+  /** The combined directory data of the envelope sender and the author; absent if neither is listed. */
   readonly senderPerson?: PersonFacts;
   readonly subject: string;
   readonly sizeBytes: number;
   readonly attachments: readonly AttachmentFacts[];
-  /** Of those files together that can travel apart from the mail; absent: there are none. */
+  /** The total size of the attachments that could be replaced with a link; absent if there are none. */
   readonly filesBytes?: number;
   readonly priority: 'high' | 'normal' | 'low';
   readonly sensitivity: 'personal' | 'private' | 'company-confidential' | null;
@@ -101,11 +98,11 @@ export interface MailFacts {
   readonly isCalendar: boolean;
   /** The sender's client made it a PGP/MIME message, or encrypted its whole text with inline PGP. */
   readonly isOpenPgpMessage?: true;
-  /** Absent: nothing was checked. */
+  /** Absent if no checks were run. */
   readonly authentication?: CheckResults;
-  /** Signed, encrypted or compressed by its author as a whole, in any form: nothing can be added to it. */
+  /** The author signed, encrypted or compressed the whole message, in any format, so nothing can be added to it. */
   readonly isSealed: boolean;
-  /** Commands of the rule book that the subject gives and the sender may give. */
+  /** The rule set's commands that appear in the subject and that the sender is allowed to use. */
   readonly commands: ReadonlySet<string>;
   header(name: string): readonly string[];
 }
@@ -115,17 +112,17 @@ export interface ClientFacts {
   readonly impossibleBecause: Readonly<Record<SignMethod, Reason>>;
 }
 
-/** Who reads the mail of an absent colleague. */
+/** A delegate who reads the mail of an absent user. */
 export interface DelegateFacts
   extends Pick<RecipientFacts, 'possible' | 'impossibleBecause' | 'client' | 'failedLookups'> {
   readonly address: string;
-  /** Also what its sender marked as personal or private. */
+  /** The delegate also receives messages marked as personal or private. */
   readonly withPrivate: boolean;
-  /** The mail is for the deputy, too. */
+  /** The delegate is also a recipient of the message. */
   readonly isAddressed: boolean;
 }
 
-/** A key server, directory or CA could not be asked, so a usable key may exist although none is known. */
+/** A key server, directory or CA could not be queried, so a usable key may exist although none is known. */
 export interface FailedLookup {
   readonly failure: 'key-lookup-failed' | 'revocation-unknown';
   /** The methods that a successful lookup might have made possible. */
@@ -138,58 +135,69 @@ export interface FailedLookup {
 
 export interface RecipientFacts {
   readonly address: string;
-  /** The address is in a mail domain of ours: of the organisation whose rules decide. */
+  /** The address is in a mail domain of the organisation whose rules apply. */
   readonly isOurs: boolean;
   readonly enrolled: boolean;
-  /** Whose rules decide about this recipient, where several organisations share the gateway. */
+  /** The organisation whose rules apply to this recipient, if several share the gateway. */
   readonly organisation?: string;
-  /** The sender is of another of these organisations: `senderIsOurs` and `senderEnrolled` do not hold for this recipient. */
+  /**
+   * The sender belongs to another organisation on this gateway, so `senderIsOurs` and `senderEnrolled` do not apply to
+   * this recipient.
+   */
   readonly senderIsOther?: boolean;
-  /** Absent: nobody knows the recipient. */
+  /** Absent if the recipient is in no directory. */
   readonly person?: PersonFacts;
-  /** Another organisation has the address: the mail comes in again, and what the gateway encrypts, it opens. */
+  /**
+   * The address belongs to another organisation on this gateway. The message will re-enter the gateway, which decrypts
+   * what it encrypted.
+   */
   readonly comesBack?: boolean;
   /**
-   * A usable certificate or key for encryption is known; `pdf`, `webmail`: a PDF can be made, a mailbox filled, perhaps with a new
-   * password.
+   * Whether a usable encryption certificate or key is known. For `pdf` and `webmail`: whether a PDF can be created or a
+   * mailbox used, possibly with a new password.
    */
   readonly possible: PerMethod<boolean>;
-  /** Why a method is not possible, for the trace; empty when it is. */
+  /** Why a method is not possible, for the trace; empty if it is possible. */
   readonly impossibleBecause: PerMethod<Reason>;
-  /** What the recipient's own mail program opens, the gateway having no private key for it; absent: nothing was asked. */
+  /**
+   * The keys that only the recipient's mail client can decrypt with, because the gateway has no private key for them.
+   * Absent if not looked up.
+   */
   readonly client?: ClientFacts;
-  /** What of the mail reaches the recipient encrypted by somebody else: as it came, and opened with our keys. Absent: not known. */
+  /**
+   * Whether the message is still encrypted by a third party, as received (`asItCame`) and after decryption with the
+   * gateway's keys (`opened`). Absent if unknown.
+   */
   readonly closed?: { readonly asItCame: boolean; readonly opened: boolean };
   /** The message is from outside and only a part of it is encrypted, which exempts it from nothing. */
   readonly isPartlyEncrypted?: true;
-  /** Away now, with a deputy; `alone`: only the deputy gets the mail. Absent: is there. */
+  /** Set while the recipient is away and has delegates. With `alone`, only the delegates receive the message. */
   readonly absent?: { readonly readers: readonly DelegateFacts[]; readonly alone: boolean };
-  /** Marked as personal or private where only the opened mail says it. */
+  /** The message is marked as personal or private inside its encrypted content. */
   readonly isPrivate?: boolean;
-  /** The pair of sender and recipient has a PDF password already. */
+  /** A PDF password already exists for this sender and recipient. */
   readonly hasPdfPassword: boolean;
-  /** Absent: no. */
+  /** Absent means false. */
   readonly hasWebmailAccount?: boolean;
-  /** What key servers said of the recipient, for the trace; absent: none was asked. */
+  /** The results of key server lookups, for the trace; absent if none was queried. */
   readonly keySearch?: Reason;
-  /** Absent: no lookup failed. */
   readonly failedLookups?: readonly FailedLookup[];
-  /** An operator chose it for this partner; absent: the rules decide alone. */
+  /** The message format that an operator chose for this partner. If absent, only the rules decide. */
   readonly form?: MailForm | undefined;
-  /** The partner's profile, when it allows nothing but S/MIME in its own algorithms. */
+  /** The partner's profile, if it allows only S/MIME with specific algorithms. */
   readonly exactProfile?: string | undefined;
 }
 
-/** `relay` = from outside to outside: never ours to pass on. */
+/** `relay` is mail from outside to outside, which the gateway never delivers. */
 export function directionOf(zone: Zone, recipientIsOurs: boolean): Direction {
   if (zone === 'inside') return recipientIsOurs ? 'internal' : 'outgoing';
   return recipientIsOurs ? 'incoming' : 'relay';
 }
 
-/** What rules can ask the directory of people: the names and values that somebody in it has. */
+/** The group names and attribute values that exist in the user directory. */
 export interface DirectoryNames {
-  /** Groups with at least one person, nested ones too. */
+  /** Groups with at least one member, including nested groups. */
   readonly groups: readonly string[];
-  /** Name of the attribute → all its values. */
+  /** All values, by attribute name. */
   readonly attributes: Readonly<Record<string, readonly string[]>>;
 }

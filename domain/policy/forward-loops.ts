@@ -1,6 +1,6 @@
 /**
- * Addresses whose mail goes from one to the other and back: a rule delivers it elsewhere, and the rule for that address delivers it
- * back. Nobody ever gets it. Pure.
+ * Detects delivery loops: one rule redirects an address's mail, and the rule for the target redirects it back, so it is
+ * never delivered. Pure.
  */
 import { DIRECTIONS } from './coverage.ts';
 import type { Direction } from './facts.ts';
@@ -25,7 +25,7 @@ export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleSet
       const stations = [start, ...way.map(({ to }) => to)].join(' → ');
       problems.set(path, { path, message: `these rules form a delivery loop: ${stations}` });
     }
-  return [...problems.values()].slice(0, 1); // The other rules of the circle would say the same.
+  return [...problems.values()].slice(0, 1); // The other rules in the loop would report the same problem.
 }
 
 interface Station {
@@ -39,7 +39,10 @@ interface Book {
   readonly placesFor: (address: string) => number[];
 }
 
-/** As far as it is certain, whatever else is in the mail; it ends where the mail is delivered, or comes back to `start`. */
+/**
+ * Follows the redirections that apply to every message. Returns the hops if they lead back to `start`, and otherwise an
+ * empty list.
+ */
 function wayFrom(start: string, direction: Direction, { rules, lists, placesFor }: Book): Station[] {
   const way: Station[] = [];
   const seen = new Set<string>();
@@ -59,7 +62,7 @@ function wayFrom(start: string, direction: Direction, { rules, lists, placesFor 
   return [];
 }
 
-/** All of the mail goes to one other address. */
+/** Whether the rule redirects the message to a single other address. */
 const isForward = ({ passes }: Rule): boolean => passes.length === 1 && passes[0]?.deliverTo !== undefined;
 
 const targetsOf = ({ passes }: Rule): string[] =>

@@ -1,8 +1,9 @@
 /**
- * The same pass for somebody whom it forwards the mail to. Pure.
+ * Adapts a pass to each address that it forwards the message to. Pure.
  *
- * An address of ours gets it as it lies here, behind the gateway. One outside gets it as the pass protects it, with keys of
- * its own; without an encryption it gets nothing that was opened here.
+ * An internal address receives the message in the form it has behind the gateway. An external address receives it
+ * protected as the pass specifies, with that address's own keys. Content that the gateway decrypted is never forwarded
+ * to it unencrypted.
  */
 
 import type { Action, Pass } from './actions.ts';
@@ -20,11 +21,14 @@ export interface Forwarding {
 const UNKNOWN = reason('cause.unknownAddress');
 const NO_PASSWORD = reason('cause.forwardedNoPassword');
 
-/** Whoever gets it by forwarding has no mailbox for its files. */
+/** A forwarding target has no webmail mailbox for linked attachments. */
 const isForAll = ({ do: word }: Action): boolean => word !== 'linkFiles';
 const isNoProtection = ({ do: word }: Action): boolean => word !== 'sign' && word !== 'encrypt';
 
-/** `organisation`: whose rules decide. An address of another one on this gateway is outside, also for mail from outside. */
+/**
+ * `organisation` is the one whose rules apply. An address of another organisation on this gateway counts as external,
+ * even for incoming mail.
+ */
 export function forwardingsOf(
   pass: Pass,
   mail: MailFacts,
@@ -32,7 +36,7 @@ export function forwardingsOf(
   others: ReadonlyMap<string, RecipientFacts>,
 ): Forwarding[] {
   const action = pass.actions.find((one) => one.do === 'forward');
-  // To the keys of people's own programs: that holds for whoever gets it in their place, too.
+  // Encryption to a mail client's key also applies to anyone who receives the message in the recipient's place.
   const toClient =
     mail.zone === 'outside' || pass.actions.some((one) => one.do === 'encrypt' && one.to === 'client');
   return addressesIn(action?.to ?? []).map((address) => {

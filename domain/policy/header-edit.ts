@@ -1,11 +1,11 @@
-/** What the actions of a rule change in the header of a copy. Pure. */
+/** The header changes that a rule's actions make to a copy. Pure. */
 import type { Action } from './actions.ts';
 
 export type HeaderEdit =
   | { readonly kind: 'add'; readonly name: string; readonly value: string }
   | { readonly kind: 'delete'; readonly name: string };
 
-/** Every action is named, so that a new one does not compile before somebody has thought of it here. */
+/** Lists every action, so that a new one does not compile until it is handled here. */
 export function headerEditOf(action: Action): HeaderEdit[] {
   switch (action.do) {
     case 'addHeader':

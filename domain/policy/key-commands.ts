@@ -1,6 +1,6 @@
 /**
- * Subject commands that every rule book has: `{send_keys}`, `{send_keys_pgp}` and `{send_keys_smime}` let the sender's keys
- * and certificates go along. A book may rename them among its own commands (docs/guides/rules.md).
+ * The built-in subject commands `{send_keys}`, `{send_keys_pgp}` and `{send_keys_smime}`, which attach the sender's
+ * keys and certificates. A rule set can rename them in its own commands (docs/guides/rules.md).
  */
 import { commandWord, wordsInBraces } from '#domain/formats/mime/subject.ts';
 import type { SignMethod } from './facts.ts';
@@ -12,17 +12,17 @@ const KEY_COMMANDS: Readonly<Record<string, readonly SignMethod[]>> = {
   send_keys_pgp: ['openpgp'],
 };
 
-/** The words that rules use for them. */
+/** The names by which rules refer to these commands. */
 export const KEY_COMMAND_NAMES: readonly string[] = Object.keys(KEY_COMMANDS);
 
 export const isKeyCommand = (word: string): boolean => Object.hasOwn(KEY_COMMANDS, word);
 
-/** As a book defines them: what senders write for a command, or several words of which each does. */
+/** Commands as a rule set defines them: each name maps to the word, or the alternative words, that senders type. */
 export type WrittenCommands = Readonly<Record<string, string | readonly string[]>>;
 
 /**
- * By command: all that senders may write for it, by `commandWord`. `given`: those of a rule book. What senders write for one of
- * its own commands means that one alone.
+ * Maps each command to all the words that trigger it, normalised by `commandWord`. `configured` holds the rule set's
+ * commands. A word used for one of them no longer triggers a built-in command.
  */
 export function commandsInForce(given: WrittenCommands): Record<string, readonly string[]> {
   const own = Object.entries(given).map(
@@ -33,7 +33,7 @@ export function commandsInForce(given: WrittenCommands): Record<string, readonly
   return { ...Object.fromEntries(free.map((word) => [word, [word]])), ...Object.fromEntries(own) };
 }
 
-/** What nobody can write in braces, and words that give two commands at once. */
+/** Warns about words that cannot be written in braces, and about words that trigger two commands. */
 export function commandWarnings(
   given: WrittenCommands,
 ): { readonly path: string; readonly message: string }[] {
@@ -57,7 +57,7 @@ export function commandWarnings(
   );
 }
 
-/** Of which kinds keys are to go along, by the commands that a sender gave. */
+/** The kinds of key that the sender's commands ask to attach. */
 export function requestedKeyKinds(commands: ReadonlySet<string>): SignMethod[] {
   const asked = new Set(KEY_COMMAND_NAMES.flatMap((word) => (commands.has(word) ? KEY_COMMANDS[word]! : [])));
   return [...asked];

@@ -1,20 +1,20 @@
-/** Whether a copy leaves without its files, which then travel by webmail, with a link in their place. Pure. */
+/** Decides whether a copy's attachments are moved to webmail and replaced with a link. Pure. */
 
 import type { Action } from './actions.ts';
 import type { MailFacts, Method, RecipientFacts } from './facts.ts';
 import { type Reason, reason } from './reasons.ts';
 
-/** As mail programs count. */
+/** Decimal, as mail clients display sizes. */
 const MEGABYTE = 1_000_000;
 
 type FilesChoice =
   | { readonly areSeparate: boolean }
-  /** What the rule says then. */
+  /** The rule's fallback if linking is not possible. */
   | { readonly impossible: 'back-to-sender' | 'hold' };
 
 const TOGETHER: FilesChoice = { areSeparate: false };
 
-/** `goesTo`: where the copy is delivered. */
+/** `deliverTo` is the address that receives the copy. */
 export function chooseFiles(
   action: Extract<Action, { do: 'linkFiles' }> | undefined,
   encryption: Method | null,

@@ -1,4 +1,4 @@
-/** An instant as the clock on the wall of a time zone shows it. Pure: the rules of the zones come with the program. */
+/** Converts an instant to the local time of a time zone. Pure: the time zone data ships with the program. */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 interface LocalTime {
@@ -12,13 +12,13 @@ export function isTimeZone(zone: string): boolean {
     new Intl.DateTimeFormat('en', { timeZone: zone });
     return true;
   } catch {
-    return false; // RangeError: there is no such zone.
+    return false; // RangeError: unknown time zone.
   }
 }
 
 type Clock = (atMs: number) => LocalTime;
 
-/** A formatter costs more than a thousand answers. */
+/** Creating a formatter costs more than a thousand conversions. */
 const clocks = new Map<string, Clock>();
 
 export function clockIn(timeZone: string): Clock {
@@ -38,7 +38,7 @@ function makeClock(timeZone: string): Clock {
     hour: '2-digit',
     minute: '2-digit',
   });
-  // All rules ask about the same mail.
+  // Caches the last result, because every rule converts the same message's time.
   let last: { readonly atMs: number; readonly time: LocalTime } | null = null;
   return (atMs) => {
     if (last?.atMs === atMs) return last.time;
@@ -52,14 +52,14 @@ function makeClock(timeZone: string): Clock {
   };
 }
 
-/** By the calendar: a day that loses an hour is a day like the others. */
+/** Uses calendar days, so daylight saving changes have no effect. */
 export const dayBefore = (date: string): string =>
   new Date(Date.parse(date) - DAY_MS).toISOString().slice(0, 10);
 
 /** Monday is 0; 1970-01-01 was a Thursday. */
 export const weekdayOf = (date: string): number => (Math.floor(Date.parse(date) / DAY_MS) + 3) % 7;
 
-/** It is written as `2026-12-24`, and the calendar has it. */
+/** Whether the text is an existing date in the form `2026-12-24`. */
 export function isDate(text: string): boolean {
   const ms = /^\d{4}-\d\d-\d\d$/.test(text) ? Date.parse(text) : Number.NaN;
   return !Number.isNaN(ms) && new Date(ms).toISOString().startsWith(text);

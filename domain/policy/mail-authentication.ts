@@ -1,4 +1,4 @@
-/** What SPF, DKIM, DMARC and ARC say of a mail, in the words of RFC 8601 §2.7. */
+/** The results of SPF, DKIM, DMARC and ARC checks, as named in RFC 8601 §2.7. */
 export const AUTH_RESULTS = [
   'pass',
   'fail',
@@ -13,19 +13,19 @@ export type AuthResult = (typeof AUTH_RESULTS)[number];
 
 export interface CheckResults {
   readonly spf: AuthResult;
-  /** Of the best signature. */
+  /** The result of the best signature. */
   readonly dkim: AuthResult;
   readonly dmarc: AuthResult;
   readonly arc: AuthResult;
 }
 
-/** Of a word that the library may have of its own: nobody relies on what is not known. */
+/** The library may return non-standard results. These become `permerror`, so that nothing relies on them. */
 export const parseAuthResult = (word: unknown): AuthResult =>
   AUTH_RESULTS.find((known) => known === word) ?? 'permerror';
 
 /**
- * The checks that show the envelope sender to be forged; null when a bounce may go there. SPF decides where it can, because
- * it checks that very address: a mailing list fails DMARC with a sender of its own.
+ * The checks that show the envelope sender to be forged, or null if it is safe to send a bounce there. An SPF pass
+ * takes precedence, because SPF checks that very address: a mailing list fails DMARC but uses its own envelope sender.
  */
 export function forgedSender(checked: CheckedMail | null | undefined): string | null {
   if (!checked || checked.words.spf === 'pass') return null;
@@ -37,10 +37,13 @@ export function forgedSender(checked: CheckedMail | null | undefined): string | 
 
 export interface CheckedMail {
   readonly words: CheckResults;
-  /** Behind `Authentication-Results:`, folded, without a line end (RFC 8601). */
+  /** The value of `Authentication-Results:`, folded, without the final line break (RFC 8601). */
   readonly results: string;
-  /** What the seals say that it came with (ARC). Null: DNS was silent, so that nobody knows. */
+  /** The status of the ARC chain on arrival; null if it is unknown because DNS did not respond. */
   readonly chain: 'none' | 'pass' | 'fail' | null;
-  /** Mail domains that seal the copy for their own recipients. Absent: every recipient gets the same seal, or none. */
+  /**
+   * The mail domains that add an ARC seal to the copy for their own recipients. If absent, all recipients get the same
+   * seal, or none.
+   */
   readonly sealers?: readonly string[];
 }

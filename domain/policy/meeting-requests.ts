@@ -1,6 +1,7 @@
 /**
- * Meeting requests have a setting of their own beside the rules: few calendars accept one that is encrypted, and some none that
- * is signed. It only takes protection away that a rule would give; what the sender demands by a command stays.
+ * Meeting requests have their own setting, separate from the rules, because few calendars accept them encrypted and
+ * some do not accept them signed. The setting only removes protection that a rule would add, never protection that the
+ * sender requests with a command.
  */
 
 import type { Pass } from './actions.ts';
@@ -10,7 +11,7 @@ import { type Reason, reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 
-/** Rules that demand encryption, and whose meeting requests leave without it all the same, because the whole book says so. Pure. */
+/** The maximum number of rules named in the warning that meeting requests bypass mandatory encryption. */
 const NAMED_MAX = 3;
 
 export function unencryptedMeetingWarnings(
@@ -33,7 +34,7 @@ export function unencryptedMeetingWarnings(
 export const MEETING_FORMS = ['encrypted', 'signed', 'untouched'] as const;
 export type MeetingForm = (typeof MEETING_FORMS)[number];
 
-/** The pass as a meeting request goes through it. */
+/** Applies the meeting request setting to a pass. */
 export function forMeeting(
   pass: Pass,
   { isCalendar, commands }: MailFacts,

@@ -1,4 +1,4 @@
-/** Conditions about the mail itself and how it came in. */
+/** Conditions on the message itself and on how it was received. */
 import { z } from 'zod';
 import { compilePart, compilePatterns } from '#domain/formats/patterns/pattern.ts';
 import { attachment } from './attachment-condition.ts';
@@ -9,8 +9,8 @@ import { compileOperand, operandProblems, quoteWarnings, splitPatterns } from '.
 import { time } from './time-condition.ts';
 
 /**
- * Conditions about what SPF, DKIM and DMARC say of a mail from outside. Where nothing was checked none of them holds, and so
- * `not` does: whoever wants to stop a forgery asks for `fail`.
+ * A condition on the SPF, DKIM or DMARC result of a message from outside. If no check was run, it never matches and its
+ * negation always does, so a rule against forgery should test for `fail`.
  */
 const result = (method: keyof CheckResults): ConditionDefinition<AuthResult> =>
   choice({
@@ -29,7 +29,6 @@ export const AUTHENTICATION_CONDITIONS = {
   spf: result('spf'),
 } as const;
 
-/** Conditions about how a mail came in. */
 const listener: ConditionDefinition<string> = {
   since: 1,
   schema: text,
@@ -51,7 +50,7 @@ const submittedBy: ConditionDefinition<string> = {
   begin: 'scanner',
 };
 
-/** The condition about sensitivity labels of Microsoft 365, by their names or GUIDs. */
+/** Matches Microsoft 365 sensitivity labels by name or GUID. */
 const label: ConditionDefinition<string | string[]> = {
   since: 2,
   schema: z.union([text, z.array(text).min(1)]),
@@ -71,7 +70,7 @@ const MEGABYTE = 1024 * 1024;
 const subjectContains: ConditionDefinition<string> = {
   since: 1,
   schema: text,
-  // `*` is an ordinary character here, as it always was; in a list it is not.
+  // For compatibility, `*` is a literal character here. In a list it is a wildcard.
   test: (operand, { lists }) => {
     const [name] = splitPatterns(operand, 'part', lists).names;
     if (name !== undefined) {

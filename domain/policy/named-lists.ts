@@ -1,15 +1,15 @@
 /**
- * Lists of a rule book: addresses or texts under a name, which each condition that takes patterns can use as `list:NAME`.
+ * Named lists of addresses or texts in a rule set. Any condition that takes patterns can refer to one as `list:NAME`.
  *
- * An address holds no colon there, so that such a pattern never matched any. A text may be `list:NAME`: among texts it means a list
- * only where the book has lists.
+ * An address cannot contain a colon in that position, so the syntax does not conflict with any address pattern. A text
+ * could be `list:NAME` literally, so in text conditions it refers to a list only if the rule set has a `lists` key.
  */
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRegExp, regExpProblem, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
 
-const ENTRIES_MAX = 50_000; // Short addresses that fit into a book.
+const ENTRIES_MAX = 50_000; // About as many short addresses as fit into a rule set.
 const NAME = /^[a-z][a-z0-9_-]{0,59}$/;
 
 export const listsSchema = z.record(
@@ -19,16 +19,16 @@ export const listsSchema = z.record(
 
 type WrittenLists = z.infer<typeof listsSchema>;
 
-/** How a condition compares: addresses; whole texts; texts that stand somewhere in the value. */
+/** How a condition compares values: as addresses, as whole texts or as substrings. */
 export type Compared = 'address' | 'text' | 'part';
 
 export interface NamedLists {
   readonly written: WrittenLists;
-  /** The book has lists, perhaps none in them. */
+  /** The rule set has a `lists` key, even if it is empty. */
   readonly areThere: boolean;
-  /** Compiled at first need, once for all rules. */
+  /** Compiled on first use and shared by all rules. */
   matcher(name: string, compared: Compared): Matcher;
-  /** Why some entries are no addresses; looked at once for all rules. */
+  /** Warnings about entries that are not valid address patterns, computed once for all rules. */
   addressDoubts(name: string): readonly string[];
 }
 
@@ -60,13 +60,13 @@ function compileEntries(entries: readonly string[], compared: Compared): Matcher
 }
 
 interface Asked {
-  /** Of lists. */
+  /** The names of the referenced lists. */
   readonly names: readonly string[];
-  /** Patterns that stand in the condition itself. */
+  /** The patterns written in the condition itself. */
   readonly own: readonly string[];
 }
 
-/** One text may hold several addresses, and names of lists between them. */
+/** One string may contain several addresses mixed with list references. */
 const AMONG_ADDRESSES = /(?<![^\s,;])list:([^\s,;]+)/gi;
 const WHOLE_TEXT = /^\s*list:(\S+)\s*$/i;
 
@@ -93,7 +93,7 @@ export function splitPatterns(
 export const isList = (text: string, lists: NamedLists): boolean =>
   splitPatterns(text, 'text', lists).names.length > 0;
 
-/** Holds when the value is in one of the lists, or matches one of the other patterns. */
+/** Matches a value that is in one of the lists or matches one of the other patterns. */
 export function compileOperand(
   written: string | readonly string[],
   compared: 'address' | 'text',
@@ -107,13 +107,13 @@ export function compileOperand(
   return (value) => matchers.some((matches) => matches(value));
 }
 
-/** The patterns themselves, for who needs them without the book. */
+/** Replaces list references with their entries, for callers that do not have the rule set. */
 export function expandPatterns(written: string | readonly string[], lists: NamedLists): string[] {
   const { names, own } = splitPatterns(written, 'address', lists);
   return [...own, ...names.flatMap((name) => entriesOf(lists.written, name))];
 }
 
-/** Lists that are not there, and expressions that are refused. */
+/** Reports unknown lists and invalid regular expressions. */
 export function operandProblems(
   written: string | readonly string[],
   compared: Compared,
@@ -127,9 +127,9 @@ export function operandProblems(
   ];
 }
 
-const WARNINGS_MAX = 5; // Of one list; each condition that uses it says them.
+const WARNINGS_MAX = 5; // Per list, because every condition that uses the list repeats them.
 
-/** What no address can match, in the condition and in the lists that it names. */
+/** Warns about patterns that no address can match, in the condition and in the lists it refers to. */
 export function addressWarnings(written: string | readonly string[], lists: NamedLists): string[] {
   const { names, own } = splitPatterns(written, 'address', lists);
   const ownWarnings = own.length > 0 || names.length === 0 ? addressPatternProblems(own) : [];
@@ -138,7 +138,10 @@ export function addressWarnings(written: string | readonly string[], lists: Name
 
 const QUOTED = /^\s*(?:"[^"]+"|'[^']+'|[“„”][^“”]+[“”]|[‘‚’][^‘’]+[‘’]|«[^»]+»|»[^«]+«)\s*$/;
 
-/** A search engine wants quotation marks, and a word processor makes curly ones, which YAML takes for a part of the text. */
+/**
+ * Users add quotation marks out of search engine habit, and word processors make them curly, which YAML treats as part
+ * of the text.
+ */
 export function quoteWarnings(written: string, compared: 'text' | 'part', lists: NamedLists): string[] {
   const { names, own } = splitPatterns(written, compared, lists);
   return [...own, ...names.flatMap((name) => entriesOf(lists.written, name))]
@@ -157,7 +160,7 @@ const warningsAbout = (name: string, entries: readonly string[]): string[] =>
         .slice(0, WARNINGS_MAX)
         .map((problem) => `list '${name}': ${problem}`);
 
-/** Of the entries, each with its place. */
+/** Reports invalid entries, each with its path. */
 export function listProblems(written: WrittenLists): { readonly path: string; readonly message: string }[] {
   return Object.entries(written).flatMap(([name, entries]) =>
     entries.flatMap((entry, i) => {

@@ -1,4 +1,4 @@
-/** What a condition answers when only some facts of a mail are known. Pure. */
+/** Evaluates a condition when only some facts about a message are known. Pure. */
 
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { Condition } from './condition.ts';
@@ -6,11 +6,11 @@ import type { PartialMatch } from './condition-kind.ts';
 import type { Direction } from './facts.ts';
 import { compileOperand, type NamedLists } from './named-lists.ts';
 
-/** What is absent may be anything. */
+/** An absent fact may have any value. */
 export interface KnownFacts {
   readonly direction?: Direction;
   readonly recipient?: { readonly address: string; readonly lists: NamedLists };
-  /** All commands that the subject gives. */
+  /** The complete set of commands in the subject. */
   readonly commands?: ReadonlySet<string>;
 }
 
@@ -21,7 +21,7 @@ const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
   never: 'always',
 };
 
-/** A condition is asked about each address that its book forwards to. */
+/** Cached, because a condition is evaluated for every address that its rule set forwards to. */
 const matchers = new WeakMap<NamedLists, Map<Condition, Matcher>>();
 
 export function partialMatch(c: Condition, known: KnownFacts): PartialMatch {

@@ -1,6 +1,6 @@
 /**
- * Subject commands add protection and never take it away: where a mail would leave unencrypted only because of one, the rules are
- * asked as if it gave none. A rule book may allow it. Pure.
+ * Subject commands may add protection but never remove it. If a message would be sent unencrypted only because of a
+ * command, the rules are evaluated without commands, unless the rule set allows such commands. Pure.
  */
 
 import type { CompiledRuleSet } from './compile.ts';
@@ -11,7 +11,7 @@ import { reason } from './reasons.ts';
 
 type Others = ReadonlyMap<string, RecipientFacts>;
 
-/** As `planRecipient`. */
+/** Takes the same parameters as `planRecipient`. */
 export function planWithCommands(
   book: CompiledRuleSet,
   mail: MailFacts,
@@ -23,7 +23,8 @@ export function planWithCommands(
   if (mail.commands.size === 0 || book.book.commandsMayUnprotect || !leavesOpen(plan, mail, recipient))
     return plan;
   const without = planUnderUncertainty(book, withoutCommands(mail), recipient, past, others);
-  // No rule is no demand: then the command is what lets the mail pass at all.
+  // If no rule matches without the command, nothing requires encryption: the command is what allows the message to be
+  // sent at all.
   if (without.rule === null || leavesOpen(without, mail, recipient)) return plan;
   const ignored = reason('step.commandsIgnored', { rule: plan.rule ?? '' });
   return { ...without, ignoresCommands: true, reasons: [...without.reasons, ignored] };
@@ -33,7 +34,7 @@ const NONE: ReadonlySet<string> = new Set();
 
 const withoutCommands = (mail: MailFacts): MailFacts => ({ ...mail, commands: NONE });
 
-/** The mail, as the rules were asked about it. */
+/** The facts against which the plan's rules were evaluated. */
 export const effectiveFacts = (mail: MailFacts, { ignoresCommands }: RecipientPlan): MailFacts =>
   ignoresCommands ? withoutCommands(mail) : mail;
 

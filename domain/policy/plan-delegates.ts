@@ -1,8 +1,8 @@
 /**
- * Copies for those who read the mail of an absent colleague. Pure.
+ * Plans the copies for the delegates of an absent user. Pure.
  *
- * A deputy gets what the absent one would read, protected for the deputy. Whatever stands against it, nothing is lost: the
- * absent one gets the mail then.
+ * A delegate receives what the absent user would have read, protected with the delegate's keys. If that is not
+ * possible, the absent user receives the message, so nothing is lost.
  */
 
 import type { CompiledRuleSet } from './compile.ts';
@@ -39,7 +39,7 @@ export function planDelegates(plan: RecipientPlan, view: DelegateView): Recipien
   return { ...plan, copies: [...kept, ...copies], reasons };
 }
 
-/** Or why there is none. */
+/** Returns the delegate's copies, or the reason why there are none. */
 function copiesFor(
   delegate: DelegateFacts,
   { book, mail, recipient, past, others }: DelegateView,
@@ -59,6 +59,6 @@ function copiesFor(
   return open.map((copy) => ({ ...copy, deliverTo: delegate.address, deputyFor: recipient.address }));
 }
 
-/** The labels that senders give to mail that is about a person, not about work. */
+/** Whether the sensitivity marks a message as personal rather than business mail. */
 export const isPersonal = (sensitivity: string | null): boolean =>
   sensitivity === 'private' || sensitivity === 'personal';

@@ -12,7 +12,7 @@ import { bounceOrHold, type Copy, type RecipientPlan } from './plan.ts';
 import { effectOf } from './plan-uncertain.ts';
 import { joinReasons, reason, uniqueReasons } from './reasons.ts';
 
-/** Of a recipient and of the delegates who read the message instead. */
+/** The failed lookups of a recipient and of the recipient's delegates. */
 export const failedLookupsOf = ({ failedLookups = [], absent }: RecipientFacts): readonly FailedLookup[] =>
   absent
     ? [...failedLookups, ...absent.readers.flatMap((reader) => reader.failedLookups ?? [])]
@@ -32,7 +32,7 @@ export function withKeysAssumed<Facts extends Pick<RecipientFacts, 'possible' | 
   };
 }
 
-/** `withKeys`: the plan for the facts of `withKeysAssumed`. `failed`: of the recipient, and of those the rule forwards to. */
+/** `withKeys` is the plan for the facts from `withKeysAssumed`. `failed` covers the recipient and the rule's forwarding targets. */
 export function planFailedLookup(
   plan: RecipientPlan,
   withKeys: RecipientPlan,

@@ -1,9 +1,9 @@
 /**
- * What a sender's `{send_keys}`, or a rule's `attachKeys`, adds to the plan for one recipient. Pure.
+ * Adds the effect of a sender's `{send_keys}` or a rule's `attachKeys` to the plan for one recipient. Pure.
  *
- * Keys stand in the mail as attachments where the gateway writes the mail anew. They go in a mail of their own beside one
- * that must not be changed, and in place of one that has to wait or go back since the partner has no key yet: an answer to
- * it brings that key.
+ * Keys are attached if the gateway rebuilds the message. They are sent in a separate message if the original must not
+ * be changed, or if it is quarantined or bounced because the recipient has no key yet; the recipient's reply then
+ * supplies that key.
  */
 
 import type { MailFacts, RecipientFacts, SignMethod } from './facts.ts';
@@ -53,7 +53,7 @@ function sentInstead(plan: RecipientPlan): RecipientPlan {
   return end.kind === 'back-to-sender' ? { ...plan, end: { ...end, failure: 'only-keys-sent' } } : plan;
 }
 
-/** Of a sender who has none. */
+/** The plan for a sender who has no keys to send. */
 export function planWithoutKeys(plan: RecipientPlan): RecipientPlan {
   if (!wantsKeys(plan)) return plan;
   const { keysApart: _, ...rest } = plan;
@@ -63,7 +63,7 @@ export function planWithoutKeys(plan: RecipientPlan): RecipientPlan {
 export const wantsKeys = ({ keysApart, copies }: RecipientPlan): boolean =>
   keysApart !== undefined || copies.some(({ keys }) => keys !== undefined);
 
-/** Of which kinds keys are needed for a mail at all. */
+/** The kinds of key that any of the plans needs. */
 export const keyKindsOf = (plans: readonly RecipientPlan[]): SignMethod[] => [
   ...new Set(
     plans.flatMap((plan) => [...(plan.keysApart ?? []), ...plan.copies.flatMap((c) => c.keys ?? [])]),

@@ -1,10 +1,10 @@
 /**
- * The plan for a recipient while a directory has not said all about the sender or the recipient, or when the message
- * has content that cannot be inspected. Pure.
+ * The plan for a recipient when directory data for the sender or the recipient is incomplete, or when the message has
+ * content that cannot be inspected. Pure.
  *
- * Every rule that may be the right one is asked for its plan. Where all say the same, nothing is in doubt. Otherwise the mail
- * is held, or goes by the plan that gives at least what each of the others gives, if there is one: what is not known never
- * takes a protection away.
+ * A plan is computed for every rule that might apply. If they all agree, there is no uncertainty. Otherwise the message
+ * is quarantined, or follows the plan that protects at least as well as all the others, if there is one. An unknown
+ * fact never removes protection.
  */
 
 import { hasUnknownFiles } from './attachment-condition.ts';
@@ -17,10 +17,10 @@ import { planRecipient, type RecipientPlan, UNPROTECTED } from './plan.ts';
 import { formatReason, type Reason, reason } from './reasons.ts';
 import { serialiseFacts } from './recorded-facts.ts';
 
-/** Why a mail is held that goes on when the directory has said it. */
+/** The quarantine reason for a message that is released once the directory responds. */
 export const PERSON_UNKNOWN = 'person-unknown';
 
-/** As `planRecipient`. */
+/** Takes the same parameters as `planRecipient`. */
 export function planUnderUncertainty(
   book: CompiledRuleSet,
   mail: MailFacts,
@@ -61,7 +61,7 @@ export function planUnderUncertainty(
   };
 }
 
-/** `plans`: at least two, the first of them by a rule that may or may not match. */
+/** `plans` has at least two entries, the first from a rule that may or may not match. */
 function strictestForUnknownFiles(plans: readonly RecipientPlan[], rules: readonly Reason[]): RecipientPlan {
   const doubt = { cause: reason('cause.opaqueAttachments'), rules };
   const strictestBy = (demands: (plan: RecipientPlan) => RecipientPlan): RecipientPlan | undefined =>
@@ -87,6 +87,6 @@ const withoutClearSignatures = (plan: RecipientPlan): RecipientPlan => ({
   copies: plan.copies.map((copy) => (copy.protection.encrypt ? copy : { ...copy, protection: UNPROTECTED })),
 });
 
-/** Equal for plans that do the same. */
+/** Equal for plans that have the same effect. */
 export const effectOf = ({ copies, end, keysApart, asks }: RecipientPlan): string =>
   serialiseFacts([copies, end, keysApart, asks]);

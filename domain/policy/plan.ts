@@ -1,5 +1,6 @@
 /**
- * Decides for one recipient: which rule, which copies leave, how each is protected, or why none does. Pure.
+ * Plans the handling for one recipient: which rule applies, which copies are sent and how each is protected, or why
+ * none is sent. Pure.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -18,56 +19,56 @@ import type { Rule } from './rule.ts';
 import { type SideEffects, sideEffectsOf } from './side-effects.ts';
 import { isTypoCommand } from './subject-commands.ts';
 
-/** `if-possible`: rather without than late. */
+/** `if-possible`: send without a timestamp rather than delay the message. */
 export type TimeStampDemand = 'if-possible' | 'required';
 
-/** With the keys of the author's mail domain; `domain-if-needed`: where the author has none. */
+/** Sign with the keys of the author's domain: always, or with `domain-if-needed` only if the author has none. */
 export type DomainSigns = 'domain' | 'domain-if-needed';
 
 export interface Protection {
-  /** Of a PDF: what the mail that carries it is signed with. */
+  /** For a PDF, the method that signs the cover message. */
   readonly sign: SignMethod | null;
   readonly signForm: 'clear' | 'opaque';
-  /** The signature gets a time stamp; absent: none. */
+  /** Whether the signature is timestamped. Default: no. */
   readonly timeStamp?: TimeStampDemand;
-  /** Absent: it is the author's. */
+  /** Default: the author's own keys. */
   readonly signAs?: DomainSigns;
   readonly encrypt: Method | null;
-  /** Methods that the rule would rather take, were they possible; absent: none. */
+  /** Methods that the rule prefers but that are not currently possible. */
   readonly preferred?: readonly Method[];
-  /** RFC 9788: `hidden` = the subject is replaced outside the encryption. */
+  /** `hidden` replaces the subject outside the encryption (RFC 9788). */
   readonly headers: 'copied' | 'hidden';
-  /** Encrypted to what the recipient's own mail program opens; absent: to whatever is known of the recipient. */
+  /** Encrypt to a key held by the recipient's mail client. Default: any known key of the recipient. */
   readonly toClient?: true;
 }
 
-/** One copy of the mail, the end of one pass. */
+/** One copy of the message, produced by one pass. */
 export interface Copy {
   readonly deliverTo: string;
-  /** The absent colleague in whose place `deliverTo` reads it. */
+  /** The absent user for whom `deliverTo` is a delegate. */
   readonly deputyFor?: string;
-  /** Whose keys it is protected for; absent: those of the recipient, also where it is delivered elsewhere. */
+  /** The address whose keys protect the copy. Default: the recipient, even if the copy is delivered elsewhere. */
   readonly protectFor?: string;
-  /** Leaves exactly as it came. */
+  /** The copy is delivered exactly as it was received. */
   readonly untouched: boolean;
-  /** Opened where it could be opened for this recipient. */
+  /** Decrypt whatever can be decrypted for this recipient. */
   readonly decrypt: boolean;
   readonly verify: {
     readonly tagSubject: boolean | 'problems';
-    /** Where the report stands in the text; absent: nowhere. */
+    /** Where the report is inserted into the body, if at all. */
     readonly inBody?: 'top' | 'bottom';
   } | null;
   readonly protection: Protection;
   readonly headerEdits: readonly HeaderEdit[];
-  /** Its files travel by webmail, with a link in their place. */
+  /** The attachments are moved to webmail and replaced with a link. */
   readonly linksFiles?: true;
-  /** Kinds of the author's keys that are attached; absent: none. */
+  /** The kinds of the author's keys to attach. */
   readonly keys?: readonly SignMethod[];
 }
 
 export interface RecipientPlan {
   readonly recipient: string;
-  /** Name of the rule that decided; null when none did. */
+  /** The name of the rule that applied, or null if none did. */
   readonly rule: string | null;
   readonly copies: readonly Copy[];
   readonly end:
@@ -76,21 +77,21 @@ export interface RecipientPlan {
     | {
         readonly kind: 'hold';
         readonly reason: string;
-        /** It can go on when one of these becomes possible for the recipient. */
+        /** The message is released when one of these methods becomes possible for the recipient. */
         readonly waitsFor?: readonly Method[];
-        /** By the action `hold` of the rule: an operator may let the mail pass it. */
+        /** Quarantined by the rule's `hold` action. An operator may release the message past that rule. */
         readonly byRule?: true;
       }
     | { readonly kind: 'back-to-sender'; readonly failure: FailureName; readonly text: string };
-  /** Kinds of the author's keys that go to this recipient in a mail of their own; absent: none. */
+  /** The kinds of the author's keys to send to this recipient in a separate message. */
   readonly keysApart?: readonly SignMethod[];
-  /** Absent: nothing but the copies. */
+  /** Absent if the rule has no side effects. */
   readonly asks?: SideEffects;
-  /** A directory has not said what a rule asks about a person (plan-uncertain.ts): at first the mail waits for it. */
+  /** A rule needs directory data that is missing (plan-uncertain.ts). The message first waits for it. */
   readonly inDoubt?: { readonly waitMs: number; readonly why: string };
-  /** The plan depends on a lookup that failed (plan-failed-lookup.ts), and applies only after a wait: the reason. */
+  /** Set to the reason if the plan depends on a failed lookup (plan-failed-lookup.ts). The plan then applies only after a wait. */
   readonly awaitsLookup?: Reason;
-  /** The rules were asked as if the subject gave no commands (plan-commands.ts). */
+  /** The rules were evaluated as if the subject contained no commands (plan-commands.ts). */
   readonly ignoresCommands?: true;
   /** The steps of the decision, in order, for the trace. */
   readonly reasons: readonly Reason[];
@@ -98,7 +99,7 @@ export interface RecipientPlan {
 
 export const UNPROTECTED: Protection = { sign: null, signForm: 'clear', encrypt: null, headers: 'copied' };
 
-/** `others`: facts about those whom the rules name (referenced-addresses.ts). */
+/** `others` holds facts about the other addresses that the rules refer to (referenced-addresses.ts). */
 export function planRecipient(
   book: CompiledRuleSet,
   mail: MailFacts,
@@ -126,7 +127,7 @@ export function planRecipient(
   const chosen = chooseRule(book, mail, recipient, past);
   if (!chosen) {
     reasons.push(reason('step.noRule'));
-    // Who let it pass wanted it to leave, and nothing says how: not in clear, and not back to its sender.
+    // The operator wanted the message delivered, but no rule says how. It is neither sent unencrypted nor bounced.
     if (past.length > 0) return plan(null, [], { kind: 'hold', reason: 'no other rule matches' });
     return plan(null, [], bounceOrHold(mail, 'no-rule-matches', ''));
   }
@@ -144,10 +145,10 @@ export function planRecipient(
       else return plan(name, copies, explained(done.end, chosen.rule, book, mail));
     }
     for (const forwarding of forwardingsOf(pass, mail, recipient, others)) {
-      // A rule for many may name one of them: nobody gets a mail twice.
+      // A rule for many recipients may forward to one of them, who must not get the message twice.
       if (!isMoved(pass) && addressKey(forwarding.address) === addressKey(recipient.address)) continue;
       const done = performForwarding(forwarding, reasons);
-      // Nothing has left yet, and nothing is left out: it waits as a whole.
+      // Nothing has been sent yet and no copy may be dropped, so the whole message is quarantined.
       if (!('copy' in done)) return plan(name, [], done.end);
       copies.push(done.copy);
     }
@@ -155,7 +156,7 @@ export function planRecipient(
   return plan(name, copies, { kind: 'delivered' });
 }
 
-/** A bounce by a rule about mistyped commands says so, in the sender's language. */
+/** Marks a bounce by a rule for mistyped commands, so that the notice explains it in the sender's language. */
 function explained(
   end: RecipientPlan['end'],
   { when }: Rule,
@@ -181,7 +182,7 @@ function performForwarding(forwarding: Forwarding, reasons: Reason[]): PassEnd {
   return { end: { kind: 'hold', reason: `cannot be forwarded to ${address} as the rule says` } };
 }
 
-/** A mail without a sender and an author cannot go back: it waits for a person instead of being lost. */
+/** A message with neither sender nor author cannot be bounced. It is quarantined so that it is not lost. */
 export function bounceOrHold(mail: MailFacts, failure: FailureName, text: string): RecipientPlan['end'] {
   if (mail.sender === null && mail.author === null)
     return { kind: 'hold', reason: `${failure}, and there is no sender to return it to` };
@@ -274,7 +275,7 @@ function chooseSignature(
     reasons.push(notSigned(reason('cause.webmailShowsSender')));
     return { method: null };
   }
-  // A PDF shows the text and does not hold the sender's signature.
+  // A PDF shows only the text and does not preserve the sender's signature.
   if (mail.isSigned && encryption !== 'pdf') {
     reasons.push(reason('step.alreadySigned'));
     return { method: null };
@@ -284,12 +285,12 @@ function chooseSignature(
     reasons.push(notSigned(reason('cause.openPgpEncrypted')));
     return { method: null };
   }
-  // Inside is proven by the connection, and a signature is given to our own addresses only.
+  // Only the connection proves that a message is from inside, and the gateway signs only for its own addresses.
   if (mail.zone !== 'inside' && mail.sender !== null) {
     reasons.push(notSigned(reason('cause.notFromInside')));
     return { end: bounceOrHold(mail, 'sender-not-ours', '') };
   }
-  // A mail that one of ours only passes on goes on as its writer's.
+  // A message that an internal user merely passes on remains its original author's and is not signed.
   if (mail.author === null) {
     reasons.push(notSigned(mail.whyNotOurs));
     return { method: null };
@@ -308,7 +309,7 @@ function chooseSignature(
   return { ...chosen, timeStamp: action.timeStamp };
 }
 
-/** Whether the author has keys is seen when they are needed. */
+/** Names both candidates, because the author's keys are not looked up until they are needed. */
 function signerNames(author: string, signAs: DomainSigns | undefined): string {
   const domain = author.slice(author.lastIndexOf('@') + 1);
   if (signAs === undefined) return author;

@@ -1,6 +1,7 @@
 /**
- * Subject commands that would take away a protection: with the command in its subject a mail would leave unencrypted, or pass a
- * rule that would stop it. They are not obeyed then (plan-commands.ts). Senders know what to protect better than rules do, but not what need not be protected. Pure.
+ * Finds subject commands that would remove protection, by letting a message go out unencrypted or bypass a rule that
+ * would stop it. Such commands are ignored (plan-commands.ts): senders know better than rules what needs protection,
+ * but are not trusted to say what does not. Pure.
  */
 import type { Pass } from './actions.ts';
 import { type Condition, commandsIn } from './condition.ts';
@@ -9,7 +10,7 @@ import type { Rule } from './rule.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 
 const NONE: ReadonlySet<string> = new Set();
-/** Commands are obeyed from inside only. */
+/** Commands are honoured only in mail from inside. */
 const FROM_INSIDE = ['outgoing', 'internal'] as const;
 
 export function protectionDowngrades(rules: readonly Rule[]): RuleSetProblem[] {
@@ -26,7 +27,7 @@ export function protectionDowngrades(rules: readonly Rule[]): RuleSetProblem[] {
         const isTurnedOff =
           partialMatch(rule.when, given) === 'never' && partialMatch(rule.when, without) !== 'never';
         if (protects ? !isTurnedOff : !isTurnedOn) continue;
-        // Who would decide in its place.
+        // The rule that would apply instead.
         const other = nextRule(rules, index, protects ? given : without, !protects, rule);
         if (!other) continue;
         const [weak, strong] = protects ? [other, rule] : [rule, other];
@@ -37,7 +38,7 @@ export function protectionDowngrades(rules: readonly Rule[]): RuleSetProblem[] {
   return [...problems.values()];
 }
 
-/** Behind `index`: the first rule that protects, or does not, up to the one that leaves no mail to the next. */
+/** The first rule after `index` whose protectiveness equals `protects`. The search stops at a rule that always matches. */
 function nextRule(
   rules: readonly Rule[],
   index: number,
@@ -54,7 +55,7 @@ function nextRule(
   return null;
 }
 
-/** The recipient never gets the mail unencrypted by it. */
+/** Whether the rule never delivers the message to the recipient unencrypted. */
 const isProtective = ({ passes, when }: Rule): boolean =>
   passes.every((pass) => pass.deliverTo !== undefined || protects(pass)) || isEncryptedAlready(when);
 
@@ -68,7 +69,7 @@ const protects = ({ actions }: Pass): boolean =>
 const isEncryptedAlready = (when: Condition): boolean =>
   partsOf(when).some((part) => 'isEncrypted' in part && part.isEncrypted);
 
-/** Both ask for another value of the same thing. */
+/** Whether the two conditions require different values of the same fact. */
 function excludes(one: Condition, other: Condition): boolean {
   const others = partsOf(other);
   return partsOf(one).some((part) =>

@@ -1,15 +1,15 @@
 /**
- * Facts as text, and back: by type and not by name, so that a new fact needs no line here.
+ * Serialises and parses facts. It works by type rather than by name, so a new fact needs no change here.
  *
- * Plain objects, arrays and JSON's own values stay as they are; Sets, Maps, dates, octets and big integers are marked. A
- * fact that is a function of a name, such as a header field, is recorded with the answers that it gave while it was
- * watched; read back, it gives these, and `NotRecorded` for every other name. Pure.
+ * Plain objects, arrays and JSON primitives are stored as they are; Sets, Maps, dates, byte arrays and big integers get
+ * a type marker. A fact that is a function of a name, such as a header lookup, is stored with the results it returned
+ * during recording. Once parsed, it returns those results and throws `NotRecorded` for any other name. Pure.
  */
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 
 type ByName = (name: string) => unknown;
 
-/** A rule asks what nobody asked, or would have asked, when the mail was decided. */
+/** A replayed rule needs a fact that was not recorded when the message was decided. */
 export class NotRecorded extends Error {
   readonly code = 'not-recorded';
   readonly asked: string;
@@ -21,7 +21,7 @@ export class NotRecorded extends Error {
 
 const answersOf = new WeakMap<object, Map<string, unknown>>();
 
-/** The same facts, which remember what their functions answer from now on. */
+/** Returns a copy of the facts whose functions record their results. */
 export function recordingFacts<Facts extends object>(facts: Facts): Facts {
   const watched = { ...facts } as Record<string, unknown>;
   for (const [name, fact] of Object.entries(facts)) {
@@ -40,7 +40,7 @@ function watchedFunction(ask: ByName): ByName {
   return watched;
 }
 
-/** Throws TypeError for what has no text, such as a function that was not watched. */
+/** Throws a TypeError for a value that cannot be serialised, such as a function that was not recorded. */
 export const serialiseFacts = (value: unknown): string => JSON.stringify(marked(value));
 
 export const parseFacts = (text: string): unknown => unmarked(JSON.parse(text));
@@ -75,14 +75,14 @@ function markedObject(value: object): unknown {
   if (value instanceof Date) return { $date: value.getTime() };
   if (value instanceof Uint8Array) return { $octets: toBase64Url(value) };
   const names = Object.keys(value);
-  // What a stranger named like one of the marks must not be taken for it.
+  // An untrusted key that looks like a type marker must not be mistaken for one.
   if (names.some((name) => name.startsWith('$') || name === '__proto__')) {
     return { $object: Object.entries(value).map(marked) };
   }
   return withFieldsMarked(value as Record<string, unknown>, names);
 }
 
-/** The same object where nothing in it needs a mark: nearly all facts of nearly all mails. */
+/** Returns the same object if no field needs a marker, which is true of nearly all facts. */
 function withFieldsMarked(value: Record<string, unknown>, names: readonly string[]): unknown {
   let copy: Record<string, unknown> | null = null;
   for (const name of names) {

@@ -7,7 +7,7 @@ import type { MailFacts, RecipientFacts } from './facts.ts';
 
 type Naming = Extract<Action, { do: 'forward' | 'alert' }>;
 
-/** As facts are asked and mails are sent by; each once. */
+/** The distinct addresses in canonical form, as used for looking up facts and for sending. */
 export function addressesIn(written: readonly string[]): string[] {
   const canonical = written.map((text) => {
     const parsed = parseMailbox(text);
@@ -16,7 +16,7 @@ export function addressesIn(written: readonly string[]): string[] {
   return [...new Set(canonical)];
 }
 
-/** By the rule that decides about this recipient, or by each that may, while a directory has not said all about people. */
+/** The addresses named by the rule for this recipient, or by every candidate rule if some facts are unknown. */
 export function referencedAddresses(
   book: CompiledRuleSet,
   mail: MailFacts,

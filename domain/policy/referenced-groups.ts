@@ -1,4 +1,4 @@
-/** The groups of people that a rule book asks about, wherever in its conditions. */
+/** The user groups that a rule set refers to anywhere in its conditions. */
 
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { Condition } from './condition.ts';

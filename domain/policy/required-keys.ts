@@ -1,12 +1,12 @@
 /**
- * Whether the decision about a recipient depends on a key that is not known: a rule asks for it, in a condition or as what it
- * would encrypt with. Only then is it worth a search. Pure.
+ * Determines whether the decision for a recipient depends on a missing key, because a rule tests for it or would
+ * encrypt with it. Only then is a key lookup worthwhile. Pure.
  */
 import type { CompiledRuleSet } from './compile.ts';
 import { directionOf, type MailFacts, type RecipientFacts, type SignMethod } from './facts.ts';
 import { planWithCommands } from './plan-commands.ts';
 
-/** Empty for whoever has a key of any kind: he is written to with that one. */
+/** Empty if the recipient has a key of any kind, because that key will be used. */
 export function requiredKeys(
   book: CompiledRuleSet,
   mail: MailFacts,
@@ -14,7 +14,7 @@ export function requiredKeys(
   past: readonly string[],
 ): SignMethod[] {
   const { possible } = recipient;
-  if (recipient.comesBack) return []; // A neighbour: nobody else would know his keys.
+  if (recipient.comesBack) return []; // The recipient is on this gateway, so no other source would have the keys.
   if (directionOf(mail.zone, recipient.isOurs) !== 'outgoing' || possible.smime || possible.openpgp)
     return [];
   const asked = new Set<SignMethod>();

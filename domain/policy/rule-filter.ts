@@ -1,16 +1,18 @@
 /**
- * The walk through the rules for each recipient of a mail. A rule that fails without a look at the recipient fails for the
- * others, too, and is not asked again: many recipients cost the rules about recipients, not the whole book. Pure.
+ * Iterates over the rules for each recipient of a message. A rule that fails without reading the recipient's facts also
+ * fails for the other recipients and is not evaluated again, so each further recipient costs only the
+ * recipient-specific rules. Pure.
  *
- * No condition has to say what it looks at; that is seen while it is asked. Nothing is asked earlier or in another order than a
- * plain walk would: what a decision asks is recorded (decision-record.ts), and makes keys be looked for (required-keys.ts).
+ * Conditions do not declare which facts they read; this is observed during evaluation. Facts are never read earlier or
+ * in a different order than in a plain loop, because reads are recorded (decision-record.ts) and trigger key lookups
+ * (required-keys.ts).
  */
 import type { MailFacts, RecipientFacts } from './facts.ts';
 
-/** `never`: the rule does not hold. `on`: it may, and the walk goes on. `end`: the walk ends with it. */
+/** `never`: the rule does not match. `on`: it may match, and iteration continues. `end`: iteration stops at this rule. */
 export type Step = 'never' | 'on' | 'end';
 
-/** Gives the rule that the walk ends with. For the same facts, `ask` must say `never` each time or at no time. */
+/** Returns the rule at which iteration stopped. For the same facts, `evaluate` must return `never` either always or not at all. */
 export type RuleFilter<Rule> = (
   rules: readonly Rule[],
   mail: MailFacts,
@@ -19,18 +21,18 @@ export type RuleFilter<Rule> = (
 ) => Rule | null;
 
 interface Filtered<Rule> {
-  /** So many of the book's rules were asked. */
+  /** The number of rules evaluated so far. */
   asked: number;
-  /** Those of them that may hold for somebody. */
+  /** The evaluated rules that may match some recipient. */
   readonly left: Rule[];
 }
 
-/** Nearly every rule asks for the direction, so recipients who are ours are sifted apart from the others. */
+/** Nearly every rule tests the direction, so internal and external recipients are filtered separately. */
 type BySide<Rule> = readonly [theirs: Filtered<Rule>, ours: Filtered<Rule>];
 
-const FEW_RULES = 8; // Asking them again costs less than remembering.
+const FEW_RULES = 8; // Up to this many, evaluating the rules again is cheaper than caching.
 
-/** One for each kind of question. It remembers a mail for as long as its facts are in use. */
+/** Create one filter per kind of evaluation. It caches results for as long as a message's facts are in use. */
 export function ruleFilter<Rule>(): RuleFilter<Rule> {
   const known = new WeakMap<MailFacts, Map<readonly Rule[], BySide<Rule>>>();
 

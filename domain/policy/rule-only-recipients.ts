@@ -1,8 +1,8 @@
 /**
- * The recipients that live by the rules alone: mail for them goes elsewhere, or is held, returned or deleted, so that the
- * mail server behind the gateway need not know them.
+ * Finds recipients that exist only in the rules. Their mail is redirected, quarantined, bounced or deleted, so the mail
+ * server behind the gateway does not need to know them.
  *
- * Found by the form of a rule, not by a decision: too many are named rather than too few.
+ * The analysis is static and errs on the side of including too many.
  */
 
 import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
@@ -12,7 +12,7 @@ import { expandPatterns, namedLists } from './named-lists.ts';
 import type { Rule } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
 
-/** Patterns of addresses, for `compilePatterns`. */
+/** Returns address patterns for `compilePatterns`. */
 export function ruleOnlyRecipients(book: RuleSet): string[] {
   const lists = namedLists(book.lists);
   const patterns = book.rules.filter(isElsewhere).flatMap(({ when }) => {
@@ -26,7 +26,7 @@ export function ruleOnlyRecipientMatcher(patterns: readonly string[]): Matcher {
   return patterns.length === 0 ? () => false : compilePatterns(patterns, 'address');
 }
 
-/** No copy of the mail goes to the recipient himself. */
+/** Whether no copy is delivered to the original recipient. */
 function isElsewhere({ passes }: Rule): boolean {
   return passes.every(
     (pass) =>
@@ -36,7 +36,7 @@ function isElsewhere({ passes }: Rule): boolean {
   );
 }
 
-/** `unsaid`: the rule is about something else than recipients. */
+/** `unsaid`: the condition tests something other than recipients. */
 type Recipients = readonly string[] | 'everybody' | 'unsaid';
 
 function recipientsOf(condition: Condition): Recipients {

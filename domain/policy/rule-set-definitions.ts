@@ -1,18 +1,18 @@
-/**
- * What a rule book defines beside its rules, for the conditions that use its names: subject commands, lists and days.
- */
+/** The named definitions in a rule set that conditions refer to: subject commands, lists and date lists. */
 import { z } from 'zod';
 import { type NamedDays, namedDayProblems, namedDaysSchema } from './date-lists.ts';
 import { commandsInForce, commandWarnings } from './key-commands.ts';
 import { listProblems, listsSchema, type NamedLists, namedLists } from './named-lists.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 
-const COMMAND_WORDS_MAX = 50; // One for each language of Europe.
+const COMMAND_WORDS_MAX = 50; // Enough for one per European language.
 const written = z.string().min(1).max(1000);
 
-/** As they stand in a rule book. */
 export const definitionSchemas = {
-  /** Subject line commands: word in a rule → what the sender writes, without braces. Some are there without it (key-commands.ts). */
+  /**
+   * Subject commands: maps the name used in rules to what the sender types, without braces. Some are built in
+   * (key-commands.ts).
+   */
   commands: z
     .record(
       z.string().regex(/^[a-z][a-z0-9_]*$/),
@@ -21,7 +21,7 @@ export const definitionSchemas = {
     .default({}),
   /** Addresses or texts that conditions use as `list:NAME`. */
   lists: listsSchema.optional(),
-  /** Dates that conditions use by a name, as public holidays. */
+  /** Named lists of dates, such as public holidays. */
   days: namedDaysSchema.optional(),
 };
 
@@ -29,7 +29,7 @@ const names = z.strictObject(definitionSchemas);
 type WrittenNames = z.infer<typeof names>;
 
 export interface Definitions {
-  /** By command: what senders write, by `commandWord`. */
+  /** The words that trigger each command, normalised by `commandWord`. */
   readonly commands: Readonly<Record<string, readonly string[]>>;
   readonly lists: NamedLists;
   readonly days: NamedDays;

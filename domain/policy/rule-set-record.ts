@@ -1,10 +1,11 @@
 /**
- * Life of the rule book: a draft is saved as a whole, and published as a whole with a reason: now, or at a chosen time.
- * A draft that waits for its time cannot be changed, so what comes into force is what was looked at and approved.
+ * The life cycle of a rule set. A draft is saved as a whole and published as a whole, with a reason, either immediately
+ * or at a scheduled time. A scheduled draft cannot be changed, so what takes effect is exactly what was reviewed and
+ * approved.
  *
- * Stream `policy/rule-book`, which decides for every organisation that has no book of its own; that one is
- * `policy/rule-book/<organisation>`. A rule book that is wrong is never published, and never recorded as published by a bug:
- * the decider reads it again.
+ * The stream `policy/rule-book` applies to every organisation that has no rule set of its own in
+ * `policy/rule-book/<organisation>`. The decider validates the rule set again, so that not even a bug in a caller can
+ * publish an invalid one.
  */
 
 import { commandWord } from '#domain/formats/mime/subject.ts';
@@ -17,15 +18,21 @@ import { typoTarget } from './subject-commands.ts';
 
 export const RULE_SET_STREAM = 'policy/rule-book';
 
-/** Null: the book that all have in common. */
+/** Null selects the shared rule set. */
 export const ruleSetStream = (organisation: string | null): string =>
   organisation === null ? RULE_SET_STREAM : `${RULE_SET_STREAM}/${organisation}`;
 
-/** That of all keys but the `OLD_KEYS`, of commands with several words, and of the newest actions and words of actions. */
+/**
+ * The schema version that added all keys except `OLD_KEYS`, commands with several words, `NEW_ACTIONS` and several
+ * action options.
+ */
 const NEW_WORDS = 2;
-/** That of webmail. */
+/** The schema version that added webmail. */
 const WITH_WEBMAIL = 3;
-/** That of the commands `[secure]` and `~secure`. An older gateway would ignore them and send the message unencrypted. */
+/**
+ * The schema version that added the command forms `[secure]` and `~secure`. An older gateway would ignore them and send
+ * the message unencrypted.
+ */
 const WITH_COMMAND_FORMS = 4;
 const NEW_ACTIONS: ReadonlySet<string> = new Set([
   'attachKeys',
@@ -34,7 +41,7 @@ const NEW_ACTIONS: ReadonlySet<string> = new Set([
   'acknowledge',
   'alert',
 ] satisfies Action['do'][]);
-/** That of the newest word that this program knows. */
+/** The newest rule set schema version that this program supports. */
 export const RULE_SET_SCHEMA = Math.max(
   WITH_COMMAND_FORMS,
   ...Object.values(CONDITION_KINDS).map(({ since }) => since),
@@ -43,9 +50,9 @@ export const RULE_SET_SCHEMA = Math.max(
 export type RuleSetCommand =
   | { readonly type: 'SaveRuleBookDraft'; readonly book: RuleSet; readonly at: Instant }
   | { readonly type: 'DiscardRuleBookDraft'; readonly at: Instant }
-  /** `seen`: when the draft that is meant was saved. */
+  /** `seen` is the save time of the draft that the caller reviewed. */
   | { readonly type: 'PublishRuleBookDraft'; readonly seen?: Instant | undefined; readonly at: Instant }
-  /** `from` null: it is an ordinary draft again. */
+  /** A null `from` cancels the schedule. */
   | {
       readonly type: 'ScheduleRuleBookDraft';
       readonly seen?: Instant | undefined;
@@ -53,7 +60,7 @@ export type RuleSetCommand =
       readonly at: Instant;
     }
   | { readonly type: 'PublishRuleBookWhenDue'; readonly at: Instant }
-  /** The book before the present one is published again; a draft stays. */
+  /** Republishes the previous rule set. Any draft is kept. */
   | { readonly type: 'UndoRuleBook'; readonly at: Instant };
 
 export type RuleSetEvent =
@@ -73,7 +80,7 @@ export type RuleSetRefusal =
 export interface RuleSetRecord {
   readonly published: { readonly book: RuleSet; readonly at: Instant } | null;
   readonly draft: { readonly book: RuleSet; readonly at: Instant; readonly from?: Instant | null } | null;
-  /** What was in force before; absent: nothing. */
+  /** The previously published rule set, if any. */
   readonly before?: RuleSet | undefined;
 }
 
@@ -87,11 +94,11 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
     RuleBookDraftScheduled: 1,
     RuleBookPublished: RULE_SET_SCHEMA,
   },
-  // A book without the newest words can be published while a cluster is being upgraded.
+  // A rule set that uses no new features can be published during a rolling upgrade.
   schemaOf: (event) => ('book' in event ? schemaOfRuleSet(event.book) : 1),
 };
 
-/** Beside them each key of a book is new. */
+/** The rule set keys of schema version 1. */
 const OLD_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
 
 export function schemaOfRuleSet(book: RuleSet): number {

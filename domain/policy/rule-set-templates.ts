@@ -1,4 +1,4 @@
-/** Three rule books to begin with. Bounces, incoming and internal mail are treated as by the rules of a new gateway. */
+/** Three starter rule sets. They handle bounces, incoming mail and internal mail like the default rule set. */
 import type { Action } from './actions.ts';
 import { DEFAULT_RULE_SET } from './default-rule-set.ts';
 import type { Rule } from './rule.ts';
@@ -41,7 +41,7 @@ const WHERE_POSSIBLE: readonly Rule[] = [
     when: { all: [OUTGOING, { senderIsOurs: true }] },
     passes: [{ actions: [SIGN, IF_POSSIBLE] }],
   },
-  // As what a mailbox forwards: nobody here can sign it, and it must not come back for that.
+  // For example, mail that a mailbox forwards. The gateway cannot sign it, and it must not bounce for that reason.
   { name: 'Outgoing from other senders', when: OUTGOING, passes: [{ actions: [IF_POSSIBLE] }] },
 ];
 
@@ -63,7 +63,7 @@ function withOutgoing(outgoing: readonly Rule[]): RuleSet {
   };
 }
 
-/** `confidential`: for `board-and-hr`, the senders whose mail never leaves in clear, as patterns. */
+/** For `board-and-hr`, `confidential` holds patterns for the senders whose mail is never sent unencrypted. */
 export function ruleSetTemplate(name: RuleSetTemplate, confidential: readonly string[] = []): RuleSet {
   switch (name) {
     case 'where-possible':

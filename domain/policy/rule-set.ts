@@ -1,8 +1,8 @@
 /**
- * The rule book: an ordered list of rules; for each recipient the first rule whose condition holds decides.
+ * The rule set: an ordered list of rules. For each recipient, the first rule whose condition matches applies.
  *
- * A rule is a concatenation of passes; each pass ends in one copy of the mail. This schema is the
- * storage format of a published rule book (`version`) and the reference of the rule language (docs/guides/rules.md).
+ * A rule is a sequence of passes, each of which produces one copy of the message. This schema defines the storage
+ * format of a published rule set (`version`) and the rule language (docs/guides/rules.md).
  */
 import { Buffer } from 'node:buffer';
 import { z } from 'zod';
@@ -23,31 +23,34 @@ import {
 import { type RuleSetProblem, schemaProblems } from './schema-problems.ts';
 import { shadowedRules } from './shadowed-rules.ts';
 
-const RULE_SET_BYTES_MAX = 900_000; // An event of the log has at most 1 MiB.
-const RULES_MAX = 5000; // 1,000 rules are decided in a millisecond; five times that is room, not use.
+const RULE_SET_BYTES_MAX = 900_000; // An event is limited to 1 MiB.
+const RULES_MAX = 5000; // 1,000 rules take a millisecond to evaluate; the rest is headroom.
 
-/** Ciphers that protect nobody any more; old mail in them is opened only by this explicit switch. */
+/** Broken ciphers. Old mail that uses them is decrypted only if they are explicitly enabled. */
 export const WEAK_CIPHERS = ['3des', 'rc2', 'rc4', 'des'] as const;
 export type WeakCipher = (typeof WEAK_CIPHERS)[number];
 
-/** Absent: wherever no signature is broken by it that somebody still checks. */
+/** By default, it is unpacked unless that would break a signature that has yet to be verified. */
 const UNPACK_WINMAIL = ['always', 'never'] as const;
 export type UnpackWinmail = (typeof UNPACK_WINMAIL)[number];
 
 export const ruleSetSchema = z.strictObject({
   version: z.literal(1),
   ...definitionSchemas,
-  /** A command in the subject may let a mail leave unencrypted that a rule would encrypt. Absent = no. */
+  /** Allows a subject command to send a message unencrypted that a rule would otherwise encrypt. Default: false. */
   commandsMayUnprotect: z.boolean().optional(),
-  /** S/MIME mail in these is opened, and the status names them. Absent = none. Nothing is ever sent in them. */
+  /**
+   * Weak ciphers accepted for decrypting S/MIME mail; the status names the cipher. They are never used for sending.
+   * Default: none.
+   */
   weakCiphers: z.array(z.enum(WEAK_CIPHERS)).optional(),
-  /** The author's OpenPGP key goes into the header of mail that leaves (Autocrypt), where there is one. Absent = yes. */
+  /** Adds the author's OpenPGP key, if there is one, to the header of outgoing mail (Autocrypt). Default: true. */
   autocrypt: z.boolean().optional(),
-  /** Key files that came with a mail are taken out of it once they are in the store. Absent = no. */
+  /** Removes attached key files from a message once they have been imported. Default: false. */
   detachKeys: z.boolean().optional(),
-  /** What is left of a rule's protection for meeting requests, which few calendars accept encrypted. Absent = all of it. */
+  /** How much of a rule's protection applies to meeting requests, which few calendars accept encrypted. Default: all of it. */
   meetingRequests: z.enum(MEETING_FORMS).optional(),
-  /** Outlook's `winmail.dat` becomes ordinary parts. */
+  /** Converts Outlook's `winmail.dat` to ordinary MIME parts. */
   unpackWinmail: z.enum(UNPACK_WINMAIL).optional(),
   rules: z.array(ruleSchema).max(RULES_MAX),
 });
@@ -55,9 +58,11 @@ export const ruleSetSchema = z.strictObject({
 export type RuleSet = z.infer<typeof ruleSetSchema>;
 
 /**
- * Reads a rule book and checks what a schema cannot: names, patterns, actions that exclude each other. `doubts`: what will hardly do
- * what was meant, as a condition that can never hold, or not as long as the directory of people has nobody for it (`people`; null: it
- * is not asked). They are no reason to refuse a book, since older versions took it.
+ * Parses a rule set and checks what the schema cannot: names, patterns and mutually exclusive actions.
+ *
+ * `doubts` are warnings about probable mistakes, such as a condition that can never match, or that matches no one in
+ * the user directory (`people`; null skips that check). They do not make the rule set invalid, because older versions
+ * accepted it.
  */
 export function parseRuleSet(
   input: unknown,
@@ -103,7 +108,7 @@ function sizeProblems(book: RuleSet): RuleSetProblem[] {
   ];
 }
 
-/** In a sentence that names the rule; null when the book is right. */
+/** The first problem as a sentence that names the rule, or null if the rule set is valid. */
 export function firstProblem(book: RuleSet): string | null {
   const read = parseRuleSet(book);
   const first = 'problems' in read ? read.problems[0] : undefined;

@@ -1,4 +1,4 @@
-/** One rule as it stands in a rule book. */
+/** The schema of a single rule. */
 import { z } from 'zod';
 import { passSchema } from './actions.ts';
 import { conditionSchema } from './condition.ts';

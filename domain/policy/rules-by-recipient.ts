@@ -1,11 +1,14 @@
-/** The rules that can hold for an address, without a look at those that name only others. A book may have thousands of these. Pure. */
+/**
+ * Indexes rules by recipient, so that a lookup skips the rules that name only other addresses. A rule set may have
+ * thousands of them. Pure.
+ */
 import { addressPatterns } from '#domain/formats/patterns/address-pattern.ts';
 import { isWholeAddress } from '#domain/formats/patterns/pattern.ts';
 import type { Condition } from './condition.ts';
 import { type NamedLists, splitPatterns } from './named-lists.ts';
 import type { Rule } from './rule.ts';
 
-/** Places in the book, in order; some of these rules may not hold after all. `address` is in lower case. */
+/** The lookup takes a lower-case address and returns rule indexes in order. Some of those rules may still not match. */
 export function rulesByRecipient(rules: readonly Rule[], lists: NamedLists): (address: string) => number[] {
   const forAnybody: number[] = [];
   const forSome = new Map<string, number[]>();
@@ -17,7 +20,7 @@ export function rulesByRecipient(rules: readonly Rule[], lists: NamedLists): (ad
   return (address) => [...forAnybody, ...(forSome.get(address) ?? [])].sort((a, b) => a - b);
 }
 
-/** Null: it may hold for others, too. */
+/** The only addresses that the condition can match, or null if it is not limited to specific addresses. */
 function onlyFor(c: Condition, lists: NamedLists): string[] | null {
   if ('all' in c) return c.all.map((member) => onlyFor(member, lists)).find((only) => only !== null) ?? null;
   if (!('recipient' in c)) return null;

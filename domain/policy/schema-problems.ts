@@ -1,9 +1,9 @@
-/** What a schema refuses in a rule book, in words that name the mistake and not the schema. */
+/** Turns rule set schema errors into messages that describe the mistake rather than the schema. */
 import type { z } from 'zod';
 import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 
 export interface RuleSetProblem {
-  /** Path into the rule book, e.g. `rules.2.passes.0.actions.1`. */
+  /** Path within the rule set, such as `rules.2.passes.0.actions.1`. */
   readonly path: string;
   readonly message: string;
 }
@@ -11,7 +11,7 @@ export interface RuleSetProblem {
 type Issue = z.core.$ZodIssue;
 type Step = PropertyKey;
 
-/** `input` is the whole that was refused. */
+/** `input` is the whole document that failed validation. */
 export function schemaProblems(issue: Issue, input: unknown, above: readonly Step[] = []): RuleSetProblem[] {
   const path = [...above, ...issue.path];
   const value = valueAt(input, path);
@@ -37,7 +37,7 @@ export function schemaProblems(issue: Issue, input: unknown, above: readonly Ste
     const both = `'${first}' and '${second}' are two conditions`;
     return problem(`${both}: make each a separate list item under \`all:\` or \`any:\``);
   }
-  // The schema of the condition with this name is the one that does not call the name unknown.
+  // The intended union member is the one that recognises this key.
   const meant = issue.errors.find(
     (errors) => !errors.some((e) => e.code === 'unrecognized_keys' && e.path.length === 0),
   );

@@ -1,7 +1,7 @@
 /**
- * Rules that are never asked, since a rule before them holds whenever they do. Pure.
+ * Finds rules that are never reached because an earlier rule matches whenever they do. Pure.
  *
- * Found by the form of the conditions: a rule that is named here is never reached, others may be as useless.
+ * The analysis is static: every reported rule is unreachable, but not every unreachable rule is reported.
  */
 import type { Condition } from './condition.ts';
 import { DIRECTIONS } from './coverage.ts';
@@ -10,9 +10,9 @@ import type { Rule } from './rule.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 
 export function shadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
-  /** Of each direction the rule that leaves none of its mail to the next. */
+  /** For each direction, the first rule that matches all of its mail. */
   const last = new Map<string, Rule>();
-  /** Conditions that all have to hold, and the rules so far that have them: what it costs grows with the book, not its square. */
+  /** Maps each conjunct to the earlier rules that contain it, which keeps the cost linear in the number of rules. */
   const having = new Map<string, number[]>();
   const needed = rules.map(({ when }) => partsOf(when));
   return rules.flatMap((rule, index) => {
@@ -38,9 +38,9 @@ export function shadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
   });
 }
 
-const RULES_A_PART_MAX = 200; // `direction: outgoing` stands in nearly all; the first ones are looked at.
+const RULES_A_PART_MAX = 200; // Nearly every rule has `direction: outgoing`; only the first ones are compared.
 
-/** The first rule that needs nothing beyond these parts; -1: there is none. */
+/** The index of the first rule whose conjuncts are all among `parts`, or -1. */
 function firstWithin(
   parts: ReadonlySet<string>,
   needed: readonly ReadonlySet<string>[],
@@ -59,6 +59,6 @@ function partsOf(c: Condition): Set<string> {
   return new Set([JSON.stringify(c)]);
 }
 
-/** An operator can let a mail pass it, and the next rule decides. */
+/** An operator can release a message past a `hold` rule, and a later rule then applies. */
 const mayBePassed = ({ passes }: Rule): boolean =>
   passes.some(({ actions }) => actions.some((action) => action.do === 'hold'));

@@ -1,4 +1,4 @@
-/** What a rule asks for beside the copies of the mail, whatever becomes of them: notices, and keys. Pure. */
+/** The side effects of a rule, which happen regardless of what becomes of the copies: notifications and key generation. Pure. */
 
 import type { MailFacts, RecipientFacts, SignMethod } from './facts.ts';
 import { type Reason, reason } from './reasons.ts';
@@ -9,13 +9,13 @@ export interface SideEffects {
   /** The sender is notified of the outcome. */
   readonly acknowledge: boolean;
   readonly alertTo: readonly string[];
-  /** Of people of ours. */
+  /** For internal users only. */
   readonly makeKeys: readonly { readonly address: string; readonly kinds: readonly SignMethod[] }[];
-  /** Outsiders do not see the subject, so notices do not name it. */
+  /** The subject is hidden by the encryption, so notifications must not include it. */
   readonly hidesSubject: boolean;
 }
 
-/** Null: nothing. */
+/** Returns null if the rule has no side effects. */
 export function sideEffectsOf(
   { passes }: Rule,
   mail: MailFacts,

@@ -1,4 +1,4 @@
-/** Which commands of a rule set a subject gives. Pure. */
+/** Finds the commands of a rule set in a subject. Pure. */
 
 /** In the words of a command, `~secure` stands for any misspelling of the command `secure`. */
 const TYPO_OF = '~';
@@ -9,7 +9,7 @@ export const typoTarget = (word: string): string | null => (word.startsWith(TYPO
 export const isTypoCommand = (words: string | readonly string[]): boolean =>
   [words].flat().some((word) => typoTarget(word) !== null);
 
-/** `words`: the `markedWords` of the subject, if the sender may give commands. */
+/** `words` are the `markedWords` of the subject, if the sender is allowed to use commands. */
 export function commandsGiven(
   words: readonly string[],
   commands: Readonly<Record<string, readonly string[]>>,
@@ -30,14 +30,14 @@ export function commandsGiven(
 }
 
 /**
- * Both as `markedWords` returns them. Square brackets never count: mailing lists and ticket systems put their own tags there.
- * A word with `=` belongs to a command that takes a value.
+ * Both arguments are in the form that `markedWords` returns. Square brackets never count, because mailing lists and
+ * ticket systems use them for their own tags. A word with `=` belongs to a command that takes a value.
  */
 function isNearMiss(written: string, command: string): boolean {
   if (written.startsWith('[') || command.startsWith('[') || written.includes('=')) return false;
   const word = written.replace(/^\{/, '');
   if (command.length < 4) return word === command;
-  // As {encryption}, {secure!} and {send secure}.
+  // For example {encryption}, {secure!} and {send secure}.
   if (word.split(' ').some((one) => one.startsWith(command) && !one.includes('_'))) return true;
   return isWithin(command.length < 6 ? 1 : 2, word, command);
 }

@@ -1,4 +1,4 @@
-/** The condition about when a mail came in: weekdays, hours, dates and named days, by the clock of a time zone. */
+/** The condition on a message's arrival time in a given time zone: weekdays, hours, dates and date lists. */
 import { z } from 'zod';
 import type { ConditionDefinition } from './condition-kind.ts';
 import { compileDays } from './date-lists.ts';
@@ -7,17 +7,17 @@ import type { Definitions } from './rule-set-definitions.ts';
 
 const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 
-/** All that are given hold. */
+/** All specified properties must match. */
 interface Time {
   weekdays?: (typeof WEEKDAYS)[number][] | undefined;
-  /** `08:00-18:00`; one that ends earlier than it begins goes over midnight. */
+  /** For example `08:00-18:00`. A range that ends before it begins spans midnight. */
   hours?: string | undefined;
-  /** A name of the book's days. */
+  /** The name of a date list in the rule set. */
   days?: string | undefined;
   /** First and last day, `2026-12-24`. */
   from?: string | undefined;
   until?: string | undefined;
-  /** Without it nobody knows whose clock is meant. */
+  /** Required, because the other properties are ambiguous without it. */
   zone: string;
 }
 
@@ -29,7 +29,7 @@ interface Range {
 const CLOCK = /^([01]\d|2[0-3]):([0-5]\d)-(?:([01]\d|2[0-3]):([0-5]\d)|24:00)$/;
 const MINUTES_A_DAY = 24 * 60;
 
-/** In minutes of a day; null: it is none. */
+/** Parses a range into minutes of the day. Returns null if it is invalid. */
 function rangeOf(hours: string): Range | null {
   const [all, beginHour, beginMinute, endHour, endMinute] = CLOCK.exec(hours) ?? [];
   if (all === undefined) return null;
@@ -38,7 +38,10 @@ function rangeOf(hours: string): Range | null {
   return begin === end ? null : { begin, end };
 }
 
-/** The day that a time belongs to: of a range over midnight the one on which it begins. Null: it is not in the range. */
+/**
+ * The date that a time counts towards, or null if it is outside the range. A range that spans midnight counts towards
+ * the day it begins.
+ */
 function dayOf(date: string, minute: number, { begin, end }: Range): string | null {
   if (begin < end) return begin <= minute && minute < end ? date : null;
   if (minute >= begin) return date;

@@ -8,13 +8,13 @@ import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 
 export interface UserCondition {
   readonly rule: string;
-  /** Of the kind `group` or `attribute`. */
+  /** A `group` or `attribute` condition. */
   readonly condition: SingleCondition;
-  /** `perhaps`: a directory does not say it. */
+  /** `perhaps` if the directory data is missing or stale. */
   readonly answer: PartialMatch;
 }
 
-/** Of every rule that asks about groups or attributes, as if the person were the sender, or the recipient, of a mail. */
+/** Evaluates every group and attribute condition as if the user were both the sender and the recipient of a message. */
 export function userConditions(book: RuleSet, person: PersonFacts): UserCondition[] {
   const names = definitionsOf(book);
   return book.rules.flatMap(({ name: rule, when }) =>
