@@ -101,7 +101,7 @@ export type Action = z.infer<typeof actionSchema>;
 export type Pass = z.infer<typeof passSchema>;
 
 /** How often an action may appear in a pass. `beside`: once, even next to an `alone` action, but never as the only action. */
-const STANDS: Readonly<Record<Action['do'], 'alone' | 'once' | 'often' | 'beside'>> = {
+const CARDINALITY: Readonly<Record<Action['do'], 'alone' | 'once' | 'often' | 'beside'>> = {
   nothing: 'alone',
   sign: 'once',
   encrypt: 'once',
@@ -119,55 +119,58 @@ const STANDS: Readonly<Record<Action['do'], 'alone' | 'once' | 'often' | 'beside
   acknowledge: 'beside',
   alert: 'beside',
 };
-const SENDS_NOTHING: readonly Action['do'][] = ['backToSender', 'hold', 'delete'];
+const TERMINAL_ACTIONS: readonly Action['do'][] = ['backToSender', 'hold', 'delete'];
 
 /** Whether the pass forwards the message instead of delivering it to the original recipient. */
 export const isMoved = ({ actions }: Pass): boolean =>
   actions.some((action) => action.do === 'forward' && action.instead);
 
-export const ACTION_NAMES: readonly string[] = Object.keys(STANDS);
+export const ACTION_NAMES: readonly string[] = Object.keys(CARDINALITY);
 
 /** Finds passes of a rule that contradict each other. Each problem is returned with the index of its pass. */
 export function passOrderProblems(passes: readonly Pass[]): [number, string][] {
-  const endOf = ({ actions }: Pass): string | null =>
-    actions.find((action) => SENDS_NOTHING.includes(action.do))?.do ?? null;
-  const isClear = ({ actions }: Pass): boolean => !actions.some((action) => action.do === 'encrypt');
+  const terminalActionOf = ({ actions }: Pass): string | null =>
+    actions.find((action) => TERMINAL_ACTIONS.includes(action.do))?.do ?? null;
+  const isUnencrypted = ({ actions }: Pass): boolean => !actions.some((action) => action.do === 'encrypt');
   return passes.flatMap((pass, index): [number, string][] => {
     const ended = passes
       .slice(0, index)
-      .map(endOf)
+      .map(terminalActionOf)
       .find((end) => end !== null);
     if (ended) return [[index, `this pass is never reached: an earlier '${ended}' ends processing`]];
-    if (endOf(pass) === 'hold' && index > 0)
+    if (terminalActionOf(pass) === 'hold' && index > 0)
       return [
         [index, "'hold' keeps all copies back, those of the passes before it, too: make a rule of its own"],
       ];
-    const twice = passes
+    const duplicates = passes
       .slice(0, index)
       .filter((other) => other.deliverTo === pass.deliverTo && !isMoved(other) && !isMoved(pass))
-      .some((other) => endOf(pass) === null && isClear(other) !== isClear(pass));
-    return twice ? [[index, 'the same address would receive both an encrypted and an unencrypted copy']] : [];
+      .some((other) => terminalActionOf(pass) === null && isUnencrypted(other) !== isUnencrypted(pass));
+    return duplicates
+      ? [[index, 'the same address would receive both an encrypted and an unencrypted copy']]
+      : [];
   });
 }
 
 /** Finds mutually exclusive actions, which the schema cannot detect. */
 export function passProblems(pass: Pass): string[] {
   const { actions, deliverTo } = pass;
-  const words = actions.map((action) => action.do);
-  const main = words.filter((word) => STANDS[word] !== 'beside' && word !== 'makeKeys');
-  const alone = main.find((word) => STANDS[word] === 'alone');
-  const twice = words.filter(
-    (word, i) => (STANDS[word] === 'once' || STANDS[word] === 'beside') && words.indexOf(word) !== i,
+  const names = actions.map((action) => action.do);
+  const main = names.filter((name) => CARDINALITY[name] !== 'beside' && name !== 'makeKeys');
+  const alone = main.find((name) => CARDINALITY[name] === 'alone');
+  const duplicates = names.filter(
+    (name, i) =>
+      (CARDINALITY[name] === 'once' || CARDINALITY[name] === 'beside') && names.indexOf(name) !== i,
   );
-  const ends = words.find((word) => SENDS_NOTHING.includes(word));
+  const terminal = names.find((name) => TERMINAL_ACTIONS.includes(name));
   return [
     ...(alone && main.length > 1 ? [`'${alone}' must be the only action in its pass`] : []),
-    ...[...new Set(twice)].map((word) => `'${word}' appears twice`),
+    ...[...new Set(duplicates)].map((name) => `'${name}' appears twice`),
     // Otherwise a rule that was only meant to notify someone would send the message unencrypted, or not at all.
     ...(main.length === 0
-      ? [`'${words[0]}' must be combined with an action for the message, for example 'nothing'`]
+      ? [`'${names[0]}' must be combined with an action for the message, for example 'nothing'`]
       : []),
-    ...(ends && words.includes('forward') ? [`'forward' has no effect together with '${ends}'`] : []),
+    ...(terminal && names.includes('forward') ? [`'forward' has no effect together with '${terminal}'`] : []),
     ...(isMoved(pass) && deliverTo !== undefined
       ? ["'deliverTo' and 'forward' with 'instead' exclude each other"]
       : []),

@@ -5,7 +5,7 @@ import { type ConditionDefinition, choice, type Seen, type Test, text, yesNo } f
 import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
 import { addressWarnings, compileOperand, operandProblems } from './named-lists.ts';
 
-interface Addresses {
+interface AddressConditionSpec {
   test(matches: Matcher): Test;
   readonly sees: Seen;
 }
@@ -15,11 +15,11 @@ interface Addresses {
  * matches the whole domain and `.example.org` its subdomains; `/…/` is a regular expression (no lookaround or
  * backreferences); `list:NAME` matches any entry of a named list.
  */
-const addresses = (row: Addresses): ConditionDefinition<string | string[]> => ({
+const addresses = (spec: AddressConditionSpec): ConditionDefinition<string | string[]> => ({
   since: 1,
   schema: z.union([text, z.array(text).min(1)]),
-  test: (operand, { lists }) => row.test(compileOperand(operand, 'address', lists)),
-  sees: row.sees,
+  test: (operand, { lists }) => spec.test(compileOperand(operand, 'address', lists)),
+  sees: spec.sees,
   problems: (operand, { lists }) => operandProblems(operand, 'address', lists),
   doubts: (operand, { lists }) => addressWarnings(operand, lists),
   field: { type: 'patterns' },

@@ -30,13 +30,16 @@ export const hasUnknownFiles = ({ attachments }: MailFacts): boolean =>
   attachments.some(({ isOpaque, type }) => isOpaque || type === '');
 
 /** The three-valued form of the condition: `perhaps` if the result depends on content that cannot be inspected. */
-export function attachmentMatch(operand: Attachment, names: Definitions): (mail: MailFacts) => PartialMatch {
-  const holds = (part: Attachment): ((attachments: MailFacts['attachments']) => boolean) =>
-    filesTest(part, names);
-  const all = holds(operand);
-  const counted = holds({ any: operand.any, countOver: operand.countOver });
-  const matched = holds({ name: operand.name, type: operand.type });
-  const named = holds({ any: true, name: operand.name });
+export function attachmentMatch(
+  operand: Attachment,
+  definitions: Definitions,
+): (mail: MailFacts) => PartialMatch {
+  const matches = (part: Attachment): ((attachments: MailFacts['attachments']) => boolean) =>
+    filesTest(part, definitions);
+  const all = matches(operand);
+  const counted = matches({ any: operand.any, countOver: operand.countOver });
+  const matched = matches({ name: operand.name, type: operand.type });
+  const named = matches({ any: true, name: operand.name });
   return ({ attachments }) => {
     const visible = attachments.filter(({ isOpaque }) => !isOpaque);
     if (visible.length < attachments.length) {
@@ -73,9 +76,9 @@ export const attachment: ConditionDefinition<Attachment> = {
     type: text.optional(),
     countOver: z.number().int().nonnegative().optional(),
   }),
-  test: (operand, names) => {
-    const holds = filesTest(operand, names);
-    return ({ attachments }) => holds(attachments);
+  test: (operand, definitions) => {
+    const matches = filesTest(operand, definitions);
+    return ({ attachments }) => matches(attachments);
   },
   sees: ({ attachments }) =>
     attachments

@@ -9,22 +9,22 @@ import { attachmentMatch, hasUnknownFiles } from './attachment-condition.ts';
 import { type CompiledRule, type CompiledRuleSet, isSkipped } from './compile.ts';
 import { type Condition, compileCondition } from './condition.ts';
 import type { PartialMatch } from './condition-kind.ts';
-import { personOf, type Who } from './directory-conditions.ts';
+import { type Party, personOf } from './directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import { ruleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
 import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 
-interface Asked {
+interface Evaluation {
   readonly mail: MailFacts;
   readonly recipient: RecipientFacts;
   /** Collects the parties whose unknown directory data a condition needed. */
-  readonly sides: Set<Who>;
+  readonly sides: Set<Party>;
   /** SPF, DKIM and the other authentication checks have not run yet. */
   readonly isEarly: boolean;
 }
 
-type Answering = (asked: Asked) => PartialMatch;
+type Evaluator = (evaluation: Evaluation) => PartialMatch;
 
 const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
   always: 'never',
@@ -37,7 +37,7 @@ export interface CandidateRules {
   readonly rules: readonly CompiledRule[];
   readonly endsSurely: boolean;
   /** The parties whose directory data would settle the result. */
-  readonly sides: ReadonlySet<Who>;
+  readonly sides: ReadonlySet<Party>;
 }
 
 /** False for nearly all messages: the first matching rule is then certain. */
@@ -45,86 +45,86 @@ export const hasUnknownFacts = (mail: MailFacts, recipient: RecipientFacts): boo
   Boolean(mail.senderPerson?.unknown ?? recipient.person?.unknown) || hasUnknownFiles(mail);
 
 export function candidateRules(
-  book: CompiledRuleSet,
+  ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[],
   isEarly = false,
 ): CandidateRules {
-  const sides = new Set<Who>();
+  const sides = new Set<Party>();
   const rules: CompiledRule[] = [];
-  const last = (isEarly ? earlyFilter : sieve)(book.rules, mail, recipient, (rule, facts) => {
+  const last = (isEarly ? earlyFilter : filter)(ruleSet.rules, mail, recipient, (rule, facts) => {
     if (isSkipped(rule.rule, past)) return 'on';
-    const answer = answeringOf(book, rule)({ mail, recipient: facts, sides, isEarly });
-    if (answer === 'never') return 'never';
+    const result = evaluatorOf(ruleSet, rule)({ mail, recipient: facts, sides, isEarly });
+    if (result === 'never') return 'never';
     // An operator has released the message from the quarantine that this doubt caused.
-    if (answer === 'perhaps' && sides.size === 0 && past.includes(rule.rule.name)) return 'on';
+    if (result === 'perhaps' && sides.size === 0 && past.includes(rule.rule.name)) return 'on';
     rules.push(rule);
-    return answer === 'always' ? 'end' : 'on';
+    return result === 'always' ? 'end' : 'on';
   });
   return { rules, endsSurely: last !== null, sides };
 }
 
-const sieve = ruleFilter<CompiledRule>();
+const filter = ruleFilter<CompiledRule>();
 const earlyFilter = ruleFilter<CompiledRule>();
 
 /** Compiled the first time a rule is uncertain, which never happens for most rule sets. */
-const compiled = new WeakMap<CompiledRule, Answering>();
+const compiled = new WeakMap<CompiledRule, Evaluator>();
 /** Each list is compiled once, however many rules refer to it. */
 const definitionsByRuleSet = new WeakMap<RuleSet, Definitions>();
 
-function answeringOf({ book }: CompiledRuleSet, rule: CompiledRule): Answering {
-  const known = compiled.get(rule);
-  if (known) return known;
-  const names = definitionsByRuleSet.get(book) ?? definitionsOf(book);
-  definitionsByRuleSet.set(book, names);
-  const made = answering(rule.rule.when, names);
-  compiled.set(rule, made);
-  return made;
+function evaluatorOf({ book: ruleSet }: CompiledRuleSet, rule: CompiledRule): Evaluator {
+  const cached = compiled.get(rule);
+  if (cached) return cached;
+  const definitions = definitionsByRuleSet.get(ruleSet) ?? definitionsOf(ruleSet);
+  definitionsByRuleSet.set(ruleSet, definitions);
+  const evaluator = compileEvaluator(rule.rule.when, definitions);
+  compiled.set(rule, evaluator);
+  return evaluator;
 }
 
-function answering(c: Condition, names: Definitions): Answering {
+function compileEvaluator(c: Condition, definitions: Definitions): Evaluator {
   if ('not' in c) {
-    const member = answering(c.not, names);
-    return (asked) => OPPOSITE[member(asked)];
+    const member = compileEvaluator(c.not, definitions);
+    return (evaluation) => OPPOSITE[member(evaluation)];
   }
-  if ('all' in c) return grouped(c.all, names, 'never', 'always');
-  if ('any' in c) return grouped(c.any, names, 'always', 'never');
+  if ('all' in c) return compileGroup(c.all, definitions, 'never', 'always');
+  if ('any' in c) return compileGroup(c.any, definitions, 'always', 'never');
   if ('attachment' in c) {
-    const answer = attachmentMatch(c.attachment, names);
-    return ({ mail }) => answer(mail);
+    const result = attachmentMatch(c.attachment, definitions);
+    return ({ mail }) => result(mail);
   }
-  const test = compileCondition(c, names);
+  const test = compileCondition(c, definitions);
   const side = 'group' in c ? c.group.of : 'attribute' in c ? c.attribute.of : null;
   const isAboutChecks = 'authentication' in c;
   return ({ mail, recipient, sides, isEarly }) => {
     if (isAboutChecks && isEarly) return 'perhaps';
-    const holds = test(mail, recipient);
+    const matches = test(mail, recipient);
     const unknown = side && personOf(side, mail, recipient).unknown;
-    if (!side || !unknown || (holds && !unknown.isOld)) return holds ? 'always' : 'never';
+    if (!side || !unknown || (matches && !unknown.isOld)) return matches ? 'always' : 'never';
     sides.add(side);
     return 'perhaps';
   };
 }
 
 /** `decisive` is the member result that short-circuits the group. */
-function grouped(
+function compileGroup(
   members: readonly Condition[],
-  names: Definitions,
-  decides: PartialMatch,
+  definitions: Definitions,
+  decisive: PartialMatch,
   otherwise: PartialMatch,
-): Answering {
-  const all = members.map((member) => answering(member, names));
-  return (asked) => {
+): Evaluator {
+  const all = members.map((member) => compileEvaluator(member, definitions));
+  return (evaluation) => {
     // A party's directory data is needed only if the known facts have not already decided the group.
-    const sides = new Set<Who>();
-    const answers: PartialMatch[] = [];
+    const sides = new Set<Party>();
+    const results: PartialMatch[] = [];
     for (const member of all) {
-      const answer = member({ ...asked, sides });
-      if (answer === decides) return decides;
-      answers.push(answer);
+      const result = member({ ...evaluation, sides });
+      if (result === decisive) return decisive;
+      results.push(result);
     }
-    for (const side of sides) asked.sides.add(side);
-    return answers.includes('perhaps') ? 'perhaps' : otherwise;
+    for (const side of sides) evaluation.sides.add(side);
+    return results.includes('perhaps') ? 'perhaps' : otherwise;
   };
 }

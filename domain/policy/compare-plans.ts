@@ -38,15 +38,15 @@ function isProtectedAsWell(one: Protection, other: Protection): boolean {
   );
 }
 
-function coversSideEffects(asks: SideEffects | undefined, other: SideEffects | undefined): boolean {
+function coversSideEffects(effects: SideEffects | undefined, other: SideEffects | undefined): boolean {
   if (!other) return true;
-  if (!asks) return false;
+  if (!effects) return false;
   return (
-    (asks.acknowledge || !other.acknowledge) &&
-    (asks.hidesSubject || !other.hidesSubject) &&
-    other.alertTo.every((address) => asks.alertTo.includes(address)) &&
+    (effects.acknowledge || !other.acknowledge) &&
+    (effects.hidesSubject || !other.hidesSubject) &&
+    other.alertTo.every((address) => effects.alertTo.includes(address)) &&
     other.makeKeys.every((wanted) =>
-      asks.makeKeys.some((made) => serialiseFacts(made) === serialiseFacts(wanted)),
+      effects.makeKeys.some((generated) => serialiseFacts(generated) === serialiseFacts(wanted)),
     )
   );
 }

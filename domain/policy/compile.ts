@@ -20,11 +20,14 @@ export interface CompiledRuleSet {
 
 /** The rule set must have passed `parseRuleSet`. */
 export function compileRuleSet(book: RuleSet): CompiledRuleSet {
-  const names = definitionsOf(book);
-  return { book, rules: book.rules.map((rule) => ({ rule, matches: compileCondition(rule.when, names) })) };
+  const definitions = definitionsOf(book);
+  return {
+    book,
+    rules: book.rules.map((rule) => ({ rule, matches: compileCondition(rule.when, definitions) })),
+  };
 }
 
-const sieve = ruleFilter<CompiledRule>();
+const filter = ruleFilter<CompiledRule>();
 
 /**
  * The first rule that matches for this recipient, or null. A rule listed in `past` is skipped as long as it has a
@@ -36,7 +39,7 @@ export function chooseRule(
   recipient: RecipientFacts,
   past: readonly string[],
 ): CompiledRule | null {
-  return sieve(compiled.rules, mail, recipient, ({ rule, matches }, facts) => {
+  return filter(compiled.rules, mail, recipient, ({ rule, matches }, facts) => {
     if (!matches(mail, facts)) return 'never';
     return isSkipped(rule, past) ? 'on' : 'end';
   });

@@ -66,14 +66,14 @@ interface Choice<Option extends string> {
   readonly sees: Seen;
 }
 
-export const choice = <const Option extends string>(row: Choice<Option>): ConditionDefinition<Option> => ({
-  since: row.since,
-  ...(row.sinceOf && { sinceOf: row.sinceOf }),
-  schema: z.enum(row.options) as unknown as z.ZodType<Option>, // Zod's type for it is a record of the options.
-  test: row.test,
-  sees: row.sees,
-  field: { type: 'choice', options: row.options },
-  begin: row.options[0],
+export const choice = <const Option extends string>(spec: Choice<Option>): ConditionDefinition<Option> => ({
+  since: spec.since,
+  ...(spec.sinceOf && { sinceOf: spec.sinceOf }),
+  schema: z.enum(spec.options) as unknown as z.ZodType<Option>, // Zod's type for it is a record of the options.
+  test: spec.test,
+  sees: spec.sees,
+  field: { type: 'choice', options: spec.options },
+  begin: spec.options[0],
 });
 
 /** Whether a condition matches when some facts are unknown. */

@@ -20,7 +20,7 @@ export const CONDITION_KINDS = {
 };
 type Kinds = typeof CONDITION_KINDS;
 type Kind = keyof Kinds;
-type Row = ConditionDefinition<unknown>;
+type AnyDefinition = ConditionDefinition<unknown>;
 type Operand<R> = R extends { readonly schema: z.ZodType<infer Value> } ? Value : never;
 
 /** Exactly one kind with its operand, such as `{ direction: 'outgoing' }`. */
@@ -29,7 +29,7 @@ export type Condition = { all: Condition[] } | { any: Condition[] } | { not: Con
 
 const KINDS = Object.keys(CONDITION_KINDS) as readonly Kind[];
 /** Checks that every kind has a complete definition. Operand types can be erased because the schema has validated them. */
-const ROWS: Readonly<Record<Kind, Row>> = CONDITION_KINDS;
+const DEFINITIONS: Readonly<Record<Kind, AnyDefinition>> = CONDITION_KINDS;
 
 export const conditionSchema: z.ZodType<Condition> = z.lazy(() =>
   z.union([
@@ -37,32 +37,32 @@ export const conditionSchema: z.ZodType<Condition> = z.lazy(() =>
     z.strictObject({ any: z.array(conditionSchema) }),
     z.strictObject({ not: conditionSchema }),
     ...KINDS.map(
-      (kind) => z.strictObject({ [kind]: ROWS[kind].schema }) as unknown as z.ZodType<SingleCondition>,
+      (kind) => z.strictObject({ [kind]: DEFINITIONS[kind].schema }) as unknown as z.ZodType<SingleCondition>,
     ),
   ]),
 );
 
 /** The condition must have passed the schema. */
-export function compileCondition(c: Condition, names: Definitions): Test {
+export function compileCondition(c: Condition, definitions: Definitions): Test {
   if ('all' in c) {
-    const tests = c.all.map((member) => compileCondition(member, names));
+    const tests = c.all.map((member) => compileCondition(member, definitions));
     return (m, r) => tests.every((t) => t(m, r));
   }
   if ('any' in c) {
-    const tests = c.any.map((member) => compileCondition(member, names));
+    const tests = c.any.map((member) => compileCondition(member, definitions));
     return (m, r) => tests.some((t) => t(m, r));
   }
   if ('not' in c) {
-    const test = compileCondition(c.not, names);
+    const test = compileCondition(c.not, definitions);
     return (m, r) => !test(m, r);
   }
   const { definition, operand } = definitionOf(c);
-  return definition.test(operand, names);
+  return definition.test(operand, definitions);
 }
 
-export function definitionOf(single: SingleCondition): { definition: Row; operand: unknown } {
+export function definitionOf(single: SingleCondition): { definition: AnyDefinition; operand: unknown } {
   const [kind, operand] = Object.entries(single)[0] as [Kind, unknown];
-  return { definition: ROWS[kind], operand };
+  return { definition: DEFINITIONS[kind], operand };
 }
 
 export interface ConditionProblem {
@@ -71,20 +71,20 @@ export interface ConditionProblem {
   readonly message: string;
 }
 
-type Check = (definition: Row, operand: unknown) => readonly string[] | undefined;
+type Check = (definition: AnyDefinition, operand: unknown) => readonly string[] | undefined;
 
 /** Errors that the schema cannot detect. */
-export function conditionProblems(c: Condition, names: Definitions): ConditionProblem[] {
-  return collectProblems(c, (definition, operand) => definition.problems?.(operand, names));
+export function conditionProblems(c: Condition, definitions: Definitions): ConditionProblem[] {
+  return collectProblems(c, (definition, operand) => definition.problems?.(operand, definitions));
 }
 
 /** Warnings about conditions that are valid but can never match. */
 export function conditionWarnings(
   c: Condition,
-  names: Definitions,
+  definitions: Definitions,
   people: DirectoryNames | null,
 ): ConditionProblem[] {
-  return collectProblems(c, (definition, operand) => definition.doubts?.(operand, names, people));
+  return collectProblems(c, (definition, operand) => definition.doubts?.(operand, definitions, people));
 }
 
 function collectProblems(c: Condition, check: Check, path = '', depth = 0): ConditionProblem[] {

@@ -2,8 +2,8 @@
 import type { RuleSet } from './rule-set.ts';
 
 /** Distinct addresses, as written in the rule set. */
-export function copyRecipients(book: RuleSet): string[] {
-  const found = book.rules
+export function copyRecipients(ruleSet: RuleSet): string[] {
+  const found = ruleSet.rules
     .flatMap(({ passes }) => passes)
     .flatMap(({ deliverTo, actions }) => [
       ...(deliverTo === undefined ? [] : [deliverTo]),

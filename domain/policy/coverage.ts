@@ -18,9 +18,9 @@ export interface CoverageGap {
 
 export function coverageGaps({ rules }: { readonly rules: readonly Rule[] }): CoverageGap[] {
   return DIRECTIONS.flatMap((direction) => {
-    const answers = rules.map(({ when }) => partialMatch(when, { direction }));
-    if (answers.includes('always')) return [];
-    return [{ direction, covered: answers.includes('perhaps') ? 'some' : 'none' }];
+    const results = rules.map(({ when }) => partialMatch(when, { direction }));
+    if (results.includes('always')) return [];
+    return [{ direction, covered: results.includes('perhaps') ? 'some' : 'none' }];
   });
 }
 

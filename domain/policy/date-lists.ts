@@ -22,8 +22,8 @@ function dayProblem(written: string): string | null {
   const [, first, last] = RANGE.exec(written) ?? [];
   if (first === undefined || last === undefined)
     return isDate(written) || isYearly(written) ? null : `'${written}' is not a valid date: ${FORMS}`;
-  const wrong = [first, last].find((day) => !isDate(day));
-  if (wrong !== undefined) return `'${wrong}' is not a valid date: ${FORMS}`;
+  const invalid = [first, last].find((day) => !isDate(day));
+  if (invalid !== undefined) return `'${invalid}' is not a valid date: ${FORMS}`;
   return first <= last ? null : `'${written}' ends before it begins`;
 }
 

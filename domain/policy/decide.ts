@@ -42,9 +42,9 @@ export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPla
   const { mail, recipients, past, isPortalCopy } = view;
   const others = new Map([...recipients, ...(view.others ?? [])].map((one) => [one.address, one]));
   const planOf = (recipient: RecipientFacts, others: ReadonlyMap<string, RecipientFacts>): RecipientPlan => {
-    const book = ruleSetFor(recipient.address);
-    const planned = planWithCommands(book, mail, recipient, past, others);
-    const view = { book, mail: effectiveFacts(mail, planned), recipient, past, others };
+    const ruleSet = ruleSetFor(recipient.address);
+    const planned = planWithCommands(ruleSet, mail, recipient, past, others);
+    const view = { book: ruleSet, mail: effectiveFacts(mail, planned), recipient, past, others };
     return planDelegates(planKeys(planned, mail, recipient), view);
   };
   const hasFailures = [...others.values()].some((one) => failedLookupsOf(one).length > 0);

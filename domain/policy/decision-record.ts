@@ -36,9 +36,9 @@ export function decideAndRecord(
 ): Pick<DecisionRecord, 'view' | 'plans'> {
   const mail = recordingFacts(view.mail);
   const recipients = view.recipients.map(recordingFacts);
-  const watched = { ...view, mail, recipients, others: (view.others ?? []).map(recordingFacts) };
+  const recording = { ...view, mail, recipients, others: (view.others ?? []).map(recordingFacts) };
   for (const name of fields) mail.header(name);
-  return { view: watched, plans: decide(ruleSetFor, inAnyCase(watched)) };
+  return { view: recording, plans: decide(ruleSetFor, withLowerCaseHeaders(recording)) };
 }
 
 export const serialiseDecision = (record: DecisionRecord): string => serialiseFacts(record);
@@ -46,11 +46,11 @@ export const serialiseDecision = (record: DecisionRecord): string => serialiseFa
 /** Function-valued facts throw `NotRecorded` for arguments that were not recorded. */
 export function parseDecision(text: string): DecisionRecord {
   const record = parseFacts(text) as DecisionRecord;
-  return { ...record, view: inAnyCase(record.view) };
+  return { ...record, view: withLowerCaseHeaders(record.view) };
 }
 
 /** Records each header field under its lower-case name, however a rule spells it. */
-function inAnyCase(view: DecisionView): DecisionView {
+function withLowerCaseHeaders(view: DecisionView): DecisionView {
   const { mail } = view;
   return { ...view, mail: { ...mail, header: (name) => mail.header(name.toLowerCase()) } };
 }

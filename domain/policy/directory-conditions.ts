@@ -5,23 +5,23 @@ import { type ConditionDefinition, text } from './condition-kind.ts';
 import { type MailFacts, type PersonFacts, type RecipientFacts, UNLISTED } from './facts.ts';
 import { compileOperand, type NamedLists, operandProblems } from './named-lists.ts';
 
-const WHO = ['sender', 'recipient'] as const;
-export type Who = (typeof WHO)[number];
+const PARTIES = ['sender', 'recipient'] as const;
+export type Party = (typeof PARTIES)[number];
 
 interface AttributeOperand {
-  of: Who;
+  of: Party;
   name: string;
   matches: string | string[];
 }
 
 interface GroupOperand {
-  of: Who;
+  of: Party;
   is: string | string[];
 }
 
 const patterns = z.union([text, z.array(text).min(1)]);
 
-export const personOf = (of: Who, mail: MailFacts, recipient: RecipientFacts): PersonFacts =>
+export const personOf = (of: Party, mail: MailFacts, recipient: RecipientFacts): PersonFacts =>
   (of === 'sender' ? mail.senderPerson : recipient.person) ?? UNLISTED;
 
 /** The values of an attribute, looked up case-insensitively under any of its aliases. */
@@ -33,32 +33,35 @@ function valuesOf(attributes: PersonFacts['attributes'], operand: string): reado
 }
 
 /** Adds a note if the directory data is incomplete. */
-function seen(values: readonly string[], { unknown }: PersonFacts): string {
-  const silent = unknown ? [`incomplete: no response from the directory ${unknown.directory}`] : [];
-  return [...(values.length > 0 ? [values.join(', ')] : []), ...silent].join('; ');
+function formatValues(values: readonly string[], { unknown }: PersonFacts): string {
+  const notes = unknown ? [`incomplete: no response from the directory ${unknown.directory}`] : [];
+  return [...(values.length > 0 ? [values.join(', ')] : []), ...notes].join('; ');
 }
 
 /** The patterns that match none of the values. */
-const idle = (operand: string | readonly string[], values: readonly string[], lists: NamedLists): string[] =>
-  [operand].flat().filter((pattern) => !values.some(compileOperand(pattern, 'text', lists)));
+const unmatchedPatterns = (
+  operand: string | readonly string[],
+  values: readonly string[],
+  lists: NamedLists,
+): string[] => [operand].flat().filter((pattern) => !values.some(compileOperand(pattern, 'text', lists)));
 
 const attribute: ConditionDefinition<AttributeOperand> = {
   since: 2,
-  schema: z.strictObject({ of: z.enum(WHO), name: text, matches: patterns }),
+  schema: z.strictObject({ of: z.enum(PARTIES), name: text, matches: patterns }),
   test: ({ of, name, matches }, { lists }) => {
     const test = compileOperand(matches, 'text', lists);
     return (mail, recipient) => valuesOf(personOf(of, mail, recipient).attributes, name).some(test);
   },
   sees(mail, recipient, { of, name }) {
     const person = personOf(of, mail, recipient);
-    return seen(valuesOf(person.attributes, name), person);
+    return formatValues(valuesOf(person.attributes, name), person);
   },
   problems: ({ matches }, { lists }) => operandProblems(matches, 'text', lists),
   doubts: ({ name, matches }, { lists }, people) => {
     if (people === null) return [];
     const values = valuesOf(people.attributes, name);
     if (values.length === 0) return [`no user has the attribute '${name}'`];
-    return idle(matches, values, lists).map(
+    return unmatchedPatterns(matches, values, lists).map(
       (pattern) => `no user's ${attributeName(name)} matches '${pattern}'`,
     );
   },
@@ -68,20 +71,22 @@ const attribute: ConditionDefinition<AttributeOperand> = {
 
 const group: ConditionDefinition<GroupOperand> = {
   since: 2,
-  schema: z.strictObject({ of: z.enum(WHO), is: patterns }),
+  schema: z.strictObject({ of: z.enum(PARTIES), is: patterns }),
   test: ({ of, is }, { lists }) => {
     const test = compileOperand(is, 'text', lists);
     return (mail, recipient) => personOf(of, mail, recipient).groups.some(test);
   },
   sees(mail, recipient, { of }) {
     const person = personOf(of, mail, recipient);
-    return seen(person.groups, person);
+    return formatValues(person.groups, person);
   },
   problems: ({ is }, { lists }) => operandProblems(is, 'text', lists),
   doubts: ({ is }, { lists }, people) =>
     people === null
       ? []
-      : idle(is, people.groups, lists).map((pattern) => `no user is in a group that matches '${pattern}'`),
+      : unmatchedPatterns(is, people.groups, lists).map(
+          (pattern) => `no user is in a group that matches '${pattern}'`,
+        ),
   field: { type: 'group' },
   begin: { of: 'sender', is: '*' },
 };

@@ -10,16 +10,20 @@ import type { MailFacts, RecipientFacts } from './facts.ts';
 
 /** Includes lookups whose need depends on authentication checks that have not run yet (mail-authentication.ts). */
 export function requiredDirectoryLookups(
-  book: CompiledRuleSet,
+  ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[],
 ): string[] {
-  const isAsked = [mail.senderPerson, recipient.person].some((one) => one?.unknown?.because === 'not-asked');
-  if (!isAsked) return [];
+  const hasPendingLookup = [mail.senderPerson, recipient.person].some(
+    (one) => one?.unknown?.because === 'not-asked',
+  );
+  if (!hasPendingLookup) return [];
   // A command that would remove protection is ignored, so the rules are also evaluated without commands.
-  const asked = mail.commands.size > 0 ? [mail, { ...mail, commands: new Set<string>() }] : [mail];
-  const sides = new Set(asked.flatMap((one) => [...candidateRules(book, one, recipient, past, true).sides]));
+  const variants = mail.commands.size > 0 ? [mail, { ...mail, commands: new Set<string>() }] : [mail];
+  const sides = new Set(
+    variants.flatMap((one) => [...candidateRules(ruleSet, one, recipient, past, true).sides]),
+  );
   return [...sides].flatMap((side) => {
     const { unknown } = personOf(side, mail, recipient);
     return unknown?.because === 'not-asked' ? unknown.addresses : [];

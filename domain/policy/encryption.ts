@@ -36,17 +36,17 @@ export function chooseEncryption(
 ): EncryptionChoice {
   const action = actions.find((one) => one.do === 'encrypt');
   if (!action) return { method: null };
-  const goesInwards = recipient.isOurs && (action.to === 'client' || mail.zone === 'outside');
+  const isInbound = recipient.isOurs && (action.to === 'client' || mail.zone === 'outside');
   const decrypts = actions.some((one) => one.do === 'decrypt');
   const closed =
-    goesInwards || mail.zone === 'inside' ? arrivesClosed(mail, recipient, decrypts) : mail.isEncrypted;
+    isInbound || mail.zone === 'inside' ? arrivesEncrypted(mail, recipient, decrypts) : mail.isEncrypted;
   if (closed) {
     reasons.push(reason('step.alreadyEncrypted'));
     return { method: null };
   }
   // A key held by the gateway may have been exported to the client, so it is also acceptable unless the rule says `to:
   // client`.
-  const toClient = goesInwards && (action.to === 'client' || hasClientKey(action, recipient));
+  const toClient = isInbound && (action.to === 'client' || hasClientKey(action, recipient));
   return toClient
     ? encryptToClient(action, recipient, reasons)
     : chooseMethod(action, recipient, false, reasons);
@@ -59,7 +59,7 @@ const hasClientKey = ({ methods }: EncryptAction, { client }: RecipientFacts): b
  * Whether the message is still encrypted on delivery. What the gateway could not decrypt is encrypted to the
  * recipient's own key, or is unreadable anyway.
  */
-function arrivesClosed(mail: MailFacts, { closed }: RecipientFacts, decrypts: boolean): boolean {
+function arrivesEncrypted(mail: MailFacts, { closed }: RecipientFacts, decrypts: boolean): boolean {
   // From inside, only a message that its recipient resent is decrypted.
   if (mail.zone === 'inside') return mail.isEncrypted && !(decrypts && closed?.asItCame && !closed.opened);
   // A dry run decrypts nothing, so assume that the rule's decryption succeeds.
@@ -79,13 +79,13 @@ function encryptToClient(
     possible: { smime: false, openpgp: false },
     impossibleBecause: { smime: NO_CLIENT_KEY, openpgp: NO_CLIENT_KEY },
   };
-  const own: RecipientFacts = {
+  const clientFacts: RecipientFacts = {
     ...recipient,
     possible: { ...possible, ...known.possible },
     impossibleBecause: { ...impossibleBecause, ...known.impossibleBecause },
   };
   reasons.push(reason('step.toClient'));
-  return chooseMethod(action, own, true, reasons);
+  return chooseMethod(action, clientFacts, true, reasons);
 }
 
 const encryptedWith = (method: Method): Reason =>

@@ -32,22 +32,22 @@ export interface EvaluatedRule {
 }
 
 /** Header fields from outside can be very long, and the beginning is enough. */
-const SAW_CHARS_MAX = 300;
+const VALUE_CHARS_MAX = 300;
 
 /** Evaluates the rules up to and including the one that decides. */
 export function explainRules(
-  book: RuleSet,
+  ruleSet: RuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[] = [],
 ): EvaluatedRule[] {
   const evaluated: EvaluatedRule[] = [];
-  const names = definitionsOf(book);
-  for (const rule of book.rules) {
-    const when = evaluate(rule.when, mail, recipient, names);
-    const letPast = isSkipped(rule, past);
-    evaluated.push({ rule: rule.name, holds: when.holds, isLetPast: letPast, when });
-    if (when.holds && !letPast) break;
+  const definitions = definitionsOf(ruleSet);
+  for (const rule of ruleSet.rules) {
+    const when = evaluate(rule.when, mail, recipient, definitions);
+    const skipped = isSkipped(rule, past);
+    evaluated.push({ rule: rule.name, holds: when.holds, isLetPast: skipped, when });
+    if (when.holds && !skipped) break;
   }
   return evaluated;
 }
@@ -56,16 +56,16 @@ function evaluate(
   condition: Condition,
   mail: MailFacts,
   recipient: RecipientFacts,
-  names: Definitions,
+  definitions: Definitions,
 ): EvaluatedCondition {
   const members = (list: readonly Condition[]): EvaluatedCondition[] =>
-    list.map((member) => evaluate(member, mail, recipient, names));
-  const holds = compileCondition(condition, names)(mail, recipient);
+    list.map((member) => evaluate(member, mail, recipient, definitions));
+  const holds = compileCondition(condition, definitions)(mail, recipient);
   if ('all' in condition) return { group: 'all', holds, members: members(condition.all) };
   if ('any' in condition) return { group: 'any', holds, members: members(condition.any) };
   if ('not' in condition) return { group: 'not', holds, members: members([condition.not]) };
   const { definition, operand } = definitionOf(condition);
   const saw = definition.sees(mail, recipient, operand);
-  const shortened = saw.length <= SAW_CHARS_MAX ? saw : `${saw.slice(0, SAW_CHARS_MAX).toWellFormed()}…`;
+  const shortened = saw.length <= VALUE_CHARS_MAX ? saw : `${saw.slice(0, VALUE_CHARS_MAX).toWellFormed()}…`;
   return { condition, holds, saw: shortened };
 }

@@ -14,26 +14,26 @@ export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleSet
   const forwarding = rules.filter(isForward);
   if (forwarding.length < 2) return [];
   const targets = new Set(forwarding.flatMap(targetsOf));
-  const placesFor = rulesByRecipient(rules, lists);
+  const indexesFor = rulesByRecipient(rules, lists);
   const problems = new Map<string, RuleSetProblem>();
   for (const direction of DIRECTIONS)
     for (const start of targets) {
-      const way = wayFrom(start, direction, { rules, lists, placesFor });
-      const last = way.at(-1);
+      const hops = loopFrom(start, direction, { rules, lists, placesFor: indexesFor });
+      const last = hops.at(-1);
       if (!last || last.to !== start) continue;
       const path = `rules.${last.rule}.passes.0.deliverTo`;
-      const stations = [start, ...way.map(({ to }) => to)].join(' → ');
-      problems.set(path, { path, message: `these rules form a delivery loop: ${stations}` });
+      const route = [start, ...hops.map(({ to }) => to)].join(' → ');
+      problems.set(path, { path, message: `these rules form a delivery loop: ${route}` });
     }
   return [...problems.values()].slice(0, 1); // The other rules in the loop would report the same problem.
 }
 
-interface Station {
+interface Hop {
   readonly rule: number;
   readonly to: string;
 }
 
-interface Book {
+interface IndexedRules {
   readonly rules: readonly Rule[];
   readonly lists: NamedLists;
   readonly placesFor: (address: string) => number[];
@@ -43,20 +43,26 @@ interface Book {
  * Follows the redirections that apply to every message. Returns the hops if they lead back to `start`, and otherwise an
  * empty list.
  */
-function wayFrom(start: string, direction: Direction, { rules, lists, placesFor }: Book): Station[] {
-  const way: Station[] = [];
+function loopFrom(
+  start: string,
+  direction: Direction,
+  { rules, lists, placesFor: indexesFor }: IndexedRules,
+): Hop[] {
+  const hops: Hop[] = [];
   const seen = new Set<string>();
   for (let address = start; !seen.has(address); ) {
     seen.add(address);
     const known = { direction, recipient: { address, lists } };
     const index =
-      placesFor(address).find((place) => partialMatch((rules[place] as Rule).when, known) !== 'never') ?? -1;
+      indexesFor(address).find(
+        (candidate) => partialMatch((rules[candidate] as Rule).when, known) !== 'never',
+      ) ?? -1;
     const rule = rules[index];
     if (!rule || !isForward(rule) || partialMatch(rule.when, known) !== 'always') return [];
     const [to] = targetsOf(rule);
     if (to === undefined || to === address) return [];
-    way.push({ rule: index, to });
-    if (to === start) return way;
+    hops.push({ rule: index, to });
+    if (to === start) return hops;
     address = to;
   }
   return [];

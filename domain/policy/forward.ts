@@ -22,8 +22,8 @@ const UNKNOWN = reason('cause.unknownAddress');
 const NO_PASSWORD = reason('cause.forwardedNoPassword');
 
 /** A forwarding target has no webmail mailbox for linked attachments. */
-const isForAll = ({ do: word }: Action): boolean => word !== 'linkFiles';
-const isNoProtection = ({ do: word }: Action): boolean => word !== 'sign' && word !== 'encrypt';
+const appliesToTargets = ({ do: name }: Action): boolean => name !== 'linkFiles';
+const isNoProtection = ({ do: name }: Action): boolean => name !== 'sign' && name !== 'encrypt';
 
 /**
  * `organisation` is the one whose rules apply. An address of another organisation on this gateway counts as external,
@@ -54,13 +54,13 @@ export function forwardingsOf(
       hasPdfPassword: false,
     };
     const { deliverTo: _, ...rest } = pass;
-    const all = pass.actions.filter(isForAll);
+    const all = pass.actions.filter(appliesToTargets);
     const actions = recipient.isOurs && !toClient ? all.filter(isNoProtection) : all;
-    const opens = pass.actions.some((one) => one.do === 'decrypt');
+    const decrypts = pass.actions.some((one) => one.do === 'decrypt');
     return {
       address,
       pass: { ...rest, actions },
-      mail: opens || isPartlyEncrypted ? { ...mail, isEncrypted: false } : mail,
+      mail: decrypts || isPartlyEncrypted ? { ...mail, isEncrypted: false } : mail,
       recipient,
     };
   });

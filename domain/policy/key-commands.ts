@@ -24,27 +24,27 @@ export type WrittenCommands = Readonly<Record<string, string | readonly string[]
  * Maps each command to all the words that trigger it, normalised by `commandWord`. `configured` holds the rule set's
  * commands. A word used for one of them no longer triggers a built-in command.
  */
-export function commandsInForce(given: WrittenCommands): Record<string, readonly string[]> {
-  const own = Object.entries(given).map(
+export function effectiveCommands(configured: WrittenCommands): Record<string, readonly string[]> {
+  const own = Object.entries(configured).map(
     ([command, words]) => [command, [words].flat().map(commandWord)] as const,
   );
   const written = new Set(own.flatMap(([, words]) => words));
-  const free = KEY_COMMAND_NAMES.filter((word) => !written.has(word));
-  return { ...Object.fromEntries(free.map((word) => [word, [word]])), ...Object.fromEntries(own) };
+  const builtIn = KEY_COMMAND_NAMES.filter((word) => !written.has(word));
+  return { ...Object.fromEntries(builtIn.map((word) => [word, [word]])), ...Object.fromEntries(own) };
 }
 
 /** Warns about words that cannot be written in braces, and about words that trigger two commands. */
 export function commandWarnings(
-  given: WrittenCommands,
+  configured: WrittenCommands,
 ): { readonly path: string; readonly message: string }[] {
-  const meant = new Map<string, string>();
-  return Object.entries(given).flatMap(([command, words]) =>
+  const commandByWord = new Map<string, string>();
+  return Object.entries(configured).flatMap(([command, words]) =>
     [words].flat().flatMap((written) => {
       const word = commandWord(written);
-      const other = meant.get(word);
-      meant.set(word, command);
+      const other = commandByWord.get(word);
+      commandByWord.set(word, command);
       const target = typoTarget(word);
-      if (target !== null && !Object.hasOwn(commandsInForce(given), target))
+      if (target !== null && !Object.hasOwn(effectiveCommands(configured), target))
         return [
           { path: `commands.${command}`, message: `'${written}' refers to a command that is not defined` },
         ];
@@ -59,6 +59,6 @@ export function commandWarnings(
 
 /** The kinds of key that the sender's commands ask to attach. */
 export function requestedKeyKinds(commands: ReadonlySet<string>): SignMethod[] {
-  const asked = new Set(KEY_COMMAND_NAMES.flatMap((word) => (commands.has(word) ? KEY_COMMANDS[word]! : [])));
-  return [...asked];
+  const kinds = new Set(KEY_COMMAND_NAMES.flatMap((word) => (commands.has(word) ? KEY_COMMANDS[word]! : [])));
+  return [...kinds];
 }

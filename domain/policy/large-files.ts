@@ -12,7 +12,7 @@ type FilesChoice =
   /** The rule's fallback if linking is not possible. */
   | { readonly impossible: 'back-to-sender' | 'hold' };
 
-const TOGETHER: FilesChoice = { areSeparate: false };
+const KEEP_ATTACHED: FilesChoice = { areSeparate: false };
 
 /** `deliverTo` is the address that receives the copy. */
 export function chooseFiles(
@@ -20,17 +20,17 @@ export function chooseFiles(
   encryption: Method | null,
   mail: MailFacts,
   recipient: RecipientFacts,
-  goesTo: string,
+  deliverTo: string,
   reasons: Reason[],
 ): FilesChoice {
-  if (!action || encryption === 'webmail') return TOGETHER;
+  if (!action || encryption === 'webmail') return KEEP_ATTACHED;
   const { filesBytes = 0, sizeBytes, isSealed } = mail;
   const isLarge = (isSealed ? sizeBytes : filesBytes) > action.above * MEGABYTE;
-  if (!isLarge) return TOGETHER;
-  const whyNot = whyTogether(mail, recipient, goesTo);
+  if (!isLarge) return KEEP_ATTACHED;
+  const whyNot = reasonToKeepAttached(mail, recipient, deliverTo);
   if (whyNot !== '') {
     reasons.push(reason('step.filesKept', { cause: whyNot }));
-    return TOGETHER;
+    return KEEP_ATTACHED;
   }
   if (recipient.possible.webmail) {
     reasons.push(reason('step.filesLinked', { megabytes: action.above }));
@@ -38,11 +38,11 @@ export function chooseFiles(
   }
   const cause = recipient.impossibleBecause.webmail ?? reason('cause.noWebmailServer');
   reasons.push(reason('step.filesNotLinked', { cause }));
-  return action.otherwise === 'in-the-mail' ? TOGETHER : { impossible: action.otherwise };
+  return action.otherwise === 'in-the-mail' ? KEEP_ATTACHED : { impossible: action.otherwise };
 }
 
-function whyTogether({ isSealed }: MailFacts, recipient: RecipientFacts, goesTo: string): Reason {
+function reasonToKeepAttached({ isSealed }: MailFacts, recipient: RecipientFacts, deliverTo: string): Reason {
   if (isSealed) return reason('cause.protectedBySender');
   if (recipient.isOurs || recipient.comesBack) return reason('cause.internalRecipient');
-  return goesTo === recipient.address ? '' : reason('cause.redirectedCopy');
+  return deliverTo === recipient.address ? '' : reason('cause.redirectedCopy');
 }

@@ -20,8 +20,8 @@ export interface CheckResults {
 }
 
 /** The library may return non-standard results. These become `permerror`, so that nothing relies on them. */
-export const parseAuthResult = (word: unknown): AuthResult =>
-  AUTH_RESULTS.find((known) => known === word) ?? 'permerror';
+export const parseAuthResult = (result: unknown): AuthResult =>
+  AUTH_RESULTS.find((known) => known === result) ?? 'permerror';
 
 /**
  * The checks that show the envelope sender to be forged, or null if it is safe to send a bounce there. An SPF pass

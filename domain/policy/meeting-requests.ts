@@ -19,14 +19,14 @@ export function unencryptedMeetingWarnings(
   meetingRequests: MeetingForm = 'encrypted',
 ): RuleSetProblem[] {
   if (meetingRequests === 'encrypted') return [];
-  const demanding = rules.filter(({ passes }) =>
+  const encryptingRules = rules.filter(({ passes }) =>
     passes.some(({ actions }) =>
       actions.some((action) => action.do === 'encrypt' && action.otherwise !== 'clear'),
     ),
   );
-  if (demanding.length === 0) return [];
-  const named = demanding.slice(0, NAMED_MAX).map(({ name }) => `'${name}'`);
-  const more = demanding.length > NAMED_MAX ? ` and ${demanding.length - NAMED_MAX} more` : '';
+  if (encryptingRules.length === 0) return [];
+  const named = encryptingRules.slice(0, NAMED_MAX).map(({ name }) => `'${name}'`);
+  const more = encryptingRules.length > NAMED_MAX ? ` and ${encryptingRules.length - NAMED_MAX} more` : '';
   const message = `meeting requests are sent unencrypted, even under ${named.join(', ')}${more}`;
   return [{ path: 'meetingRequests', message }];
 }
@@ -42,8 +42,8 @@ export function forMeeting(
   reasons: Reason[],
 ): Pass {
   if (!isCalendar || form === undefined || form === 'encrypted') return pass;
-  const taken = form === 'signed' ? ['encrypt'] : ['encrypt', 'sign'];
-  const actions = pass.actions.filter((action) => !taken.includes(action.do));
+  const removed = form === 'signed' ? ['encrypt'] : ['encrypt', 'sign'];
+  const actions = pass.actions.filter((action) => !removed.includes(action.do));
   if (actions.length === pass.actions.length) return pass;
   if ([...commands].some((word) => !isKeyCommand(word))) {
     reasons.push(reason('step.meetingCommand'));

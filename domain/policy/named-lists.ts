@@ -20,34 +20,34 @@ export const listsSchema = z.record(
 type WrittenLists = z.infer<typeof listsSchema>;
 
 /** How a condition compares values: as addresses, as whole texts or as substrings. */
-export type Compared = 'address' | 'text' | 'part';
+export type Comparison = 'address' | 'text' | 'part';
 
 export interface NamedLists {
   readonly written: WrittenLists;
   /** The rule set has a `lists` key, even if it is empty. */
-  readonly areThere: boolean;
+  readonly isDefined: boolean;
   /** Compiled on first use and shared by all rules. */
-  matcher(name: string, compared: Compared): Matcher;
+  matcher(name: string, comparison: Comparison): Matcher;
   /** Warnings about entries that are not valid address patterns, computed once for all rules. */
-  addressDoubts(name: string): readonly string[];
+  addressWarnings(name: string): readonly string[];
 }
 
 export function namedLists(written: WrittenLists | undefined): NamedLists {
-  const made = new Map<string, Matcher>();
-  const doubts = new Map<string, readonly string[]>();
+  const matcherCache = new Map<string, Matcher>();
+  const warningCache = new Map<string, readonly string[]>();
   return {
     written: written ?? {},
-    areThere: written !== undefined,
-    matcher(name, compared) {
-      const key = `${compared} ${name}`;
-      const known = made.get(key) ?? compileEntries(entriesOf(written ?? {}, name), compared);
-      made.set(key, known);
-      return known;
+    isDefined: written !== undefined,
+    matcher(name, comparison) {
+      const key = `${comparison} ${name}`;
+      const cached = matcherCache.get(key) ?? compileEntries(entriesOf(written ?? {}, name), comparison);
+      matcherCache.set(key, cached);
+      return cached;
     },
-    addressDoubts(name) {
-      const known = doubts.get(name) ?? warningsAbout(name, entriesOf(written ?? {}, name));
-      doubts.set(name, known);
-      return known;
+    addressWarnings(name) {
+      const cached = warningCache.get(name) ?? warningsAbout(name, entriesOf(written ?? {}, name));
+      warningCache.set(name, cached);
+      return cached;
     },
   };
 }
@@ -55,11 +55,11 @@ export function namedLists(written: WrittenLists | undefined): NamedLists {
 const entriesOf = (written: WrittenLists, name: string): readonly string[] =>
   Object.hasOwn(written, name) ? written[name]! : [];
 
-function compileEntries(entries: readonly string[], compared: Compared): Matcher {
-  return compared === 'part' ? compileParts(entries) : compilePatterns(entries, compared);
+function compileEntries(entries: readonly string[], comparison: Comparison): Matcher {
+  return comparison === 'part' ? compileParts(entries) : compilePatterns(entries, comparison);
 }
 
-interface Asked {
+interface SplitPatterns {
   /** The names of the referenced lists. */
   readonly names: readonly string[];
   /** The patterns written in the condition itself. */
@@ -72,19 +72,22 @@ const WHOLE_TEXT = /^\s*list:(\S+)\s*$/i;
 
 export function splitPatterns(
   written: string | readonly string[],
-  compared: Compared,
+  comparison: Comparison,
   lists: NamedLists,
-): Asked {
+): SplitPatterns {
   const names: string[] = [];
   const own = [written]
     .flat()
     .filter((text) => text !== '')
     .flatMap((text) => {
-      if (isRegExp(text.trim()) || (compared !== 'address' && !lists.areThere)) return [text];
-      const rest = text.replace(compared === 'address' ? AMONG_ADDRESSES : WHOLE_TEXT, (_, name: string) => {
-        names.push(name.toLowerCase());
-        return ',';
-      });
+      if (isRegExp(text.trim()) || (comparison !== 'address' && !lists.isDefined)) return [text];
+      const rest = text.replace(
+        comparison === 'address' ? AMONG_ADDRESSES : WHOLE_TEXT,
+        (_, name: string) => {
+          names.push(name.toLowerCase());
+          return ',';
+        },
+      );
       return rest === text || /[^\s,;]/.test(rest) ? [rest] : [];
     });
   return { names, own };
@@ -96,12 +99,12 @@ export const isList = (text: string, lists: NamedLists): boolean =>
 /** Matches a value that is in one of the lists or matches one of the other patterns. */
 export function compileOperand(
   written: string | readonly string[],
-  compared: 'address' | 'text',
+  comparison: 'address' | 'text',
   lists: NamedLists,
 ): Matcher {
-  const { names, own } = splitPatterns(written, compared, lists);
-  const matchers = names.map((name) => lists.matcher(name, compared));
-  if (own.length > 0) matchers.push(compilePatterns(own, compared));
+  const { names, own } = splitPatterns(written, comparison, lists);
+  const matchers = names.map((name) => lists.matcher(name, comparison));
+  if (own.length > 0) matchers.push(compilePatterns(own, comparison));
   const [only] = matchers;
   if (only !== undefined && matchers.length === 1) return only;
   return (value) => matchers.some((matches) => matches(value));
@@ -116,14 +119,14 @@ export function expandPatterns(written: string | readonly string[], lists: Named
 /** Reports unknown lists and invalid regular expressions. */
 export function operandProblems(
   written: string | readonly string[],
-  compared: Compared,
+  comparison: Comparison,
   lists: NamedLists,
 ): string[] {
-  const { names, own } = splitPatterns(written, compared, lists);
+  const { names, own } = splitPatterns(written, comparison, lists);
   const unknown = names.filter((name) => !Object.hasOwn(lists.written, name));
   return [
     ...unknown.map((name) => `unknown list '${name}'`),
-    ...(compared === 'part' ? [] : regExpProblems(own)),
+    ...(comparison === 'part' ? [] : regExpProblems(own)),
   ];
 }
 
@@ -133,7 +136,7 @@ const WARNINGS_MAX = 5; // Per list, because every condition that uses the list 
 export function addressWarnings(written: string | readonly string[], lists: NamedLists): string[] {
   const { names, own } = splitPatterns(written, 'address', lists);
   const ownWarnings = own.length > 0 || names.length === 0 ? addressPatternProblems(own) : [];
-  return [...ownWarnings, ...names.flatMap(lists.addressDoubts)];
+  return [...ownWarnings, ...names.flatMap(lists.addressWarnings)];
 }
 
 const QUOTED = /^\s*(?:"[^"]+"|'[^']+'|[“„”][^“”]+[“”]|[‘‚’][^‘’]+[‘’]|«[^»]+»|»[^«]+«)\s*$/;
@@ -142,8 +145,8 @@ const QUOTED = /^\s*(?:"[^"]+"|'[^']+'|[“„”][^“”]+[“”]|[‘‚’]
  * Users add quotation marks out of search engine habit, and word processors make them curly, which YAML treats as part
  * of the text.
  */
-export function quoteWarnings(written: string, compared: 'text' | 'part', lists: NamedLists): string[] {
-  const { names, own } = splitPatterns(written, compared, lists);
+export function quoteWarnings(written: string, comparison: 'text' | 'part', lists: NamedLists): string[] {
+  const { names, own } = splitPatterns(written, comparison, lists);
   return [...own, ...names.flatMap((name) => entriesOf(lists.written, name))]
     .filter((text) => QUOTED.test(text))
     .slice(0, WARNINGS_MAX)

@@ -14,7 +14,7 @@ export interface KnownFacts {
   readonly commands?: ReadonlySet<string>;
 }
 
-const sure = (holds: boolean): PartialMatch => (holds ? 'always' : 'never');
+const definite = (holds: boolean): PartialMatch => (holds ? 'always' : 'never');
 const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
   always: 'never',
   perhaps: 'perhaps',
@@ -28,23 +28,23 @@ export function partialMatch(c: Condition, known: KnownFacts): PartialMatch {
   if ('always' in c) return 'always';
   if ('not' in c) return OPPOSITE[partialMatch(c.not, known)];
   if ('all' in c) {
-    const answers = c.all.map((member) => partialMatch(member, known));
-    if (answers.includes('never')) return 'never';
-    return answers.includes('perhaps') ? 'perhaps' : 'always';
+    const results = c.all.map((member) => partialMatch(member, known));
+    if (results.includes('never')) return 'never';
+    return results.includes('perhaps') ? 'perhaps' : 'always';
   }
   if ('any' in c) {
-    const answers = c.any.map((member) => partialMatch(member, known));
-    if (answers.includes('always')) return 'always';
-    return answers.includes('perhaps') ? 'perhaps' : 'never';
+    const results = c.any.map((member) => partialMatch(member, known));
+    if (results.includes('always')) return 'always';
+    return results.includes('perhaps') ? 'perhaps' : 'never';
   }
-  if ('direction' in c && known.direction) return sure(c.direction === known.direction);
-  if ('command' in c && known.commands) return sure(known.commands.has(c.command));
+  if ('direction' in c && known.direction) return definite(c.direction === known.direction);
+  if ('command' in c && known.commands) return definite(known.commands.has(c.command));
   if ('recipient' in c && known.recipient) {
     const { address, lists } = known.recipient;
-    const made = matchers.get(lists) ?? new Map<Condition, Matcher>();
-    const matches = made.get(c) ?? compileOperand(c.recipient, 'address', lists);
-    matchers.set(lists, made.set(c, matches));
-    return sure(matches(address));
+    const cache = matchers.get(lists) ?? new Map<Condition, Matcher>();
+    const matches = cache.get(c) ?? compileOperand(c.recipient, 'address', lists);
+    matchers.set(lists, cache.set(c, matches));
+    return definite(matches(address));
   }
   return 'perhaps';
 }

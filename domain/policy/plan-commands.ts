@@ -13,19 +13,23 @@ type Others = ReadonlyMap<string, RecipientFacts>;
 
 /** Takes the same parameters as `planRecipient`. */
 export function planWithCommands(
-  book: CompiledRuleSet,
+  ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[],
   others?: Others,
 ): RecipientPlan {
-  const plan = planUnderUncertainty(book, mail, recipient, past, others);
-  if (mail.commands.size === 0 || book.book.commandsMayUnprotect || !leavesOpen(plan, mail, recipient))
+  const plan = planUnderUncertainty(ruleSet, mail, recipient, past, others);
+  if (
+    mail.commands.size === 0 ||
+    ruleSet.book.commandsMayUnprotect ||
+    !leavesUnencrypted(plan, mail, recipient)
+  )
     return plan;
-  const without = planUnderUncertainty(book, withoutCommands(mail), recipient, past, others);
+  const without = planUnderUncertainty(ruleSet, withoutCommands(mail), recipient, past, others);
   // If no rule matches without the command, nothing requires encryption: the command is what allows the message to be
   // sent at all.
-  if (without.rule === null || leavesOpen(without, mail, recipient)) return plan;
+  if (without.rule === null || leavesUnencrypted(without, mail, recipient)) return plan;
   const ignored = reason('step.commandsIgnored', { rule: plan.rule ?? '' });
   return { ...without, ignoresCommands: true, reasons: [...without.reasons, ignored] };
 }
@@ -38,7 +42,7 @@ const withoutCommands = (mail: MailFacts): MailFacts => ({ ...mail, commands: NO
 export const effectiveFacts = (mail: MailFacts, { ignoresCommands }: RecipientPlan): MailFacts =>
   ignoresCommands ? withoutCommands(mail) : mail;
 
-function leavesOpen(
+function leavesUnencrypted(
   { copies }: RecipientPlan,
   mail: MailFacts,
   { address, isOurs }: RecipientFacts,

@@ -35,8 +35,8 @@ export function planDelegates(plan: RecipientPlan, view: DelegateView): Recipien
       copies.push(...result);
     } else reasons.push(reason('step.noDelegateCopy', { address, cause: result }));
   }
-  const kept = alone && copies.length > 0 ? plan.copies.filter((copy) => !isOwn(copy)) : plan.copies;
-  return { ...plan, copies: [...kept, ...copies], reasons };
+  const remaining = alone && copies.length > 0 ? plan.copies.filter((copy) => !isOwn(copy)) : plan.copies;
+  return { ...plan, copies: [...remaining, ...copies], reasons };
 }
 
 /** Returns the delegate's copies, or the reason why there are none. */
@@ -49,14 +49,14 @@ function copiesFor(
   if (delegate.isAddressed) return reason('cause.delegateIsRecipient');
   const { possible, impossibleBecause, client } = delegate;
   const { absent: _, client: __, ...same } = recipient;
-  const read: RecipientFacts = { ...same, possible, impossibleBecause, ...(client && { client }) };
-  const own = planUnderUncertainty(book, mail, read, past, others);
-  if (own.end.kind !== 'delivered') return reason('cause.noDelegateKey');
-  const copies = own.copies.filter(({ deliverTo }) => deliverTo === recipient.address);
+  const asDelegate: RecipientFacts = { ...same, possible, impossibleBecause, ...(client && { client }) };
+  const delegatePlan = planUnderUncertainty(book, mail, asDelegate, past, others);
+  if (delegatePlan.end.kind !== 'delivered') return reason('cause.noDelegateKey');
+  const copies = delegatePlan.copies.filter(({ deliverTo }) => deliverTo === recipient.address);
   const { asItCame, opened } = recipient.closed ?? { asItCame: false, opened: false };
-  const open = copies.filter(({ untouched, decrypt }) => !(decrypt && !untouched ? opened : asItCame));
-  if (open.length === 0) return reason('cause.onlyRecipientDecrypts');
-  return open.map((copy) => ({ ...copy, deliverTo: delegate.address, deputyFor: recipient.address }));
+  const readable = copies.filter(({ untouched, decrypt }) => !(decrypt && !untouched ? opened : asItCame));
+  if (readable.length === 0) return reason('cause.onlyRecipientDecrypts');
+  return readable.map((copy) => ({ ...copy, deliverTo: delegate.address, deputyFor: recipient.address }));
 }
 
 /** Whether the sensitivity marks a message as personal rather than business mail. */

@@ -12,9 +12,9 @@ import type { Copy, RecipientPlan } from './plan.ts';
 import { methodName, reason } from './reasons.ts';
 
 export function planKeys(plan: RecipientPlan, mail: MailFacts, recipient: RecipientFacts): RecipientPlan {
-  const ordered = recipient.isOurs ? [] : requestedKeyKinds(mail.commands);
-  const ruled = plan.copies.flatMap(({ keys = [] }) => keys);
-  const kinds = [...new Set([...ordered, ...ruled])];
+  const byCommand = recipient.isOurs ? [] : requestedKeyKinds(mail.commands);
+  const byRule = plan.copies.flatMap(({ keys = [] }) => keys);
+  const kinds = [...new Set([...byCommand, ...byRule])];
   if (kinds.length === 0) return plan;
   const reasons = [...plan.reasons];
   const bare = { ...plan, reasons, copies: plan.copies.map(withoutKeys) };
@@ -23,18 +23,18 @@ export function planKeys(plan: RecipientPlan, mail: MailFacts, recipient: Recipi
     return bare;
   }
   const methods = kinds.map(methodName);
-  const apart = (): RecipientPlan => {
+  const sendSeparately = (): RecipientPlan => {
     reasons.push(reason('step.keysSeparate', { methods }));
     return { ...bare, keysApart: kinds };
   };
-  if (plan.end.kind !== 'delivered') return lacksKey(plan.end) ? sentInstead(apart()) : bare;
-  const isFor = (copy: Copy): boolean => copy.deliverTo === recipient.address;
-  if (mail.isSealed || mail.isCalendar) return plan.copies.some(isFor) ? apart() : bare;
+  if (plan.end.kind !== 'delivered') return lacksKey(plan.end) ? sentInstead(sendSeparately()) : bare;
+  const isForRecipient = (copy: Copy): boolean => copy.deliverTo === recipient.address;
+  if (mail.isSealed || mail.isCalendar) return plan.copies.some(isForRecipient) ? sendSeparately() : bare;
   const copies = plan.copies.map((copy): Copy => {
-    const keys = isFor(copy) && !copy.untouched ? kinds : copy.keys;
+    const keys = isForRecipient(copy) && !copy.untouched ? kinds : copy.keys;
     return keys ? { ...copy, keys } : copy;
   });
-  if (!copies.some((copy) => copy.keys)) return plan.copies.some(isFor) ? apart() : bare;
+  if (!copies.some((copy) => copy.keys)) return plan.copies.some(isForRecipient) ? sendSeparately() : bare;
   reasons.push(reason('step.keysAttached', { methods }));
   return { ...bare, copies };
 }

@@ -22,18 +22,18 @@ export const PERSON_UNKNOWN = 'person-unknown';
 
 /** Takes the same parameters as `planRecipient`. */
 export function planUnderUncertainty(
-  book: CompiledRuleSet,
+  ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[] = [],
   others: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
-  if (!hasUnknownFacts(mail, recipient)) return planRecipient(book, mail, recipient, past, others);
+  if (!hasUnknownFacts(mail, recipient)) return planRecipient(ruleSet, mail, recipient, past, others);
   const planBy = (rules: readonly CompiledRule[]): RecipientPlan =>
-    planRecipient({ ...book, rules }, mail, recipient, past, others);
-  const { rules, endsSurely, sides } = candidateRules(book, mail, recipient, past);
+    planRecipient({ ...ruleSet, rules }, mail, recipient, past, others);
+  const { rules, endsSurely, sides } = candidateRules(ruleSet, mail, recipient, past);
   const [unknown] = [...sides].flatMap((side) => personOf(side, mail, recipient).unknown ?? []);
-  if (!unknown && !hasUnknownFiles(mail)) return planBy(book.rules);
+  if (!unknown && !hasUnknownFiles(mail)) return planBy(ruleSet.rules);
   const plans = rules.map((rule) => planBy([{ ...rule, matches: () => true }]));
   if (!endsSurely) plans.push(planBy([]));
   const [first, ...rest] = plans;
@@ -43,31 +43,31 @@ export function planUnderUncertainty(
     ...(endsSurely ? [] : [reason('step.orNoRule')]),
   ];
   if (!unknown) return strictestForUnknownFiles(plans, candidates);
-  const whose = sides.size > 1 ? 'both' : sides.has('sender') ? 'sender' : 'recipient';
-  const cause = reason(`cause.directory.${whose}`, { directory: unknown.directory });
-  const doubt = { cause, rules: candidates };
+  const party = sides.size > 1 ? 'both' : sides.has('sender') ? 'sender' : 'recipient';
+  const cause = reason(`cause.directory.${party}`, { directory: unknown.directory });
+  const params = { cause, rules: candidates };
   const why = formatReason(cause);
   const inDoubt = { waitMs: unknown.waitMs, why };
   const strictest = plans.find((one) => plans.every((other) => one === other || protectsAsWell(one, other)));
   if (strictest && unknown.otherwise === 'strictest')
-    return { ...strictest, inDoubt, reasons: [...strictest.reasons, reason('step.strictest', doubt)] };
+    return { ...strictest, inDoubt, reasons: [...strictest.reasons, reason('step.strictest', params)] };
   return {
     recipient: recipient.address,
     rule: null,
     copies: [],
     end: { kind: 'hold', reason: `${PERSON_UNKNOWN}: ${why}` },
     inDoubt,
-    reasons: [...(first?.reasons.slice(0, 1) ?? []), reason('step.undecided', doubt)],
+    reasons: [...(first?.reasons.slice(0, 1) ?? []), reason('step.undecided', params)],
   };
 }
 
 /** `plans` has at least two entries, the first from a rule that may or may not match. */
 function strictestForUnknownFiles(plans: readonly RecipientPlan[], rules: readonly Reason[]): RecipientPlan {
-  const doubt = { cause: reason('cause.opaqueAttachments'), rules };
+  const params = { cause: reason('cause.opaqueAttachments'), rules };
   const strictestBy = (demands: (plan: RecipientPlan) => RecipientPlan): RecipientPlan | undefined =>
     plans.find((one) => plans.every((other) => one === other || protectsAsWell(one, demands(other))));
   const strictest = strictestBy((plan) => plan) ?? strictestBy(withoutClearSignatures);
-  if (strictest) return { ...strictest, reasons: [...strictest.reasons, reason('step.strictest', doubt)] };
+  if (strictest) return { ...strictest, reasons: [...strictest.reasons, reason('step.strictest', params)] };
   const { recipient, rule, reasons } = plans[0]!;
   const end = { kind: 'hold', reason: CONTENT_UNKNOWN, byRule: true } as const;
   return {
@@ -75,7 +75,7 @@ function strictestForUnknownFiles(plans: readonly RecipientPlan[], rules: readon
     rule,
     copies: [],
     end,
-    reasons: [...reasons.slice(0, 1), reason('step.undecided', doubt)],
+    reasons: [...reasons.slice(0, 1), reason('step.undecided', params)],
   };
 }
 

@@ -101,14 +101,14 @@ export const UNPROTECTED: Protection = { sign: null, signForm: 'clear', encrypt:
 
 /** `others` holds facts about the other addresses that the rules refer to (referenced-addresses.ts). */
 export function planRecipient(
-  book: CompiledRuleSet,
+  ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[] = [],
   others: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
   const reasons: Reason[] = [];
-  let asks: SideEffects | null = null;
+  let sideEffects: SideEffects | null = null;
   const direction = directionOf(mail.zone, recipient.isOurs);
   reasons.push(reason(`step.direction.${direction}`));
   const plan = (rule: string | null, copies: Copy[], end: RecipientPlan['end']): RecipientPlan => ({
@@ -116,7 +116,7 @@ export function planRecipient(
     rule,
     copies,
     end,
-    ...(asks && { asks }),
+    ...(sideEffects && { asks: sideEffects }),
     reasons,
   });
   if (direction === 'relay') {
@@ -124,7 +124,7 @@ export function planRecipient(
     return plan(null, [], { kind: 'hold', reason: 'relay from outside' });
   }
   for (const rule of past) reasons.push(reason('step.released', { rule }));
-  const chosen = chooseRule(book, mail, recipient, past);
+  const chosen = chooseRule(ruleSet, mail, recipient, past);
   if (!chosen) {
     reasons.push(reason('step.noRule'));
     // The operator wanted the message delivered, but no rule says how. It is neither sent unencrypted nor bounced.
@@ -134,49 +134,49 @@ export function planRecipient(
   const name = chosen.rule.name;
   reasons.push(reason('step.rule', { rule: name }));
   if (recipient.keySearch) reasons.push(reason('step.keyLookup', { results: recipient.keySearch }));
-  asks = sideEffectsOf(chosen.rule, mail, recipient, reasons);
+  sideEffects = sideEffectsOf(chosen.rule, mail, recipient, reasons);
   const copies: Copy[] = [];
-  for (const written of chosen.rule.passes) {
-    const pass = forMeeting(written, mail, book.book.meetingRequests, reasons);
+  for (const configured of chosen.rule.passes) {
+    const pass = forMeeting(configured, mail, ruleSet.book.meetingRequests, reasons);
     if (!isMoved(pass)) {
-      const done = performPass(pass, mail, recipient, reasons);
-      if ('copy' in done) copies.push(done.copy);
-      else if (done.end.kind === 'hold') return plan(name, [], done.end);
-      else return plan(name, copies, explained(done.end, chosen.rule, book, mail));
+      const result = performPass(pass, mail, recipient, reasons);
+      if ('copy' in result) copies.push(result.copy);
+      else if (result.end.kind === 'hold') return plan(name, [], result.end);
+      else return plan(name, copies, withTypoFailure(result.end, chosen.rule, ruleSet, mail));
     }
     for (const forwarding of forwardingsOf(pass, mail, recipient, others)) {
       // A rule for many recipients may forward to one of them, who must not get the message twice.
       if (!isMoved(pass) && addressKey(forwarding.address) === addressKey(recipient.address)) continue;
-      const done = performForwarding(forwarding, reasons);
+      const result = performForwarding(forwarding, reasons);
       // Nothing has been sent yet and no copy may be dropped, so the whole message is quarantined.
-      if (!('copy' in done)) return plan(name, [], done.end);
-      copies.push(done.copy);
+      if (!('copy' in result)) return plan(name, [], result.end);
+      copies.push(result.copy);
     }
   }
   return plan(name, copies, { kind: 'delivered' });
 }
 
 /** Marks a bounce by a rule for mistyped commands, so that the notice explains it in the sender's language. */
-function explained(
+function withTypoFailure(
   end: RecipientPlan['end'],
   { when }: Rule,
-  { book }: CompiledRuleSet,
+  { book: ruleSet }: CompiledRuleSet,
   mail: MailFacts,
 ): RecipientPlan['end'] {
   if (end.kind !== 'back-to-sender' || end.failure !== 'no-rule-matches') return end;
   const isTypo = (name: string): boolean =>
-    mail.commands.has(name) && isTypoCommand(book.commands[name] ?? []);
+    mail.commands.has(name) && isTypoCommand(ruleSet.commands[name] ?? []);
   return commandsIn(when).some(isTypo) ? { ...end, failure: 'mistyped-command' } : end;
 }
 
-function performForwarding(forwarding: Forwarding, reasons: Reason[]): PassEnd {
+function performForwarding(forwarding: Forwarding, reasons: Reason[]): PassResult {
   const { address, pass, mail, recipient } = forwarding;
   reasons.push(reason('step.forwarded', { address }));
-  const done = performPass(pass, mail, recipient, reasons);
-  if ('copy' in done) {
-    const { decrypt, protection } = done.copy;
-    const mayBeOpen = recipient.isOurs || protection.encrypt !== null;
-    const copy = { ...done.copy, deliverTo: address, protectFor: address, decrypt: decrypt && mayBeOpen };
+  const result = performPass(pass, mail, recipient, reasons);
+  if ('copy' in result) {
+    const { decrypt, protection } = result.copy;
+    const mayDecrypt = recipient.isOurs || protection.encrypt !== null;
+    const copy = { ...result.copy, deliverTo: address, protectFor: address, decrypt: decrypt && mayDecrypt };
     return { copy };
   }
   return { end: { kind: 'hold', reason: `cannot be forwarded to ${address} as the rule says` } };
@@ -189,16 +189,16 @@ export function bounceOrHold(mail: MailFacts, failure: FailureName, text: string
   return { kind: 'back-to-sender', failure, text };
 }
 
-type PassEnd = { copy: Copy } | { end: RecipientPlan['end'] };
+type PassResult = { copy: Copy } | { end: RecipientPlan['end'] };
 
-function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, reasons: Reason[]): PassEnd {
-  const find = <W extends Action['do']>(word: W): Extract<Action, { do: W }> | undefined =>
-    pass.actions.find((a): a is Extract<Action, { do: W }> => a.do === word);
+function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, reasons: Reason[]): PassResult {
+  const find = <W extends Action['do']>(name: W): Extract<Action, { do: W }> | undefined =>
+    pass.actions.find((a): a is Extract<Action, { do: W }> => a.do === name);
   const hold = find('hold');
   if (hold) return { end: { kind: 'hold', reason: hold.reason ?? 'held by rule', byRule: true } };
   if (find('delete')) return { end: { kind: 'deleted' } };
-  const back = find('backToSender');
-  if (back) return { end: bounceOrHold(mail, 'no-rule-matches', back.text ?? '') };
+  const bounce = find('backToSender');
+  if (bounce) return { end: bounceOrHold(mail, 'no-rule-matches', bounce.text ?? '') };
   const deliverTo = pass.deliverTo ?? recipient.address;
   const headerEdits = pass.actions.flatMap(headerEditOf);
   if (find('nothing')) {

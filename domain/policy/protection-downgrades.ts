@@ -18,17 +18,17 @@ export function protectionDowngrades(rules: readonly Rule[]): RuleSetProblem[] {
   const problems = new Map<string, RuleSetProblem>();
   for (const command of commands)
     for (const direction of FROM_INSIDE) {
-      const given = { direction, commands: new Set([command]) };
+      const withCommand = { direction, commands: new Set([command]) };
       const without = { direction, commands: NONE };
       for (const [index, rule] of rules.entries()) {
         const protects = isProtective(rule);
         const isTurnedOn =
-          partialMatch(rule.when, without) === 'never' && partialMatch(rule.when, given) !== 'never';
+          partialMatch(rule.when, without) === 'never' && partialMatch(rule.when, withCommand) !== 'never';
         const isTurnedOff =
-          partialMatch(rule.when, given) === 'never' && partialMatch(rule.when, without) !== 'never';
+          partialMatch(rule.when, withCommand) === 'never' && partialMatch(rule.when, without) !== 'never';
         if (protects ? !isTurnedOff : !isTurnedOn) continue;
         // The rule that would apply instead.
-        const other = nextRule(rules, index, protects ? given : without, !protects, rule);
+        const other = nextRule(rules, index, protects ? withCommand : without, !protects, rule);
         if (!other) continue;
         const [weak, strong] = protects ? [other, rule] : [rule, other];
         const message = `the command '${command}' would remove protection and is ignored in that case: '${strong.name}' applies instead of '${weak.name}'`;
@@ -80,9 +80,9 @@ function excludes(one: Condition, other: Condition): boolean {
       ].map(([entry]) => entry ?? []);
       if ('not' in second && JSON.stringify(second.not) === JSON.stringify(part)) return true;
       if ('not' in part && JSON.stringify(part.not) === JSON.stringify(second)) return true;
-      const isOfOne =
+      const isSingleValued =
         typeof value === 'boolean' || ['direction', 'priority', 'sensitivity'].includes(String(kind));
-      return kind === otherKind && isOfOne && value !== otherValue;
+      return kind === otherKind && isSingleValued && value !== otherValue;
     }),
   );
 }

@@ -19,33 +19,33 @@ export class NotRecorded extends Error {
   }
 }
 
-const answersOf = new WeakMap<object, Map<string, unknown>>();
+const recordedResults = new WeakMap<object, Map<string, unknown>>();
 
 /** Returns a copy of the facts whose functions record their results. */
 export function recordingFacts<Facts extends object>(facts: Facts): Facts {
-  const watched = { ...facts } as Record<string, unknown>;
+  const recording = { ...facts } as Record<string, unknown>;
   for (const [name, fact] of Object.entries(facts)) {
-    if (typeof fact === 'function') watched[name] = watchedFunction(fact as ByName);
+    if (typeof fact === 'function') recording[name] = recordingFunction(fact as ByName);
   }
-  return watched as Facts;
+  return recording as Facts;
 }
 
-function watchedFunction(ask: ByName): ByName {
-  const answers = new Map<string, unknown>();
-  const watched: ByName = (name) => {
-    if (!answers.has(name)) answers.set(name, ask(name));
-    return answers.get(name);
+function recordingFunction(lookUp: ByName): ByName {
+  const results = new Map<string, unknown>();
+  const recording: ByName = (name) => {
+    if (!results.has(name)) results.set(name, lookUp(name));
+    return results.get(name);
   };
-  answersOf.set(watched, answers);
-  return watched;
+  recordedResults.set(recording, results);
+  return recording;
 }
 
 /** Throws a TypeError for a value that cannot be serialised, such as a function that was not recorded. */
-export const serialiseFacts = (value: unknown): string => JSON.stringify(marked(value));
+export const serialiseFacts = (value: unknown): string => JSON.stringify(encode(value));
 
-export const parseFacts = (text: string): unknown => unmarked(JSON.parse(text));
+export const parseFacts = (text: string): unknown => decode(JSON.parse(text));
 
-function marked(value: unknown): unknown {
+function encode(value: unknown): unknown {
   if (value === null) return null;
   switch (typeof value) {
     case 'string':
@@ -57,53 +57,53 @@ function marked(value: unknown): unknown {
     case 'bigint':
       return { $big: String(value) };
     case 'object':
-      return markedObject(value);
+      return encodeObject(value);
     default: {
-      const answers = answersOf.get(value as object);
-      if (!answers) throw new TypeError(`cannot serialise a ${typeof value}`);
-      return { $byName: [...answers].map(marked) };
+      const results = recordedResults.get(value as object);
+      if (!results) throw new TypeError(`cannot serialise a ${typeof value}`);
+      return { $byName: [...results].map(encode) };
     }
   }
 }
 
 const isPlain = (value: unknown): boolean => typeof value === 'string' || typeof value === 'boolean';
 
-function markedObject(value: object): unknown {
-  if (Array.isArray(value)) return value.every(isPlain) ? value : value.map(marked);
-  if (value instanceof Set) return { $set: [...value].map(marked) };
-  if (value instanceof Map) return { $map: [...value].map(marked) };
+function encodeObject(value: object): unknown {
+  if (Array.isArray(value)) return value.every(isPlain) ? value : value.map(encode);
+  if (value instanceof Set) return { $set: [...value].map(encode) };
+  if (value instanceof Map) return { $map: [...value].map(encode) };
   if (value instanceof Date) return { $date: value.getTime() };
   if (value instanceof Uint8Array) return { $octets: toBase64Url(value) };
   const names = Object.keys(value);
   // An untrusted key that looks like a type marker must not be mistaken for one.
   if (names.some((name) => name.startsWith('$') || name === '__proto__')) {
-    return { $object: Object.entries(value).map(marked) };
+    return { $object: Object.entries(value).map(encode) };
   }
-  return withFieldsMarked(value as Record<string, unknown>, names);
+  return encodeFields(value as Record<string, unknown>, names);
 }
 
 /** Returns the same object if no field needs a marker, which is true of nearly all facts. */
-function withFieldsMarked(value: Record<string, unknown>, names: readonly string[]): unknown {
+function encodeFields(value: Record<string, unknown>, names: readonly string[]): unknown {
   let copy: Record<string, unknown> | null = null;
   for (const name of names) {
-    const given = value[name];
-    if (isPlain(given)) continue;
-    const field = marked(given);
-    if (field === given) continue;
+    const original = value[name];
+    if (isPlain(original)) continue;
+    const field = encode(original);
+    if (field === original) continue;
     copy ??= { ...value };
     copy[name] = field;
   }
   return copy ?? value;
 }
 
-function unmarked(value: unknown): unknown {
+function decode(value: unknown): unknown {
   if (value === null || typeof value !== 'object') return value;
-  if (Array.isArray(value)) return value.map(unmarked);
+  if (Array.isArray(value)) return value.map(decode);
   const fields = Object.entries(value);
-  const [mark = '', content] = fields[0] ?? [];
-  if (!mark.startsWith('$'))
-    return Object.fromEntries(fields.map(([name, field]) => [name, unmarked(field)]));
-  switch (mark) {
+  const [marker = '', content] = fields[0] ?? [];
+  if (!marker.startsWith('$'))
+    return Object.fromEntries(fields.map(([name, field]) => [name, decode(field)]));
+  switch (marker) {
     case '$number':
       return Number(content);
     case '$big':
@@ -113,21 +113,21 @@ function unmarked(value: unknown): unknown {
     case '$octets':
       return fromBase64Url(content as string);
     case '$set':
-      return new Set(unmarked(content) as unknown[]);
+      return new Set(decode(content) as unknown[]);
     case '$map':
-      return new Map(unmarked(content) as [unknown, unknown][]);
+      return new Map(decode(content) as [unknown, unknown][]);
     case '$object':
-      return Object.fromEntries(unmarked(content) as [string, unknown][]);
+      return Object.fromEntries(decode(content) as [string, unknown][]);
     case '$byName':
-      return recordedFunction(new Map(unmarked(content) as [string, unknown][]));
+      return recordedFunction(new Map(decode(content) as [string, unknown][]));
     default:
-      throw new TypeError(`unknown type marker: ${mark}`);
+      throw new TypeError(`unknown type marker: ${marker}`);
   }
 }
 
 const recordedFunction =
-  (answers: ReadonlyMap<string, unknown>): ByName =>
+  (results: ReadonlyMap<string, unknown>): ByName =>
   (name) => {
-    if (!answers.has(name)) throw new NotRecorded(name);
-    return answers.get(name);
+    if (!results.has(name)) throw new NotRecorded(name);
+    return results.get(name);
   };

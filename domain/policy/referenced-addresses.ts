@@ -5,7 +5,7 @@ import { candidateRules, hasUnknownFacts } from './candidate-rules.ts';
 import { type CompiledRuleSet, chooseRule } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 
-type Naming = Extract<Action, { do: 'forward' | 'alert' }>;
+type ActionWithAddresses = Extract<Action, { do: 'forward' | 'alert' }>;
 
 /** The distinct addresses in canonical form, as used for looking up facts and for sending. */
 export function addressesIn(written: readonly string[]): string[] {
@@ -18,19 +18,19 @@ export function addressesIn(written: readonly string[]): string[] {
 
 /** The addresses named by the rule for this recipient, or by every candidate rule if some facts are unknown. */
 export function referencedAddresses(
-  book: CompiledRuleSet,
+  ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[],
-  words: readonly Naming['do'][] = ['forward', 'alert'],
+  actionNames: readonly ActionWithAddresses['do'][] = ['forward', 'alert'],
 ): string[] {
   const rules = hasUnknownFacts(mail, recipient)
-    ? candidateRules(book, mail, recipient, past).rules
-    : [chooseRule(book, mail, recipient, past)];
+    ? candidateRules(ruleSet, mail, recipient, past).rules
+    : [chooseRule(ruleSet, mail, recipient, past)];
   const actions = rules.flatMap((one) => one?.rule.passes.flatMap((pass) => pass.actions) ?? []);
   return addressesIn(
     actions.flatMap((action) =>
-      (action.do === 'forward' || action.do === 'alert') && words.includes(action.do) ? action.to : [],
+      (action.do === 'forward' || action.do === 'alert') && actionNames.includes(action.do) ? action.to : [],
     ),
   );
 }

@@ -9,7 +9,7 @@ export function referencedGroups({ rules, lists }: RuleSet): Matcher {
   const named = namedLists(lists);
   const tests = rules
     .flatMap(({ when }) => groupsIn(when))
-    .map((asked) => compileOperand(asked, 'text', named));
+    .map((operand) => compileOperand(operand, 'text', named));
   return (group) => tests.some((test) => test(group));
 }
 

@@ -8,7 +8,7 @@ import { planWithCommands } from './plan-commands.ts';
 
 /** Empty if the recipient has a key of any kind, because that key will be used. */
 export function requiredKeys(
-  book: CompiledRuleSet,
+  ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   past: readonly string[],
@@ -17,19 +17,19 @@ export function requiredKeys(
   if (recipient.comesBack) return []; // The recipient is on this gateway, so no other source would have the keys.
   if (directionOf(mail.zone, recipient.isOurs) !== 'outgoing' || possible.smime || possible.openpgp)
     return [];
-  const asked = new Set<SignMethod>();
-  const watched: RecipientFacts['possible'] = {
+  const required = new Set<SignMethod>();
+  const recording: RecipientFacts['possible'] = {
     get smime() {
-      asked.add('smime');
+      required.add('smime');
       return false;
     },
     get openpgp() {
-      asked.add('openpgp');
+      required.add('openpgp');
       return false;
     },
     pdf: possible.pdf,
     ...(possible.webmail !== undefined && { webmail: possible.webmail }),
   };
-  planWithCommands(book, mail, { ...recipient, possible: watched }, past);
-  return [...asked];
+  planWithCommands(ruleSet, mail, { ...recipient, possible: recording }, past);
+  return [...required];
 }

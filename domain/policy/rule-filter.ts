@@ -17,14 +17,14 @@ export type RuleFilter<Rule> = (
   rules: readonly Rule[],
   mail: MailFacts,
   recipient: RecipientFacts,
-  ask: (rule: Rule, recipient: RecipientFacts) => Step,
+  evaluate: (rule: Rule, recipient: RecipientFacts) => Step,
 ) => Rule | null;
 
 interface Filtered<Rule> {
   /** The number of rules evaluated so far. */
-  asked: number;
+  evaluated: number;
   /** The evaluated rules that may match some recipient. */
-  readonly left: Rule[];
+  readonly remaining: Rule[];
 }
 
 /** Nearly every rule tests the direction, so internal and external recipients are filtered separately. */
@@ -34,35 +34,35 @@ const FEW_RULES = 8; // Up to this many, evaluating the rules again is cheaper t
 
 /** Create one filter per kind of evaluation. It caches results for as long as a message's facts are in use. */
 export function ruleFilter<Rule>(): RuleFilter<Rule> {
-  const known = new WeakMap<MailFacts, Map<readonly Rule[], BySide<Rule>>>();
+  const cache = new WeakMap<MailFacts, Map<readonly Rule[], BySide<Rule>>>();
 
-  function siftedFor(rules: readonly Rule[], mail: MailFacts, isOurs: boolean): Filtered<Rule> {
-    const books = known.get(mail) ?? new Map<readonly Rule[], BySide<Rule>>();
-    const sides: BySide<Rule> = books.get(rules) ?? [
-      { asked: 0, left: [] },
-      { asked: 0, left: [] },
+  function filteredFor(rules: readonly Rule[], mail: MailFacts, isOurs: boolean): Filtered<Rule> {
+    const byRuleSet = cache.get(mail) ?? new Map<readonly Rule[], BySide<Rule>>();
+    const sides: BySide<Rule> = byRuleSet.get(rules) ?? [
+      { evaluated: 0, remaining: [] },
+      { evaluated: 0, remaining: [] },
     ];
-    known.set(mail, books.set(rules, sides));
+    cache.set(mail, byRuleSet.set(rules, sides));
     return sides[isOurs ? 1 : 0];
   }
 
-  return (rules, mail, recipient, ask) => {
-    if (rules.length <= FEW_RULES) return rules.find((rule) => ask(rule, recipient) === 'end') ?? null;
-    const filtered = siftedFor(rules, mail, recipient.isOurs);
-    for (const rule of filtered.left) if (ask(rule, recipient) === 'end') return rule;
-    let looks = 0;
-    const watched = new Proxy(recipient, {
+  return (rules, mail, recipient, evaluate) => {
+    if (rules.length <= FEW_RULES) return rules.find((rule) => evaluate(rule, recipient) === 'end') ?? null;
+    const filtered = filteredFor(rules, mail, recipient.isOurs);
+    for (const rule of filtered.remaining) if (evaluate(rule, recipient) === 'end') return rule;
+    let reads = 0;
+    const counting = new Proxy(recipient, {
       get(facts, name: keyof RecipientFacts) {
-        if (name !== 'isOurs') looks += 1;
+        if (name !== 'isOurs') reads += 1;
         return facts[name];
       },
     });
-    while (filtered.asked < rules.length) {
-      const rule = rules[filtered.asked] as Rule;
-      const before = looks;
-      const step = ask(rule, watched);
-      filtered.asked += 1;
-      if (step !== 'never' || looks > before) filtered.left.push(rule);
+    while (filtered.evaluated < rules.length) {
+      const rule = rules[filtered.evaluated] as Rule;
+      const before = reads;
+      const step = evaluate(rule, counting);
+      filtered.evaluated += 1;
+      if (step !== 'never' || reads > before) filtered.remaining.push(rule);
       if (step === 'end') return rule;
     }
     return null;

@@ -13,9 +13,9 @@ import type { Rule } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
 
 /** Returns address patterns for `compilePatterns`. */
-export function ruleOnlyRecipients(book: RuleSet): string[] {
-  const lists = namedLists(book.lists);
-  const patterns = book.rules.filter(isElsewhere).flatMap(({ when }) => {
+export function ruleOnlyRecipients(ruleSet: RuleSet): string[] {
+  const lists = namedLists(ruleSet.lists);
+  const patterns = ruleSet.rules.filter(bypassesRecipient).flatMap(({ when }) => {
     const found = recipientsOf(when);
     return found === 'everybody' ? ['*'] : found === 'unsaid' ? [] : expandPatterns(found, lists);
   });
@@ -27,7 +27,7 @@ export function ruleOnlyRecipientMatcher(patterns: readonly string[]): Matcher {
 }
 
 /** Whether no copy is delivered to the original recipient. */
-function isElsewhere({ passes }: Rule): boolean {
+function bypassesRecipient({ passes }: Rule): boolean {
   return passes.every(
     (pass) =>
       pass.deliverTo !== undefined ||

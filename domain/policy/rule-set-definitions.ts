@@ -1,12 +1,12 @@
 /** The named definitions in a rule set that conditions refer to: subject commands, lists and date lists. */
 import { z } from 'zod';
 import { type NamedDays, namedDayProblems, namedDaysSchema } from './date-lists.ts';
-import { commandsInForce, commandWarnings } from './key-commands.ts';
+import { commandWarnings, effectiveCommands } from './key-commands.ts';
 import { listProblems, listsSchema, type NamedLists, namedLists } from './named-lists.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 
 const COMMAND_WORDS_MAX = 50; // Enough for one per European language.
-const written = z.string().min(1).max(1000);
+const commandWordSchema = z.string().min(1).max(1000);
 
 export const definitionSchemas = {
   /**
@@ -16,7 +16,7 @@ export const definitionSchemas = {
   commands: z
     .record(
       z.string().regex(/^[a-z][a-z0-9_]*$/),
-      z.union([written, z.array(written).min(1).max(COMMAND_WORDS_MAX)]),
+      z.union([commandWordSchema, z.array(commandWordSchema).min(1).max(COMMAND_WORDS_MAX)]),
     )
     .default({}),
   /** Addresses or texts that conditions use as `list:NAME`. */
@@ -25,8 +25,8 @@ export const definitionSchemas = {
   days: namedDaysSchema.optional(),
 };
 
-const names = z.strictObject(definitionSchemas);
-type WrittenNames = z.infer<typeof names>;
+const definitionsSchema = z.strictObject(definitionSchemas);
+type WrittenDefinitions = z.infer<typeof definitionsSchema>;
 
 export interface Definitions {
   /** The words that trigger each command, normalised by `commandWord`. */
@@ -35,15 +35,16 @@ export interface Definitions {
   readonly days: NamedDays;
 }
 
-export const definitionsOf = ({ commands, lists, days = {} }: WrittenNames): Definitions => ({
-  commands: commandsInForce(commands),
+export const definitionsOf = ({ commands, lists, days = {} }: WrittenDefinitions): Definitions => ({
+  commands: effectiveCommands(commands),
   lists: namedLists(lists),
   days,
 });
 
-export const definitionProblems = ({ lists = {}, days = {} }: WrittenNames): RuleSetProblem[] => [
+export const definitionProblems = ({ lists = {}, days = {} }: WrittenDefinitions): RuleSetProblem[] => [
   ...listProblems(lists),
   ...namedDayProblems(days),
 ];
 
-export const nameWarnings = ({ commands }: WrittenNames): RuleSetProblem[] => commandWarnings(commands);
+export const definitionWarnings = ({ commands }: WrittenDefinitions): RuleSetProblem[] =>
+  commandWarnings(commands);

@@ -26,7 +26,7 @@ export const ruleSetStream = (organisation: string | null): string =>
  * The schema version that added all keys except `OLD_KEYS`, commands with several words, `NEW_ACTIONS` and several
  * action options.
  */
-const NEW_WORDS = 2;
+const WITH_EXTENSIONS = 2;
 /** The schema version that added webmail. */
 const WITH_WEBMAIL = 3;
 /**
@@ -107,7 +107,10 @@ export function schemaOfRuleSet(book: RuleSet): number {
   const isOld =
     Object.entries(book).every(([key, value]) => value === undefined || OLD_KEYS.has(key)) &&
     !Object.values(book.commands).some(Array.isArray);
-  return book.rules.reduce((schema, rule) => Math.max(schema, schemaOfRule(rule)), isOld ? 1 : NEW_WORDS);
+  return book.rules.reduce(
+    (schema, rule) => Math.max(schema, schemaOfRule(rule)),
+    isOld ? 1 : WITH_EXTENSIONS,
+  );
 }
 
 function schemaOfRule({ when, passes }: Rule): number {
@@ -122,7 +125,7 @@ function schemaOfRule({ when, passes }: Rule): number {
   const hasWebmail = actions.some(
     (action) => action.do === 'linkFiles' || (action.do === 'encrypt' && action.methods.includes('webmail')),
   );
-  return Math.max(schemaOfCondition(when), isNew ? NEW_WORDS : 1, hasWebmail ? WITH_WEBMAIL : 1);
+  return Math.max(schemaOfCondition(when), isNew ? WITH_EXTENSIONS : 1, hasWebmail ? WITH_WEBMAIL : 1);
 }
 
 function decide(command: RuleSetCommand, record: RuleSetRecord): Decision<RuleSetEvent, RuleSetRefusal> {
@@ -133,9 +136,9 @@ function decide(command: RuleSetCommand, record: RuleSetRecord): Decision<RuleSe
   switch (command.type) {
     case 'SaveRuleBookDraft': {
       if (from !== null) return refuse('draft-is-scheduled');
-      const read = parseRuleSet(command.book);
-      if ('problems' in read) return refuse('malformed');
-      return accept({ type: 'RuleBookDraftSaved', book: read.book, at: command.at });
+      const parsed = parseRuleSet(command.book);
+      if ('problems' in parsed) return refuse('malformed');
+      return accept({ type: 'RuleBookDraftSaved', book: parsed.book, at: command.at });
     }
     case 'DiscardRuleBookDraft':
       return record.draft === null ? accept() : accept({ type: 'RuleBookDraftDiscarded', at: command.at });
@@ -154,8 +157,8 @@ function decide(command: RuleSetCommand, record: RuleSetRecord): Decision<RuleSe
     case 'UndoRuleBook': {
       if (!record.before) return refuse('nothing-before');
       if (from !== null) return refuse('draft-is-scheduled');
-      const kept: RuleSetEvent[] = draft ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }] : [];
-      return accept({ type: 'RuleBookPublished', book: record.before, at }, ...kept);
+      const draftEvents: RuleSetEvent[] = draft ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }] : [];
+      return accept({ type: 'RuleBookPublished', book: record.before, at }, ...draftEvents);
     }
   }
 }

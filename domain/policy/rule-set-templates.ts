@@ -16,7 +16,7 @@ const IF_POSSIBLE: Action = {
   headers: 'copied',
 };
 
-const always = (name: string, when: Rule['when']): Rule => ({
+const alwaysEncrypt = (name: string, when: Rule['when']): Rule => ({
   name,
   when,
   passes: [
@@ -35,7 +35,7 @@ const always = (name: string, when: Rule['when']): Rule => ({
 });
 
 const WHERE_POSSIBLE: readonly Rule[] = [
-  always('What senders mark with {secure}', { all: [OUTGOING, { command: 'secure' }] }),
+  alwaysEncrypt('What senders mark with {secure}', { all: [OUTGOING, { command: 'secure' }] }),
   {
     name: 'Outgoing, encrypted where possible',
     when: { all: [OUTGOING, { senderIsOurs: true }] },
@@ -69,12 +69,12 @@ export function ruleSetTemplate(name: RuleSetTemplate, confidential: readonly st
     case 'where-possible':
       return withOutgoing(WHERE_POSSIBLE);
     case 'board-and-hr': {
-      const first = always('Board and HR, always encrypted', {
+      const first = alwaysEncrypt('Board and HR, always encrypted', {
         all: [OUTGOING, { sender: 'list:board-and-hr' }],
       });
       return { lists: { 'board-and-hr': [...confidential] }, ...withOutgoing([first, ...WHERE_POSSIBLE]) };
     }
     case 'everything-or-pdf':
-      return withOutgoing([always('Outgoing, always encrypted', OUTGOING)]);
+      return withOutgoing([alwaysEncrypt('Outgoing, always encrypted', OUTGOING)]);
   }
 }

@@ -18,7 +18,7 @@ import {
   definitionProblems,
   definitionSchemas,
   definitionsOf,
-  nameWarnings,
+  definitionWarnings,
 } from './rule-set-definitions.ts';
 import { type RuleSetProblem, schemaProblems } from './schema-problems.ts';
 import { shadowedRules } from './shadowed-rules.ts';
@@ -72,32 +72,35 @@ export function parseRuleSet(
   if (!parsed.success) {
     return { problems: parsed.error.issues.flatMap((issue) => schemaProblems(issue, input)) };
   }
-  const firstOf = new Map<string, number>();
-  for (const [i, { name }] of parsed.data.rules.entries()) if (!firstOf.has(name)) firstOf.set(name, i);
-  const names = definitionsOf(parsed.data);
+  const firstIndexByName = new Map<string, number>();
+  for (const [i, { name }] of parsed.data.rules.entries())
+    if (!firstIndexByName.has(name)) firstIndexByName.set(name, i);
+  const definitions = definitionsOf(parsed.data);
   const problems = [
     ...definitionProblems(parsed.data),
-    ...parsed.data.rules.flatMap((rule, i) => ruleProblems(rule, i, names, firstOf.get(rule.name) !== i)),
+    ...parsed.data.rules.flatMap((rule, i) =>
+      ruleProblems(rule, i, definitions, firstIndexByName.get(rule.name) !== i),
+    ),
   ];
   problems.push(...sizeProblems(parsed.data));
-  if (problems.length === 0) problems.push(...forwardLoops(parsed.data.rules, names.lists));
+  if (problems.length === 0) problems.push(...forwardLoops(parsed.data.rules, definitions.lists));
   if (problems.length > 0) return { problems };
-  const doubts = parsed.data.rules.flatMap(({ when }, i) =>
-    conditionWarnings(when, names, people).map(({ path, message }) => ({
+  const warnings = parsed.data.rules.flatMap(({ when }, i) =>
+    conditionWarnings(when, definitions, people).map(({ path, message }) => ({
       path: `rules.${i}.when${path}`,
       message,
     })),
   );
-  doubts.push(
+  warnings.push(
     ...shadowedRules(parsed.data.rules),
     ...unencryptedMeetingWarnings(parsed.data.rules, parsed.data.meetingRequests),
     ...(parsed.data.commandsMayUnprotect ? [] : protectionDowngrades(parsed.data.rules)),
   );
-  return { book: parsed.data, doubts: [...nameWarnings(parsed.data), ...doubts] };
+  return { book: parsed.data, doubts: [...definitionWarnings(parsed.data), ...warnings] };
 }
 
-function sizeProblems(book: RuleSet): RuleSetProblem[] {
-  const bytes = Buffer.byteLength(JSON.stringify(book));
+function sizeProblems(ruleSet: RuleSet): RuleSetProblem[] {
+  const bytes = Buffer.byteLength(JSON.stringify(ruleSet));
   if (bytes <= RULE_SET_BYTES_MAX) return [];
   const kilobytes = Math.ceil(bytes / 1000);
   return [
@@ -109,28 +112,28 @@ function sizeProblems(book: RuleSet): RuleSetProblem[] {
 }
 
 /** The first problem as a sentence that names the rule, or null if the rule set is valid. */
-export function firstProblem(book: RuleSet): string | null {
-  const read = parseRuleSet(book);
-  const first = 'problems' in read ? read.problems[0] : undefined;
+export function firstProblem(ruleSet: RuleSet): string | null {
+  const result = parseRuleSet(ruleSet);
+  const first = 'problems' in result ? result.problems[0] : undefined;
   if (!first) return null;
-  const rule = book.rules[Number(/^rules\.(\d+)/.exec(first.path)?.[1])];
+  const rule = ruleSet.rules[Number(/^rules\.(\d+)/.exec(first.path)?.[1])];
   return `${rule ? `Rule '${rule.name}', ` : ''}${first.path}: ${first.message}`;
 }
 
 function ruleProblems(
   rule: Rule,
   index: number,
-  names: Definitions,
-  isNamedTwice: boolean,
+  definitions: Definitions,
+  isDuplicateName: boolean,
 ): RuleSetProblem[] {
   const problems: RuleSetProblem[] = [];
-  const at = (path: string, message: string): void =>
+  const report = (path: string, message: string): void =>
     void problems.push({ path: `rules.${index}.${path}`, message });
-  if (isNamedTwice) at('name', `the name '${rule.name}' is used twice`);
-  for (const { path, message } of conditionProblems(rule.when, names)) at(`when${path}`, message);
+  if (isDuplicateName) report('name', `the name '${rule.name}' is used twice`);
+  for (const { path, message } of conditionProblems(rule.when, definitions)) report(`when${path}`, message);
   rule.passes.forEach((pass, p) => {
-    for (const message of passProblems(pass)) at(`passes.${p}.actions`, message);
+    for (const message of passProblems(pass)) report(`passes.${p}.actions`, message);
   });
-  for (const [p, message] of passOrderProblems(rule.passes)) at(`passes.${p}`, message);
+  for (const [p, message] of passOrderProblems(rule.passes)) report(`passes.${p}`, message);
   return problems;
 }

@@ -10,19 +10,20 @@ import type { Rule } from './rule.ts';
 
 /** The lookup takes a lower-case address and returns rule indexes in order. Some of those rules may still not match. */
 export function rulesByRecipient(rules: readonly Rule[], lists: NamedLists): (address: string) => number[] {
-  const forAnybody: number[] = [];
-  const forSome = new Map<string, number[]>();
-  for (const [place, { when }] of rules.entries()) {
-    const only = onlyFor(when, lists);
-    if (only === null) forAnybody.push(place);
-    for (const address of only ?? []) forSome.set(address, [...(forSome.get(address) ?? []), place]);
+  const unrestricted: number[] = [];
+  const byAddress = new Map<string, number[]>();
+  for (const [index, { when }] of rules.entries()) {
+    const only = exactRecipients(when, lists);
+    if (only === null) unrestricted.push(index);
+    for (const address of only ?? []) byAddress.set(address, [...(byAddress.get(address) ?? []), index]);
   }
-  return (address) => [...forAnybody, ...(forSome.get(address) ?? [])].sort((a, b) => a - b);
+  return (address) => [...unrestricted, ...(byAddress.get(address) ?? [])].sort((a, b) => a - b);
 }
 
 /** The only addresses that the condition can match, or null if it is not limited to specific addresses. */
-function onlyFor(c: Condition, lists: NamedLists): string[] | null {
-  if ('all' in c) return c.all.map((member) => onlyFor(member, lists)).find((only) => only !== null) ?? null;
+function exactRecipients(c: Condition, lists: NamedLists): string[] | null {
+  if ('all' in c)
+    return c.all.map((member) => exactRecipients(member, lists)).find((only) => only !== null) ?? null;
   if (!('recipient' in c)) return null;
   const { names, own } = splitPatterns(c.recipient, 'address', lists);
   const patterns = addressPatterns(own);

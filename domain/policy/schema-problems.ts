@@ -12,8 +12,12 @@ type Issue = z.core.$ZodIssue;
 type Step = PropertyKey;
 
 /** `input` is the whole document that failed validation. */
-export function schemaProblems(issue: Issue, input: unknown, above: readonly Step[] = []): RuleSetProblem[] {
-  const path = [...above, ...issue.path];
+export function schemaProblems(
+  issue: Issue,
+  input: unknown,
+  parentPath: readonly Step[] = [],
+): RuleSetProblem[] {
+  const path = [...parentPath, ...issue.path];
   const value = valueAt(input, path);
   const problem = (message: string): RuleSetProblem[] => [{ path: path.join('.'), message }];
   const last = path.at(-1);
@@ -23,11 +27,11 @@ export function schemaProblems(issue: Issue, input: unknown, above: readonly Ste
   if (last === 'do') return problem(`unknown action '${String(value)}'`);
   if (last === 'sender' || last === 'recipient')
     return problem('an address or a list of addresses is expected');
-  const asText = issue.errors.find(([error]) => error?.path.length === 0 && isNoText(error));
+  const asText = issue.errors.find(([error]) => error?.path.length === 0 && expectsString(error));
   if (asText) {
     const asList = issue.errors.find((errors) => errors !== asText);
-    const meant = Array.isArray(value) && asList ? asList : asText;
-    return meant.flatMap((inner) => schemaProblems(inner, input, path));
+    const intended = Array.isArray(value) && asList ? asList : asText;
+    return intended.flatMap((inner) => schemaProblems(inner, input, path));
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     return problem('a condition is expected, such as `direction: outgoing`');
@@ -38,14 +42,14 @@ export function schemaProblems(issue: Issue, input: unknown, above: readonly Ste
     return problem(`${both}: make each a separate list item under \`all:\` or \`any:\``);
   }
   // The intended union member is the one that recognises this key.
-  const meant = issue.errors.find(
+  const intended = issue.errors.find(
     (errors) => !errors.some((e) => e.code === 'unrecognized_keys' && e.path.length === 0),
   );
-  if (!meant) return problem(`unknown condition '${first}'`);
-  return meant.flatMap((inner) => schemaProblems(inner, input, path));
+  if (!intended) return problem(`unknown condition '${first}'`);
+  return intended.flatMap((inner) => schemaProblems(inner, input, path));
 }
 
-const isNoText = (issue: Issue): boolean => issue.code === 'invalid_type' && issue.expected === 'string';
+const expectsString = (issue: Issue): boolean => issue.code === 'invalid_type' && issue.expected === 'string';
 
 function valueAt(input: unknown, path: readonly Step[]): unknown {
   return path.reduce((value, step) => (value as Record<Step, unknown> | undefined)?.[step], input);

@@ -11,22 +11,22 @@ import type { RuleSetProblem } from './schema-problems.ts';
 
 export function shadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
   /** For each direction, the first rule that matches all of its mail. */
-  const last = new Map<string, Rule>();
+  const catchAll = new Map<string, Rule>();
   /** Maps each conjunct to the earlier rules that contain it, which keeps the cost linear in the number of rules. */
-  const having = new Map<string, number[]>();
-  const needed = rules.map(({ when }) => partsOf(when));
+  const rulesByPart = new Map<string, number[]>();
+  const partsByRule = rules.map(({ when }) => partsOf(when));
   return rules.flatMap((rule, index) => {
-    const open = DIRECTIONS.filter((direction) => partialMatch(rule.when, { direction }) !== 'never');
-    const before = open.map((direction) => last.get(direction));
+    const directions = DIRECTIONS.filter((direction) => partialMatch(rule.when, { direction }) !== 'never');
+    const before = directions.map((direction) => catchAll.get(direction));
     const byDirection = before.every((one) => one !== undefined) ? before[0] : undefined;
-    const parts = needed[index]!;
-    const found = byDirection ?? rules[firstWithin(parts, needed, having)];
-    if (!mayBePassed(rule)) {
+    const parts = partsByRule[index]!;
+    const found = byDirection ?? rules[firstWithin(parts, partsByRule, rulesByPart)];
+    if (!isSkippable(rule)) {
       for (const part of parts)
-        having.set(part, [...(having.get(part) ?? []), index].slice(0, RULES_A_PART_MAX));
-      for (const direction of open)
-        if (!last.has(direction) && partialMatch(rule.when, { direction }) === 'always')
-          last.set(direction, rule);
+        rulesByPart.set(part, [...(rulesByPart.get(part) ?? []), index].slice(0, RULES_PER_PART_MAX));
+      for (const direction of directions)
+        if (!catchAll.has(direction) && partialMatch(rule.when, { direction }) === 'always')
+          catchAll.set(direction, rule);
     }
     if (!found) return [];
     return [
@@ -38,18 +38,18 @@ export function shadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
   });
 }
 
-const RULES_A_PART_MAX = 200; // Nearly every rule has `direction: outgoing`; only the first ones are compared.
+const RULES_PER_PART_MAX = 200; // Nearly every rule has `direction: outgoing`; only the first ones are compared.
 
 /** The index of the first rule whose conjuncts are all among `parts`, or -1. */
 function firstWithin(
   parts: ReadonlySet<string>,
-  needed: readonly ReadonlySet<string>[],
-  having: ReadonlyMap<string, readonly number[]>,
+  partsByRule: readonly ReadonlySet<string>[],
+  rulesByPart: ReadonlyMap<string, readonly number[]>,
 ): number {
-  const met = new Map<number, number>();
+  const counts = new Map<number, number>();
   for (const part of parts)
-    for (const index of having.get(part) ?? []) met.set(index, (met.get(index) ?? 0) + 1);
-  const within = [...met].flatMap(([index, count]) => (count === needed[index]!.size ? [index] : []));
+    for (const index of rulesByPart.get(part) ?? []) counts.set(index, (counts.get(index) ?? 0) + 1);
+  const within = [...counts].flatMap(([index, count]) => (count === partsByRule[index]!.size ? [index] : []));
   return within.length === 0 ? -1 : Math.min(...within);
 }
 
@@ -60,5 +60,5 @@ function partsOf(c: Condition): Set<string> {
 }
 
 /** An operator can release a message past a `hold` rule, and a later rule then applies. */
-const mayBePassed = ({ passes }: Rule): boolean =>
+const isSkippable = ({ passes }: Rule): boolean =>
   passes.some(({ actions }) => actions.some((action) => action.do === 'hold'));

@@ -21,12 +21,12 @@ export function commandsGiven(
   const isMistyped = (name: string | null): boolean => {
     const correct = name !== null && Object.hasOwn(commands, name) ? (commands[name] ?? []) : [];
     if (correct.some((word) => written.has(word))) return false;
-    return unknown.some((word) => correct.some((meant) => isNearMiss(word, meant)));
+    return unknown.some((word) => correct.some((expected) => isNearMiss(word, expected)));
   };
-  const given = Object.entries(commands).filter(([, meant]) =>
-    meant.some((word) => written.has(word) || isMistyped(typoTarget(word))),
+  const matched = Object.entries(commands).filter(([, expected]) =>
+    expected.some((word) => written.has(word) || isMistyped(typoTarget(word))),
   );
-  return new Set(given.map(([command]) => command));
+  return new Set(matched.map(([command]) => command));
 }
 
 /**

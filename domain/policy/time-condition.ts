@@ -27,14 +27,14 @@ interface Range {
 }
 
 const CLOCK = /^([01]\d|2[0-3]):([0-5]\d)-(?:([01]\d|2[0-3]):([0-5]\d)|24:00)$/;
-const MINUTES_A_DAY = 24 * 60;
+const MINUTES_PER_DAY = 24 * 60;
 
 /** Parses a range into minutes of the day. Returns null if it is invalid. */
-function rangeOf(hours: string): Range | null {
+function parseRange(hours: string): Range | null {
   const [all, beginHour, beginMinute, endHour, endMinute] = CLOCK.exec(hours) ?? [];
   if (all === undefined) return null;
   const begin = Number(beginHour) * 60 + Number(beginMinute);
-  const end = endHour === undefined ? MINUTES_A_DAY : Number(endHour) * 60 + Number(endMinute);
+  const end = endHour === undefined ? MINUTES_PER_DAY : Number(endHour) * 60 + Number(endMinute);
   return begin === end ? null : { begin, end };
 }
 
@@ -48,16 +48,16 @@ function dayOf(date: string, minute: number, { begin, end }: Range): string | nu
   return minute < end ? dayBefore(date) : null;
 }
 
-const ALL_DAY: Range = { begin: 0, end: MINUTES_A_DAY };
+const ALL_DAY: Range = { begin: 0, end: MINUTES_PER_DAY };
 
-function problemsOf({ zone, hours, days, from, until, weekdays }: Time, names: Definitions): string[] {
+function problemsOf({ zone, hours, days, from, until, weekdays }: Time, definitions: Definitions): string[] {
   const dates = [from, until].filter((date) => date !== undefined);
   return [
     ...(isTimeZone(zone) ? [] : [`unknown time zone '${zone}': use a name such as Europe/Berlin`]),
-    ...(hours === undefined || rangeOf(hours)
+    ...(hours === undefined || parseRange(hours)
       ? []
       : [`'${hours}' is not a valid time range: use the form 08:00-18:00`]),
-    ...(days === undefined || Object.hasOwn(names.days, days) ? [] : [`unknown date list '${days}'`]),
+    ...(days === undefined || Object.hasOwn(definitions.days, days) ? [] : [`unknown date list '${days}'`]),
     ...dates
       .filter((date) => !isDate(date))
       .map((date) => `'${date}' is not a valid date: use the form 2026-12-24`),
@@ -78,11 +78,11 @@ export const time: ConditionDefinition<Time> = {
     until: z.string().max(20).optional(),
     zone: z.string().min(1).max(100),
   }),
-  test: ({ zone, weekdays, hours, days, from, until }, names) => {
+  test: ({ zone, weekdays, hours, days, from, until }, definitions) => {
     const clock = clockIn(zone);
-    const range = hours === undefined ? ALL_DAY : rangeOf(hours);
+    const range = hours === undefined ? ALL_DAY : parseRange(hours);
     const wanted = weekdays && new Set(weekdays.map((day) => WEEKDAYS.indexOf(day)));
-    const isNamed = days === undefined ? null : compileDays(names.days[days] ?? []);
+    const isNamed = days === undefined ? null : compileDays(definitions.days[days] ?? []);
     return ({ receivedAtMs }) => {
       const { date, minuteOfDay } = clock(receivedAtMs);
       const day = range && dayOf(date, minuteOfDay, range);
@@ -94,8 +94,8 @@ export const time: ConditionDefinition<Time> = {
   },
   sees: ({ receivedAtMs }, _recipient, { zone }) => {
     const { date, minuteOfDay } = clockIn(zone)(receivedAtMs);
-    const two = (n: number): string => String(n).padStart(2, '0');
-    return `${WEEKDAYS[weekdayOf(date)]} ${date} ${two(Math.floor(minuteOfDay / 60))}:${two(minuteOfDay % 60)} ${zone}`;
+    const pad = (n: number): string => String(n).padStart(2, '0');
+    return `${WEEKDAYS[weekdayOf(date)]} ${date} ${pad(Math.floor(minuteOfDay / 60))}:${pad(minuteOfDay % 60)} ${zone}`;
   },
   problems: problemsOf,
   field: { type: 'time', weekdays: WEEKDAYS },

@@ -15,23 +15,27 @@ export interface UserCondition {
 }
 
 /** Evaluates every group and attribute condition as if the user were both the sender and the recipient of a message. */
-export function userConditions(book: RuleSet, person: PersonFacts): UserCondition[] {
-  const names = definitionsOf(book);
-  return book.rules.flatMap(({ name: rule, when }) =>
-    aboutPeople(when).map((condition) => ({ rule, condition, answer: answerOf(condition, names, person) })),
+export function userConditions(ruleSet: RuleSet, person: PersonFacts): UserCondition[] {
+  const definitions = definitionsOf(ruleSet);
+  return ruleSet.rules.flatMap(({ name: rule, when }) =>
+    directoryConditionsIn(when).map((condition) => ({
+      rule,
+      condition,
+      answer: evaluate(condition, definitions, person),
+    })),
   );
 }
 
-function answerOf(condition: SingleCondition, names: Definitions, person: PersonFacts): PartialMatch {
+function evaluate(condition: SingleCondition, definitions: Definitions, person: PersonFacts): PartialMatch {
   const mail = { senderPerson: person } as MailFacts;
-  const holds = compileCondition(condition, names)(mail, { person } as RecipientFacts);
-  if (person.unknown && (!holds || person.unknown.isOld)) return 'perhaps';
-  return holds ? 'always' : 'never';
+  const matches = compileCondition(condition, definitions)(mail, { person } as RecipientFacts);
+  if (person.unknown && (!matches || person.unknown.isOld)) return 'perhaps';
+  return matches ? 'always' : 'never';
 }
 
-function aboutPeople(c: Condition): SingleCondition[] {
-  if ('all' in c) return c.all.flatMap(aboutPeople);
-  if ('any' in c) return c.any.flatMap(aboutPeople);
-  if ('not' in c) return aboutPeople(c.not);
+function directoryConditionsIn(c: Condition): SingleCondition[] {
+  if ('all' in c) return c.all.flatMap(directoryConditionsIn);
+  if ('any' in c) return c.any.flatMap(directoryConditionsIn);
+  if ('not' in c) return directoryConditionsIn(c.not);
   return 'group' in c || 'attribute' in c ? [c] : [];
 }

@@ -97,7 +97,7 @@ const actions = fc.oneof(
 );
 const archive = actions.map((list) => ({ deliverTo: 'archive@example.org', actions: list }));
 
-/** Of those that `readRuleBook` takes, and a few others. */
+/** Of those that `parseRuleSet` takes, and a few others. */
 export const randomBook = fc.record({
   version: fc.constant(1),
   ...Object.fromEntries(Object.entries(NAMES).map(([key, named]) => [key, fc.constant(named)])),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { markedWords, withoutCommands } from '#domain/formats/mime/subject.ts';
 import { compileRuleSet } from '#domain/policy/compile.ts';
-import { commandsInForce } from '#domain/policy/key-commands.ts';
+import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import { planWithCommands } from '#domain/policy/plan-commands.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
@@ -14,7 +14,7 @@ const keyless = { ...partner, possible: { smime: false, openpgp: false, pdf: tru
 const wherePossible = ruleSetTemplate('where-possible');
 
 function outcome(subject: string, book: RuleSet = wherePossible, recipient = keyless): string {
-  const commands = commandsGiven(markedWords(subject), commandsInForce(book.commands));
+  const commands = commandsGiven(markedWords(subject), effectiveCommands(book.commands));
   const { end, copies } = planWithCommands(
     compileRuleSet(book),
     { ...mail, subject, commands },
@@ -26,7 +26,7 @@ function outcome(subject: string, book: RuleSet = wherePossible, recipient = key
 
 describe('the ready-made rule sets', () => {
   it('encrypt on a command in braces or square brackets, and remove it', () => {
-    const words = new Set(Object.values(commandsInForce(wherePossible.commands)).flat());
+    const words = new Set(Object.values(effectiveCommands(wherePossible.commands)).flat());
     for (const command of [
       '{secure}',
       '[secure]',

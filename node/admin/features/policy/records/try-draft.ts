@@ -7,7 +7,7 @@ import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts'
 import { type DecisionView, decide, viewOfOne } from '#domain/policy/decide.ts';
 import { type DecisionRecord, parseDecision } from '#domain/policy/decision-record.ts';
 import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
-import { commandsInForce } from '#domain/policy/key-commands.ts';
+import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { NotRecorded } from '#domain/policy/recorded-facts.ts';
 import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
@@ -72,7 +72,7 @@ interface Book {
 
 const bookOf = (book: RuleSet): Book => ({
   compiled: compileRuleSet(book),
-  commands: commandsInForce(book.commands),
+  commands: effectiveCommands(book.commands),
 });
 
 export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: DraftTrial): DraftEvaluator {

@@ -7,7 +7,7 @@ import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { commandsInForce } from '#domain/policy/key-commands.ts';
+import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
@@ -92,7 +92,7 @@ async function headerOutside(
     plannedFor: [recipient],
   };
   const planned: PlannedMail = { ...mail, versions: new Map([[recipient, version]]), plans: [] };
-  const commands = new Set(Object.values(commandsInForce(book.commands)).flat());
+  const commands = new Set(Object.values(effectiveCommands(book.commands)).flat());
   const settings = { commands, autocrypt: null, detachKeys: false, language: 'en', files: [] } as const;
   const stamped = await rewriteVersion(group, planned, settings, { ask, keys: { mac: noStatus } });
   const method = encrypt ?? sign;

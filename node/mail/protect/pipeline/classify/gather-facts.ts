@@ -11,7 +11,7 @@ import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { RuleSetFor } from '#domain/policy/decide.ts';
 import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
 import type { AttachmentFacts, SignMethod } from '#domain/policy/facts.ts';
-import { commandsInForce } from '#domain/policy/key-commands.ts';
+import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
 import { requiredKeys } from '#domain/policy/required-keys.ts';
 import { wellFormed } from '../content/content.ts';
@@ -48,7 +48,7 @@ export async function classify<Book extends { readonly book: CompiledRuleSet }>(
   // Most mails are asked for once: again for people whom only their rules name, or only a directory knows.
   for (;;) {
     const known = await askFacts({ ...request, recipients: [...own, ...others] });
-    const commands = commandsInForce(known.policy.book.book.commands);
+    const commands = effectiveCommands(known.policy.book.book.commands);
     const classified = classifyMail(inspected, known.facts, commands);
     const { recipientFacts } = classified;
     const bookOf: RuleSetFor = (address) => known.policyOf(address).book;

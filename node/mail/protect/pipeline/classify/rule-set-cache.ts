@@ -5,7 +5,7 @@
 
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { referencedFields } from '#domain/policy/decision-record.ts';
-import { commandsInForce } from '#domain/policy/key-commands.ts';
+import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import type { Ask, AskFacts, FactsResponse, PolicySnapshot, SentRuleBook } from '../contracts/requests.ts';
 
 type PolicyContext = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleBook, 'owner'>>;
@@ -43,6 +43,6 @@ function withNewer(known: PolicyContext, sent: PolicyContext): PolicyContext {
 }
 
 function snapshotOf({ owner, position, book }: SentRuleBook): PolicySnapshot & Pick<SentRuleBook, 'owner'> {
-  const commands = new Set(Object.values(commandsInForce(book.commands)).flat());
+  const commands = new Set(Object.values(effectiveCommands(book.commands)).flat());
   return { owner, book: compileRuleSet(book), position, commands, fields: referencedFields(book) };
 }

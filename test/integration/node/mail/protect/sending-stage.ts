@@ -13,7 +13,7 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { commandsInForce } from '#domain/policy/key-commands.ts';
+import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 import { type Delegation, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
@@ -172,7 +172,7 @@ export async function sendingStage(): Promise<SendingStage> {
       );
       const opened = await openMail(mail, facts, () => published.book, ports);
       const planned = { ...opened, plans: planMail(opened, () => policy.book) };
-      const commands = new Set(Object.values(commandsInForce(published.book.commands)).flat());
+      const commands = new Set(Object.values(effectiveCommands(published.book.commands)).flat());
       const { autocrypt = true, detachKeys = false, unpackWinmail } = published.book;
       const stampPolicy = {
         commands: () => commands,
