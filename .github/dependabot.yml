@@ -12,24 +12,24 @@ updates:
       prefix: deps
     groups:
       node:
-        patterns: ['node-linux-*', '@types/node']
+        patterns: ["node-linux-*", "@types/node"]
       fonts:
-        patterns: ['@fontsource/*']
+        patterns: ["@fontsource/*"]
       mantine:
-        patterns: ['@mantine/*']
+        patterns: ["@mantine/*"]
       trpc:
-        patterns: ['@trpc/*']
+        patterns: ["@trpc/*"]
       development:
         dependency-type: development
         update-types: [minor, patch]
     ignore:
       # A new major version of Node.js is a planned change, and dependency-cruiser needs TypeScript 6.
-      - dependency-name: 'node-linux-*'
-        update-types: ['version-update:semver-major']
-      - dependency-name: '@types/node'
-        update-types: ['version-update:semver-major']
+      - dependency-name: "node-linux-*"
+        update-types: ["version-update:semver-major"]
+      - dependency-name: "@types/node"
+        update-types: ["version-update:semver-major"]
       - dependency-name: typescript
-        update-types: ['version-update:semver-major']
+        update-types: ["version-update:semver-major"]
 
   - package-ecosystem: github-actions
     directory: /

@@ -156,3 +156,10 @@ export const FORMER_OPTIONS: Readonly<Record<string, Readonly<Record<string, str
   'users import-ldap': { ...IMPORT, ...CA_FILE },
   'users publish-certificates': CA_FILE,
 };
+
+/** Options with a value that released versions accepted and ignored. Scripts that pass them must not fail. */
+export const IGNORED_OPTIONS: Readonly<Record<string, string>> = {
+  'certs trust': 'why',
+  'certs distrust': 'why',
+  'keys renew': 'why',
+};

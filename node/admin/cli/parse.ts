@@ -1,6 +1,6 @@
 /** Parses the arguments and options of one command, with commander. */
 import { CommanderError, Option, Command as Parser } from 'commander';
-import { FORMER_OPTIONS } from './aliases.ts';
+import { FORMER_OPTIONS, IGNORED_OPTIONS } from './aliases.ts';
 import {
   type Command,
   GLOBAL_OPTIONS,
@@ -58,6 +58,7 @@ export function parseArguments(name: string, command: Command, argv: readonly st
       });
     }
   }
+  if (IGNORED_OPTIONS[name]) parser.addOption(new Option(`--${IGNORED_OPTIONS[name]} <value>`).hideHelp());
   try {
     parser.parse(argv, { from: 'user' });
   } catch (error) {

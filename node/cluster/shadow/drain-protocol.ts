@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
-import type { Drain } from './drain.ts';
 
 const TIMEOUT_MS = 3000; // The gateway has to count files.
 
@@ -46,6 +45,6 @@ export type DrainState = z.infer<typeof drainStateSchema>;
 export const isDrained = ({ draining, left }: DrainState): boolean => draining && left === 0;
 
 /** Serves the drain state to other gateways and to the local ledger. */
-export function drainRoute(drain: Pick<Drain, 'state'>): PeerRoute {
+export function drainRoute(drain: { state(): Promise<DrainState> }): PeerRoute {
   return { method: 'GET', prefix: 'drain', handle: async () => jsonReply(await drain.state()) };
 }

@@ -16,7 +16,7 @@ import {
   type RsaParams,
   type SecretPacket,
 } from './openpgp-packet.ts';
-import { signAsync } from './private-operations.ts';
+import { signAsync } from './sign-async.ts';
 
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex'); // RFC 8410 §7, the 32-octet seed follows
 const PKCS8_ED448 = Buffer.from('3047020100300506032b6571043b0439', 'hex'); // the same with 57 octets

@@ -1,16 +1,9 @@
 /** Operations on a software private key: sign, unwrap, agree. Signing runs in libuv's thread pool. */
-import {
-  constants,
-  createPublicKey,
-  decapsulate,
-  diffieHellman,
-  type KeyObject,
-  type SignKeyObjectInput,
-  sign,
-} from 'node:crypto';
+import { constants, createPublicKey, decapsulate, diffieHellman, type KeyObject } from 'node:crypto';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { OpenedKey } from './key-cache.ts';
+import { signAsync } from './sign-async.ts';
 
 export type SoftwareKey = Exclude<OpenedKey, { form: 'resident' }>;
 
@@ -81,20 +74,4 @@ export function sharedSecretWith(opened: SoftwareKey, peerPublicKey: Uint8Array)
   } catch {
     throw new KeysError('malformed', 'the peer key does not match this key');
   }
-}
-
-// Signing in libuv's thread pool keeps the event loop free and uses several cores.
-
-/**
- * A bare key signs with PKCS#1 v1.5 (RSA) or in DER (EC). Prefer it: with options, Node 24 internally throws and
- * catches two exceptions.
- */
-export function signAsync(
-  hash: string | null,
-  data: Uint8Array,
-  key: KeyObject | SignKeyObjectInput,
-): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    sign(hash, data, key, (error, signature) => (error ? reject(error) : resolve(signature)));
-  });
 }
