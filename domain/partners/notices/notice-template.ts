@@ -68,17 +68,20 @@ export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
   return languages.flatMap((language) =>
     NOTICE_KINDS.flatMap((kind) => {
       const known: readonly string[] = NOTICE_PLACEHOLDERS[kind];
-      const needed = NOTICE_PLACEHOLDERS[kind][0];
+      const required = NOTICE_PLACEHOLDERS[kind][0];
       const { subject, text } = template[language][kind];
       const unknown = (['subject', 'text'] as const).flatMap((field) =>
         placeholdersIn(field === 'subject' ? subject : text)
           // The required placeholder spans several lines, so it cannot go into a subject.
-          .filter((word) => !known.includes(word) || (field === 'subject' && word === needed))
+          .filter((word) => !known.includes(word) || (field === 'subject' && word === required))
           .map((word) => ({ language, kind, field, problem: 'unknown' as const, word })),
       );
-      const isMissing = text !== '' && !placeholdersIn(text).includes(needed);
+      const isMissing = text !== '' && !placeholdersIn(text).includes(required);
       return isMissing
-        ? [...unknown, { language, kind, field: 'text' as const, problem: 'missing' as const, word: needed }]
+        ? [
+            ...unknown,
+            { language, kind, field: 'text' as const, problem: 'missing' as const, word: required },
+          ]
         : unknown;
     }),
   );
@@ -86,13 +89,13 @@ export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
 
 /** Uses the custom text where there is one. Values are inserted verbatim. */
 export function applyCustomText(
-  own: NoticeText | undefined,
+  custom: NoticeText | undefined,
   builtIn: NoticeText,
   values: Readonly<Record<string, string>>,
 ): NoticeText {
   return {
-    subject: own?.subject ? fillPlaceholders(own.subject, values).trim() : builtIn.subject,
-    text: own?.text ? fillPlaceholders(own.text, values) : builtIn.text,
+    subject: custom?.subject ? fillPlaceholders(custom.subject, values).trim() : builtIn.subject,
+    text: custom?.text ? fillPlaceholders(custom.text, values) : builtIn.text,
   };
 }
 
@@ -135,8 +138,8 @@ function decide(
   if (command.type === 'RemoveNoticeTemplate') {
     return before === null ? refuse('unknown') : accept({ type: 'NoticeTemplateRemoved', at: command.at });
   }
-  const read = noticeTemplateSchema.safeParse(command.template);
-  if (!read.success || noticeProblems(read.data).length > 0) return refuse('malformed');
-  if (JSON.stringify(read.data) === JSON.stringify(before)) return accept();
-  return accept({ type: 'NoticeTemplateSet', domain: command.domain, template: read.data, at: command.at });
+  const parsed = noticeTemplateSchema.safeParse(command.template);
+  if (!parsed.success || noticeProblems(parsed.data).length > 0) return refuse('malformed');
+  if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
+  return accept({ type: 'NoticeTemplateSet', domain: command.domain, template: parsed.data, at: command.at });
 }

@@ -59,14 +59,16 @@ export interface CarrierFacts {
 /** Yields the whole message as 7-bit chunks. Iterates over the PDF once. */
 export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
   const t = noticeTexts(facts.language);
-  const outside = new Set([...OUTER_FIELDS, ...facts.added]);
-  const people = facts.ownCopyFor === null ? [] : ADDRESS_FIELDS;
+  const visibleFields = new Set([...OUTER_FIELDS, ...facts.added]);
+  const replacedFields = facts.ownCopyFor === null ? [] : ADDRESS_FIELDS;
   const fields = facts.header.fields
-    .filter((field) => outside.has(field.key) && field.key !== 'subject' && !field.key.startsWith('content-'))
-    .filter((field) => !people.includes(field.key))
+    .filter(
+      (field) => visibleFields.has(field.key) && field.key !== 'subject' && !field.key.startsWith('content-'),
+    )
+    .filter((field) => !replacedFields.includes(field.key))
     .map(terminatedField);
-  const general = facts.ownCopyFor === null ? 'subject' : 'copySubject';
-  const subject = facts.subject ?? t(`pdfCarrier.${general}`, { sender: facts.sender });
+  const subjectKey = facts.ownCopyFor === null ? 'subject' : 'copySubject';
+  const subject = facts.subject ?? t(`pdfCarrier.${subjectKey}`, { sender: facts.sender });
   const outer = Buffer.concat([
     ...fields,
     ...(facts.ownCopyFor === null

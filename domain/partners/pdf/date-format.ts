@@ -6,16 +6,16 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 /** Date and time with the UTC offset. Returns the field unchanged if it is not a valid date (RFC 5322 §3.3). */
 export function formatDateField(field: string, language: Language): string {
-  const read = parseDateField(field);
-  if (read === null) return field;
-  const words = formatDateTime(read.localMs, language);
-  return read.offset === '' ? `${words} UTC` : `${words} (UTC${read.offset})`;
+  const parsed = parseDateField(field);
+  if (parsed === null) return field;
+  const formatted = formatDateTime(parsed.localMs, language);
+  return parsed.offset === '' ? `${formatted} UTC` : `${formatted} (UTC${parsed.offset})`;
 }
 
 /** The sender's local time without an offset, or null if the field is not a valid date. */
 export function formatSenderTime(field: string, language: Language): string | null {
-  const read = parseDateField(field);
-  return read === null ? null : formatDateTime(read.localMs, language);
+  const parsed = parseDateField(field);
+  return parsed === null ? null : formatDateTime(parsed.localMs, language);
 }
 
 /** `offset` is empty for UTC. */

@@ -20,9 +20,9 @@ export function textOf(bytes: Octets, entity: MimeEntity): { text: string; isCut
   let sizeBytes = 0;
   let isCut = false;
   for (const piece of decodedBody(bytes, entity)) {
-    const room = TEXT_BYTES_MAX - sizeBytes;
-    isCut = piece.length > room;
-    const kept = Uint8Array.from(isCut ? piece.subarray(0, room) : piece); // The source may reuse the chunk.
+    const remaining = TEXT_BYTES_MAX - sizeBytes;
+    isCut = piece.length > remaining;
+    const kept = Uint8Array.from(isCut ? piece.subarray(0, remaining) : piece); // The source may reuse the chunk.
     pieces.push(kept);
     sizeBytes += kept.length;
     if (isCut) break;
@@ -119,8 +119,8 @@ export function mailContent(root: MimeEntity, depth = 0): MailContent {
   /** RFC 2046 §5.1.4: the last alternative is preferred. HTML is the richest one that can be rendered. */
   const collectBest = (children: readonly MimeEntity[]): void => {
     const best =
-      children.findLast((child) => holds(child, 'text/html')) ??
-      children.find((child) => holds(child, 'text/plain'));
+      children.findLast((child) => containsType(child, 'text/html')) ??
+      children.find((child) => containsType(child, 'text/plain'));
     if (best !== undefined) collect(best);
     for (const child of children) if (child.contentType.value === 'text/calendar') collect(child);
   };
@@ -147,8 +147,8 @@ export function mailContent(root: MimeEntity, depth = 0): MailContent {
   return { heading: headingOf(root.header), shown, texts, pictures, attachments };
 }
 
-function holds(entity: MimeEntity, type: string): boolean {
-  return entity.contentType.value === type || entity.children.some((child) => holds(child, type));
+function containsType(entity: MimeEntity, type: string): boolean {
+  return entity.contentType.value === type || entity.children.some((child) => containsType(child, type));
 }
 
 const contentIdOf = (entity: MimeEntity): string => bareId(firstValue(entity.header, 'content-id') ?? '');

@@ -112,8 +112,8 @@ export function validateChosenPassword(
  * Normalises a password for comparison. Generated passwords ignore case and separators, because they are passed on by
  * phone. Chosen ones are only normalised by RFC 4013; the result is empty if that fails.
  */
-export function comparable(password: string, created: boolean): string {
+export function comparable(password: string, isGenerated: boolean): string {
   const prepared = saslPrep(password);
   const normal = 'text' in prepared ? prepared.text : '';
-  return created ? normal.toLowerCase().replace(/[\s\-\u2010-\u2015]+/gu, '') : normal;
+  return isGenerated ? normal.toLowerCase().replace(/[\s\-\u2010-\u2015]+/gu, '') : normal;
 }

@@ -111,10 +111,10 @@ export const pdfPolicyDecider: Decider<PdfPolicyCommand, PdfPolicyEvent, PdfPoli
 };
 
 function decide(command: PdfPolicyCommand, before: PdfPolicy): Decision<PdfPolicyEvent, PdfPolicyRefusal> {
-  const read = pdfPolicySchema.safeParse(command.policy);
-  if (!read.success) return refuse('malformed');
-  const { readOnline, ...others } = read.data;
-  const policy: PdfPolicy = readOnline ? read.data : others;
+  const parsed = pdfPolicySchema.safeParse(command.policy);
+  if (!parsed.success) return refuse('malformed');
+  const { readOnline, ...others } = parsed.data;
+  const policy: PdfPolicy = readOnline ? parsed.data : others;
   if (policy.selfRegistration && policy.portalUrl === null && !command.hasWebmail)
     return refuse('registration-needs-portal');
   if (policy.delivery === 'messenger' && policy.messengerUrl === null)

@@ -12,19 +12,19 @@ const OBJECT = '(?:(?:diese|die|meine|dit|het|deze|de|mijn) )?(?:nachricht|beric
 const PLEASE = `please|pls|kindly|bitte|graag|alstublieft|svp|veuillez|merci de|s['’]il vous pla[iî]t`;
 const TAKE_BACK = String.raw`take\s+(?:(?:it|this|that|(?:this|that|the|my)\s+(?:message|e-?mail))\s+)?back`;
 const VERB = `${TAKE_BACK}|recall|zurück ?(?:holen|rufen)|terughalen|intrekken|reprendre|rappeler`;
-const WORDS = new RegExp(
+const RECALL_REQUEST = new RegExp(
   String.raw`^${GAP}(?:(?:${GREETING}|${REQUEST}|${PLEASE})${GAP}){0,4}(?:${OBJECT} (?:(?:${PLEASE}) )?(?!recall))?(?:${VERB})(?![\p{L}\p{N}])`,
   'iu',
 );
 
 /** Matches all languages, since the reply may not be in the language of the notice. */
 export function isRecallRequest(text: string, isHtml: boolean): boolean {
-  const shown = isHtml
+  const plainText = isHtml
     ? text
         .replace(/<(style|script|head|title)\b[\s\S]*?<\/\1\s*>/gi, ' ')
         .replace(/<[^>]*>/g, ' ')
         .replace(/&nbsp;/gi, ' ')
         .replace(/&uuml;/gi, 'ü')
     : text;
-  return WORDS.test(shown.normalize('NFC'));
+  return RECALL_REQUEST.test(plainText.normalize('NFC'));
 }

@@ -100,8 +100,8 @@ function decide(
   if (command.type === 'RemovePdfTemplate') {
     return before === null ? refuse('unknown') : accept({ type: 'PdfTemplateRemoved', at: command.at });
   }
-  const read = templateSchema.safeParse(command.template);
-  if (!read.success) return refuse('malformed');
-  if (JSON.stringify(read.data) === JSON.stringify(before)) return accept();
-  return accept({ type: 'PdfTemplateSet', domain: command.domain, template: read.data, at: command.at });
+  const parsed = templateSchema.safeParse(command.template);
+  if (!parsed.success) return refuse('malformed');
+  if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
+  return accept({ type: 'PdfTemplateSet', domain: command.domain, template: parsed.data, at: command.at });
 }

@@ -197,7 +197,7 @@ function decide(
   return decideOpen(command, account);
 }
 
-type OfOpenAccount = Exclude<
+type OpenAccountCommand = Exclude<
   WebmailAccountCommand,
   {
     readonly type:
@@ -209,7 +209,7 @@ type OfOpenAccount = Exclude<
 >;
 
 function decideOpen(
-  command: OfOpenAccount,
+  command: OpenAccountCommand,
   account: WebmailAccount,
 ): Decision<WebmailAccountEvent, WebmailAccountRefusal> {
   const { at } = command;

@@ -59,10 +59,10 @@ export const webmailPolicyDecider: Decider<
 > = {
   zero: DEFAULT_WEBMAIL_POLICY,
   decide(command, before): Decision<WebmailPolicyEvent, 'malformed'> {
-    const read = webmailPolicySchema.safeParse(command.policy);
-    if (!read.success) return refuse('malformed');
-    if (JSON.stringify(read.data) === JSON.stringify(before)) return accept();
-    return accept({ type: 'WebmailPolicySet', policy: read.data, at: command.at });
+    const parsed = webmailPolicySchema.safeParse(command.policy);
+    if (!parsed.success) return refuse('malformed');
+    if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
+    return accept({ type: 'WebmailPolicySet', policy: parsed.data, at: command.at });
   },
   // Parsing fills in defaults for fields that were added after the event was written.
   evolve: (_before, event) => webmailPolicySchema.parse(event.policy),

@@ -23,11 +23,11 @@ export function decodeArmouredBody(body: string): ArmouredBody {
   const fields = FIELDS.exec(body)?.[0] ?? '';
   let base64 = body.slice(fields.length);
   if (base64.includes('\u00c2\u00a0')) base64 = base64.replaceAll('\u00c2\u00a0', ' ');
-  const checksum = ` ${base64.slice(-CHECKSUM_PLACE)}`.search(CHECKSUM);
-  if (checksum >= 0) base64 = base64.slice(0, Math.max(0, base64.length - CHECKSUM_PLACE) + checksum);
-  const foreign = /[^A-Za-z0-9+/=\s]/.exec(base64);
-  if (foreign)
-    return damaged(`it holds ${JSON.stringify(foreign[0])}, which is not valid in a key or certificate`);
+  const checksum = ` ${base64.slice(-CHECKSUM_TAIL_CHARS)}`.search(CHECKSUM);
+  if (checksum >= 0) base64 = base64.slice(0, Math.max(0, base64.length - CHECKSUM_TAIL_CHARS) + checksum);
+  const invalid = /[^A-Za-z0-9+/=\s]/.exec(base64);
+  if (invalid)
+    return damaged(`it holds ${JSON.stringify(invalid[0])}, which is not valid in a key or certificate`);
   const end = base64.indexOf('=');
   const padding = end < 0 ? '' : base64.slice(end);
   if (/^=(?:3D|\s*[A-Za-z0-9+/])/i.test(padding)) {
@@ -37,6 +37,6 @@ export function decodeArmouredBody(body: string): ArmouredBody {
   return { ok: true, octets: Buffer.from(base64, 'base64') };
 }
 
-const CHECKSUM_PLACE = 64; // The checksum and trailing white space.
+const CHECKSUM_TAIL_CHARS = 64; // The checksum and trailing white space.
 
 const damaged = (what: string): ArmouredBody => ({ ok: false, damage: `damaged: ${what}` });

@@ -110,7 +110,7 @@ export function readKeyFile(octets: Uint8Array): KeyFilePart[] {
 }
 
 /** Blocks that users mistake for a key or certificate, with an explanation. */
-const OTHERS: readonly (readonly [RegExp, string])[] = [
+const NON_KEY_BLOCKS: readonly (readonly [RegExp, string])[] = [
   [/CERTIFICATE REQUEST$/, 'a certificate signing request: import the certificate that the CA issued for it'],
   [/^(OPENSSH PRIVATE KEY|SSH2 .*)$/, 'an SSH key, which cannot be used for email'],
   [/^PUBLIC KEY$/, 'a public key without a certificate: its owner cannot be determined'],
@@ -119,7 +119,7 @@ const OTHERS: readonly (readonly [RegExp, string])[] = [
 
 function partOfBlock({ label, text, isWhole }: KeyBlock): KeyFilePart[] {
   const unreadable = (reason: string): KeyFilePart[] => [{ kind: 'unreadable', name: label, reason }];
-  const other = OTHERS.find(([labels]) => labels.test(label));
+  const other = NON_KEY_BLOCKS.find(([labels]) => labels.test(label));
   if (other) return unreadable(other[1]);
   const isOpenPgp = /^PGP .*KEY BLOCK$/.test(label);
   if (!isOpenPgp && !/CERTIFICATE|PRIVATE KEY$|^PKCS|^CMS$|^PFX$/.test(label)) return []; // CRLs, parameters.
@@ -136,7 +136,7 @@ function partOfBlock({ label, text, isWhole }: KeyBlock): KeyFilePart[] {
 /** Returns an empty list if the format is not recognised. */
 function partsOfBinary(octets: Uint8Array): KeyFilePart[] {
   // RFC 9580 §4.2: the first bit of every packet is set.
-  if ((octets[0] ?? 0) >= 0x80) return isMarkedText(octets) ? [] : [{ kind: 'openpgp', octets }];
+  if ((octets[0] ?? 0) >= 0x80) return hasByteOrderMark(octets) ? [] : [{ kind: 'openpgp', octets }];
   if (octets[0] !== TAG.sequence) return [];
   const parts: KeyFilePart[] = [];
   try {
@@ -159,5 +159,5 @@ function kindOf(inside: BerCursor): 'certificates' | 'pkcs12' | 'private-key' {
 }
 
 /** UTF-16 and UTF-8 byte order marks also have their first bit set. */
-const isMarkedText = ([a, b, c]: Uint8Array): boolean =>
+const hasByteOrderMark = ([a, b, c]: Uint8Array): boolean =>
   (a === 0xff && b === 0xfe) || (a === 0xfe && b === 0xff) || (a === 0xef && b === 0xbb && c === 0xbf);

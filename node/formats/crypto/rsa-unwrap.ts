@@ -48,20 +48,20 @@ function rawDecrypt(key: KeyObject, ciphertext: Uint8Array): Buffer | null {
 }
 
 /** Returns the key in a decrypted block, or `fallback`, which has the expected length. No branch depends on the block. */
-export function unpadKey(block: Buffer, transport: KeyTransport, otherwise: Buffer): Buffer {
-  const keyStart = block.length - otherwise.length;
+export function unpadKey(block: Buffer, transport: KeyTransport, fallback: Buffer): Buffer {
+  const keyStart = block.length - fallback.length;
   switch (transport.scheme) {
     case 'rsa-pkcs1':
-      if (keyStart < PADDING_BYTES_MIN + 3) return otherwise; // The modulus is too small, which is public.
-      return select(pkcs1Fits(block, keyStart), block.subarray(keyStart), otherwise);
+      if (keyStart < PADDING_BYTES_MIN + 3) return fallback; // The modulus is too small, which is public.
+      return select(isValidPkcs1(block, keyStart), block.subarray(keyStart), fallback);
     case 'rsa-oaep': {
       const hashBytes = HASH_BYTES[transport.hash];
-      if (keyStart < 2 * hashBytes + 2) return otherwise;
-      const open = unmask(block, hashBytes, transport.mgfHash);
+      if (keyStart < 2 * hashBytes + 2) return fallback;
+      const unmasked = unmask(block, hashBytes, transport.mgfHash);
       const labelHash = createHash(transport.hash)
         .update(transport.label ?? new Uint8Array(0))
         .digest();
-      return select(oaepFits(open, keyStart, labelHash), open.subarray(keyStart), otherwise);
+      return select(isValidOaep(unmasked, keyStart, labelHash), unmasked.subarray(keyStart), fallback);
     }
   }
 }
@@ -70,7 +70,7 @@ export function unpadKey(block: Buffer, transport: KeyTransport, otherwise: Buff
 const isZero = (value: number): number => ((value - 1) >>> 31) & 1;
 
 /** RFC 8017 §7.2.2: 00 02, octets that are not zero, 00, key. */
-function pkcs1Fits(block: Buffer, keyStart: number): number {
+function isValidPkcs1(block: Buffer, keyStart: number): number {
   let zeros = 0;
   for (let i = 2; i < keyStart - 1; i++) zeros |= isZero(block[i] as number);
   const wrong = (block[0] as number) | ((block[1] as number) ^ 2) | (block[keyStart - 1] as number) | zeros;
@@ -78,13 +78,13 @@ function pkcs1Fits(block: Buffer, keyStart: number): number {
 }
 
 /** RFC 8017 §7.1.2 step 3g: 00 (unmasked seed) label hash, zeros, 01, key. */
-function oaepFits(open: Buffer, keyStart: number, labelHash: Buffer): number {
-  let wrong = open[0] as number;
+function isValidOaep(unmasked: Buffer, keyStart: number, labelHash: Buffer): number {
+  let wrong = unmasked[0] as number;
   const labelStart = 1 + labelHash.length;
   for (let i = 0; i < labelHash.length; i++)
-    wrong |= (open[labelStart + i] as number) ^ (labelHash[i] as number);
-  for (let i = labelStart + labelHash.length; i < keyStart - 1; i++) wrong |= open[i] as number;
-  return isZero(wrong | ((open[keyStart - 1] as number) ^ 1));
+    wrong |= (unmasked[labelStart + i] as number) ^ (labelHash[i] as number);
+  for (let i = labelStart + labelHash.length; i < keyStart - 1; i++) wrong |= unmasked[i] as number;
+  return isZero(wrong | ((unmasked[keyStart - 1] as number) ^ 1));
 }
 
 /** The block with seed and data unmasked, in place (RFC 8017 §7.1.2 steps 3b–3f). */
@@ -108,11 +108,11 @@ function maskWith(target: Buffer, from: Buffer, hash: HashName): void {
   }
 }
 
-function select(fits: number, key: Buffer, otherwise: Buffer): Buffer {
-  const mask = -fits & 0xff;
-  const chosen = Buffer.alloc(otherwise.length);
+function select(isValid: number, key: Buffer, fallback: Buffer): Buffer {
+  const mask = -isValid & 0xff;
+  const chosen = Buffer.alloc(fallback.length);
   for (let i = 0; i < chosen.length; i++) {
-    chosen[i] = ((key[i] as number) & mask) | ((otherwise[i] as number) & ~mask & 0xff);
+    chosen[i] = ((key[i] as number) & mask) | ((fallback[i] as number) & ~mask & 0xff);
   }
   return chosen;
 }

@@ -14,15 +14,15 @@ const TRIAL_MS = 20_000;
 export function checkExtensions(settings: Settings): void {
   for (const [i, extension] of settings.extensions.entries()) {
     const access = { read: [extension.file], write: [], folders: [], present: [] };
-    const words = [...permissionArguments(settings, access), TRIAL, JSON.stringify([extension])];
-    const { status, stderr, error } = spawnSync(process.execPath, words, {
+    const args = [...permissionArguments(settings, access), TRIAL, JSON.stringify([extension])];
+    const { status, stderr, error } = spawnSync(process.execPath, args, {
       encoding: 'utf8',
       timeout: TRIAL_MS,
       env: { NODE_NO_WARNINGS: '1' },
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     if (status === 0) continue;
-    const why = stderr.trim() || error?.message || 'the check process exited';
-    throw new SettingsError(`${settingPlace(settings, ['extensions', i])}: ${why}`);
+    const reason = stderr.trim() || error?.message || 'the check process exited';
+    throw new SettingsError(`${settingPlace(settings, ['extensions', i])}: ${reason}`);
   }
 }

@@ -17,7 +17,6 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { AddedProfile, Extension } from './extension.ts';
 import { ExtensionError } from './extension-error.ts';
 
-
 const OID = /^[0-2](?:\.(?:0|[1-9]\d{0,15})){2,20}$/;
 const isFunction = z.custom((value) => typeof value === 'function', 'a function');
 
@@ -52,15 +51,15 @@ const schema = z.strictObject({
  * Validates the default export and tests each cipher, so that faults appear at startup rather than in a message. Throws
  * ExtensionError.
  */
-function readExtension(given: unknown): Extension {
-  const read = schema.safeParse(given);
-  if (!read.success) {
-    const [issue] = read.error.issues;
+function readExtension(exported: unknown): Extension {
+  const parsed = schema.safeParse(exported);
+  if (!parsed.success) {
+    const [issue] = parsed.error.issues;
     throw new ExtensionError(`its default export is wrong at '${issue?.path.join('.')}': ${issue?.message}`);
   }
-  const extension = given as Extension;
+  const extension = exported as Extension;
   for (const cipher of extension.contentCiphers ?? []) {
-    const problem = trialProblem(cipher);
+    const problem = selfTestProblem(cipher);
     if (problem !== null) throw new ExtensionError(`the cipher ${cipher.name} ${problem}`);
   }
   return extension;
@@ -70,7 +69,7 @@ const BLOCK_BYTES = 16;
 /** Empty, less than a block, exactly one block, and many blocks. */
 const SIZES = [0, 5, BLOCK_BYTES, 1000];
 
-function trialProblem(cipher: AddedCipher): string | null {
+function selfTestProblem(cipher: AddedCipher): string | null {
   try {
     return (
       SIZES.map((size) => roundTrip(cipher, randomBytes(size))).find((problem) => problem !== null) ?? null
@@ -137,24 +136,24 @@ export async function loadExtensions(extensions: ExtensionSettings): Promise<voi
 
 async function moduleIn(file: string, sha256: string): Promise<unknown> {
   const source = readFileSync(file);
-  const sum = createHash('sha256').update(source).digest('hex');
-  if (sum !== sha256.toLowerCase())
+  const digest = createHash('sha256').update(source).digest('hex');
+  if (digest !== sha256.toLowerCase())
     throw new ExtensionError(
-      `its SHA-256 is ${sum}, which does not match sealgate.yaml: review the file before you trust it`,
+      `its SHA-256 is ${digest}, which does not match sealgate.yaml: review the file before you trust it`,
     );
-  const made: { default?: unknown } = await import(
+  const loaded: { default?: unknown } = await import(
     `data:text/javascript;base64,${source.toString('base64')}`
   );
-  return made.default;
+  return loaded.default;
 }
 
 function add({ name, algorithms }: AddedProfile): void {
-  const capabilities = algorithms.map((word) => {
-    const known = knownCapability(word);
+  const capabilities = algorithms.map((nameOrOid) => {
+    const known = knownCapability(nameOrOid);
     if (known) return known;
-    if (addedCipher(word) === null)
-      throw new ExtensionError(`the profile ${name} names ${word}, which is unknown`);
-    return readAlgorithm(new BerCursor(encodeDer(algorithm(word, 'absent'))));
+    if (addedCipher(nameOrOid) === null)
+      throw new ExtensionError(`the profile ${name} names ${nameOrOid}, which is unknown`);
+    return readAlgorithm(new BerCursor(encodeDer(algorithm(nameOrOid, 'absent'))));
   });
   addProfile(name, capabilities);
 }

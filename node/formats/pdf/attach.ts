@@ -28,7 +28,7 @@ export interface AttachedFile {
 }
 
 /** File extensions for unnamed attachments. */
-const ENDINGS: Readonly<Record<string, string>> = {
+const EXTENSIONS: Readonly<Record<string, string>> = {
   'application/pdf': '.pdf',
   'image/jpeg': '.jpg',
   'image/png': '.png',
@@ -43,17 +43,22 @@ const ENDINGS: Readonly<Record<string, string>> = {
   'text/plain': '.txt',
   'text/vcard': '.vcf',
 };
-export const endingOf = (type: string): string => ENDINGS[type] ?? '.bin';
+export const extensionOf = (type: string): string => EXTENSIONS[type] ?? '.bin';
 /** Types that compress well. They are deflated if small enough to buffer. */
 const DEFLATED = /^(?:text\/|message\/|application\/(?:json|xml|rtf|postscript))|[+/]xml$/;
 const DEFLATED_OCTETS_MAX = 2_000_000;
 
 /** A MIME part as a file. `fallback` is used if it has no name. */
-function fileOfPart(octets: Octets, entity: MimeEntity, given: string, fallback: string): AttachedFile {
+function fileOfPart(
+  octets: Octets,
+  entity: MimeEntity,
+  originalName: string,
+  fallback: string,
+): AttachedFile {
   const type = entity.contentType.value;
   const encoded = entity.end - entity.bodyStart;
   return {
-    name: safeName(given, `${fallback}${endingOf(type)}`),
+    name: safeName(originalName, `${fallback}${extensionOf(type)}`),
     type,
     sizeBytes: entity.encoding === 'base64' ? Math.floor((encoded * 3) / 4.1) : encoded,
     relationship: 'Unspecified',
@@ -101,7 +106,6 @@ const asciiName = (text: string): string =>
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')
     .replace(/[^\x20-\x7e]/g, '_');
-
 
 /** The heading lists no more names than this. The document's attachment list has them all. */
 const NAMES_SHOWN_MAX = 12;

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { PdfImage } from './image/image.ts';
-import { isOnItsSide } from './image/image.ts';
+import { isTransposed } from './image/image.ts';
 import { PageFlow, type PageFormat } from './layout/page-flow.ts';
 import { Painter, type Resources } from './layout/painter.ts';
 import { DocumentFont } from './text/document-font.ts';
@@ -161,7 +161,7 @@ export class PdfDocument implements Resources {
 
   #writeImage(image: PdfImage): PdfRef {
     const { width, height } = image;
-    const [Width, Height] = isOnItsSide(image.orientation) ? [height, width] : [width, height];
+    const [Width, Height] = isTransposed(image.orientation) ? [height, width] : [width, height];
     const common = { Type: name('XObject'), Subtype: name('Image'), Width, Height };
     let SMask: PdfRef | undefined;
     if (image.mask !== null) {

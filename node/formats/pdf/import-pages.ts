@@ -13,7 +13,7 @@ import type {
   ForeignValue,
 } from '#node/formats/pdf/read/imported-pages.ts';
 import type { PdfDocument } from './document.ts';
-import { PAGES_MAX, type PageFormat, roomHeight, roomWidth } from './layout/page-flow.ts';
+import { contentHeight, contentWidth, PAGES_MAX, type PageFormat } from './layout/page-flow.ts';
 import type { PdfFile } from './write/pdf-file.ts';
 import type { StructureNode, Tag, TaggedForm } from './write/structure.ts';
 import { name, type PdfDictionary, PdfNumeral, type PdfRef, type PdfValue } from './write/values.ts';
@@ -26,7 +26,7 @@ const TAGS: ReadonlySet<string> = new Set<Tag>([
 ]);
 
 /** How far table borders may extend beyond the content area, in points. */
-const EDGE = 1.5;
+const OVERHANG = 1.5;
 
 export interface ImportPlacement {
   readonly document: PdfDocument;
@@ -40,26 +40,26 @@ export interface ImportPlacement {
 }
 
 /** Returns false if some pages were omitted. */
-export function importPages(foreign: ForeignPages, place: ImportPlacement): boolean {
-  const { document, format, node, scale, firstY } = place;
-  const refs = writeObjects(foreign, place.file);
-  const room = Math.max(1, PAGES_MAX - document.flow.painters.length);
+export function importPages(foreign: ForeignPages, placement: ImportPlacement): boolean {
+  const { document, format, node, scale, firstY } = placement;
+  const refs = writeObjects(foreign, placement.file);
+  const pagesLeft = Math.max(1, PAGES_MAX - document.flow.painters.length);
   const forms: (TaggedForm & { readonly page: number })[] = [];
-  for (const [i, page] of foreign.pages.slice(0, room).entries()) {
+  for (const [i, page] of foreign.pages.slice(0, pagesLeft).entries()) {
     const painter = i === 0 && firstY !== null ? document.flow.painters.at(-1)! : document.flow.startPage();
-    const resources = place.file.add(pdfValue(page.resources, refs));
+    const resources = placement.file.add(pdfValue(page.resources, refs));
     const form = document.addForm(page.content, [page.width, page.height], resources);
     const top = i === 0 && firstY !== null ? firstY : format.margin.top;
     painter.form(form, 1 / scale, page.height, {
-      x: format.margin.left - EDGE,
+      x: format.margin.left - OVERHANG,
       y: top,
-      width: roomWidth(format) + 2 * EDGE,
-      height: format.margin.top + roomHeight(format) - top + EDGE,
+      width: contentWidth(format) + 2 * OVERHANG,
+      height: format.margin.top + contentHeight(format) - top + OVERHANG,
     });
     forms.push({ ...form, page: painter.page });
   }
   for (const item of foreign.structure) addNode(node, item, forms);
-  return foreign.pages.length <= room;
+  return foreign.pages.length <= pagesLeft;
 }
 
 function addNode(
@@ -99,17 +99,17 @@ function writeObjects({ objects }: ForeignPages, file: PdfFile): ReadonlyMap<num
     const ref = refs.get(number)!;
     const written = pdfValue(value, refs);
     if (stream === null) file.put(ref, written);
-    else file.stream(ref, readable(written, file), stream, false);
+    else file.stream(ref, withoutInlineStrings(written, file), stream, false);
   }
   return refs;
 }
 
 /** A stream's dictionary is not encrypted, so any entry that contains a string becomes a separate object. */
-function readable(value: PdfValue, file: PdfFile): PdfDictionary {
+function withoutInlineStrings(value: PdfValue, file: PdfFile): PdfDictionary {
   if (!isDictionary(value)) throw new TypeError('a stream without a dictionary');
   const entries = Object.entries(value).map(([key, entry]) => [
     key,
-    entry !== undefined && holdsText(entry) ? file.add(entry) : entry,
+    entry !== undefined && containsString(entry) ? file.add(entry) : entry,
   ]);
   return Object.fromEntries(entries) as PdfDictionary;
 }
@@ -117,10 +117,12 @@ function readable(value: PdfValue, file: PdfFile): PdfDictionary {
 const isDictionary = (value: PdfValue): value is PdfDictionary =>
   value !== null && typeof value === 'object' && Object.getPrototypeOf(value) === Object.prototype;
 
-function holdsText(value: PdfValue): boolean {
+function containsString(value: PdfValue): boolean {
   if (value instanceof Uint8Array || typeof value === 'string') return true;
-  if (Array.isArray(value)) return value.some(holdsText);
-  return isDictionary(value) && Object.values(value).some((entry) => entry !== undefined && holdsText(entry));
+  if (Array.isArray(value)) return value.some(containsString);
+  return (
+    isDictionary(value) && Object.values(value).some((entry) => entry !== undefined && containsString(entry))
+  );
 }
 
 function pdfValue(value: ForeignValue, refs: ReadonlyMap<number, PdfRef>): PdfValue {

@@ -49,13 +49,13 @@ function timesOf(component: ICAL.Component, language: Language): string {
   const { startDate, endDate } = event;
   if (!startDate) return '';
   const zone = startDate.isDate ? '' : zoneOf(startDate, component);
-  const words = formatDateRange(
+  const range = formatDateRange(
     wallMs(startDate),
     endDate ? wallMs(endDate) : null,
     startDate.isDate,
     language,
   );
-  return zone === '' ? words : `${words} (${zone})`;
+  return zone === '' ? range : `${range} (${zone})`;
 }
 
 /** A UTC offset, as for the message date, or the zone's name if the file does not define it. */
@@ -64,9 +64,9 @@ function zoneOf(start: ICAL.Time, event: ICAL.Component): string {
   if (start.zone === ICAL.Timezone.localTimezone || !start.zone)
     return lineOf(event.getFirstProperty('dtstart')?.getParameter('tzid'));
   const minutes = Math.round(start.utcOffset() / 60);
-  const two = (number: number): string => String(Math.floor(number)).padStart(2, '0');
+  const twoDigits = (number: number): string => String(Math.floor(number)).padStart(2, '0');
   const size = Math.abs(minutes);
-  return `UTC${minutes < 0 ? '-' : '+'}${two(size / 60)}:${two(size % 60)}`;
+  return `UTC${minutes < 0 ? '-' : '+'}${twoDigits(size / 60)}:${twoDigits(size % 60)}`;
 }
 
 const wallMs = ({ year, month, day, hour, minute }: ICAL.Time): number =>

@@ -17,10 +17,9 @@ import { POINTS_PER_PIXEL } from './html/css-values.ts';
 import { htmlBlocks } from './html/html-blocks.ts';
 import { LinkNotes } from './html/link-notes.ts';
 import { invitationRows } from './invitation.ts';
-import { BODY, GREY, LIGHT, paragraph, QUOTE_BOX, words } from './layout/styles.ts';
+import { BODY, GREY, LIGHT, paragraph, QUOTE_BOX, textRun } from './layout/styles.ts';
 import { MailPictures } from './mail-pictures.ts';
 import { headingTable } from './template-pages.ts';
-
 
 const TAB_COLUMNS = 8;
 const PARAGRAPH_GAP = 8;
@@ -52,7 +51,7 @@ function blocksOf(lines: readonly TextLine[], depth: number, style: TextStyle): 
         .slice(i, end)
         .map((line) => withoutTabs(line.text.trimEnd()))
         .join('\n');
-      blocks.push({ kind: 'gap', height: PARAGRAPH_GAP }, paragraph([words(text, style)]));
+      blocks.push({ kind: 'gap', height: PARAGRAPH_GAP }, paragraph([textRun(text, style)]));
     }
     i = end;
   }
@@ -130,12 +129,12 @@ class BodyWriter {
     const { value, parameters } = entity.contentType;
     if (value === 'text/html') {
       const { labels, width, height } = this.#style;
-      const made = htmlBlocks(text, {
+      const converted = htmlBlocks(text, {
         ...{ width, height, links: this.links, pictureNotShown: labels.pictureNotShown },
         picture: (source) => this.pictures.find(source, content.pictures),
       });
-      if (isCut || made.isCut) this.cutTexts.push(entity);
-      return made.blocks;
+      if (isCut || converted.isCut) this.cutTexts.push(entity);
+      return converted.blocks;
     }
     const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
     const shown = text.slice(0, PLAIN_CHARS_MAX);
@@ -175,8 +174,8 @@ class BodyWriter {
       { kind: 'gap', height: 2 * PART_GAP },
       { kind: 'rule', colour: LIGHT, width: 1 },
       { kind: 'gap', height: PART_GAP },
-      paragraph([words(labels.forwarded, { ...BODY, sizePt: 9.5, colour: GREY })]),
-      paragraph([words(content.heading.subject || labels.noSubject, title)], { tag: 'H2' }),
+      paragraph([textRun(labels.forwarded, { ...BODY, sizePt: 9.5, colour: GREY })]),
+      paragraph([textRun(content.heading.subject || labels.noSubject, title)], { tag: 'H2' }),
       { kind: 'gap', height: 4 },
       headingTable(forwardedRows(content, language, labels)),
       { kind: 'gap', height: PART_GAP },
@@ -190,14 +189,14 @@ export function linkList(targets: readonly string[], labels: PdfLabels): Block[]
   if (targets.length === 0) return [];
   const style = { ...BODY, sizePt: 8.5, colour: GREY };
   const items = targets.map((target, i) => ({
-    marker: paragraph([words(`[${i + 1}]`, style)], { tag: 'Lbl' }),
-    children: [paragraph([words(target, style)], { tag: 'LBody' })],
+    marker: paragraph([textRun(`[${i + 1}]`, style)], { tag: 'Lbl' }),
+    children: [paragraph([textRun(target, style)], { tag: 'LBody' })],
   }));
   return [
     { kind: 'gap', height: 18 },
     { kind: 'rule', colour: LIGHT, width: 0.75 },
     { kind: 'gap', height: 6 },
-    paragraph([words(labels.links, { ...style, bold: true })]),
+    paragraph([textRun(labels.links, { ...style, bold: true })]),
     { kind: 'gap', height: 3 },
     { kind: 'list', indent: 28, items, direction: 'ltr' },
   ];

@@ -29,24 +29,24 @@ export class MailPictures {
   find(source: string, byId: ReadonlyMap<string, MimeEntity>): PdfImage | null {
     const text = source.trim();
     if (DATA.test(text))
-      return this.#remember(text, () => Buffer.from(text.slice(text.indexOf(',') + 1), 'base64'));
+      return this.#cached(text, () => Buffer.from(text.slice(text.indexOf(',') + 1), 'base64'));
     const entity = namedPart(text, byId);
     return entity === undefined ? null : this.ofPart(entity);
   }
 
   ofPart(entity: MimeEntity): PdfImage | null {
-    const image = this.#remember(entity, () => pictureOctets(this.#octets, entity));
+    const image = this.#cached(entity, () => pictureOctets(this.#octets, entity));
     if (image !== null) this.shown.add(entity);
     return image;
   }
 
-  #remember(key: MimeEntity | string, read: () => Buffer | null): PdfImage | null {
+  #cached(key: MimeEntity | string, read: () => Buffer | null): PdfImage | null {
     const known = this.#read.get(key);
     if (known !== undefined) return known;
     if (this.#read.size >= PICTURES_MAX) return null;
     const octets = read();
-    const room = PICTURES_OCTETS_MAX - this.#sizeBytes;
-    const image = octets === null || octets.length > room ? null : readImage(octets);
+    const remaining = PICTURES_OCTETS_MAX - this.#sizeBytes;
+    const image = octets === null || octets.length > remaining ? null : readImage(octets);
     if (image !== null) this.#sizeBytes += image.octets.length + (image.mask?.length ?? 0);
     this.#read.set(key, image);
     return image;

@@ -16,17 +16,17 @@ import { attachedFiles, namesOf, textFiles, withDistinctNames, writeAttachment }
 import { PdfDocument } from './document.ts';
 import { importPages } from './import-pages.ts';
 import { layoutContext } from './layout/block.ts';
-import { PAGES_MAX, type PageFlow, roomHeight, roomWidth } from './layout/page-flow.ts';
+import { contentHeight, contentWidth, PAGES_MAX, type PageFlow } from './layout/page-flow.ts';
 import { portionsOf } from './layout/portions.ts';
 import type { LayoutContext } from './layout/strip.ts';
 import { gapStrip } from './layout/strip.ts';
-import { BODY, GREY, paragraph, words } from './layout/styles.ts';
+import { BODY, GREY, paragraph, textRun } from './layout/styles.ts';
 import { type MailBody, mailBody } from './mail-body.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 import {
   coverPage,
-  footPages,
+  drawFooters,
   headingHeight,
   lastPage,
   mailHeading,
@@ -110,7 +110,7 @@ function bodyStyleOf({ template, language, recipient, reply }: PdfRequest, { hea
     date: heading.date === '' ? '' : formatDateField(heading.date, language),
     until: reply === null ? '' : formatDay(reply.untilMs - DAY_MS, language),
   };
-  return { template, format, labels, values, context: layoutContext(typefaces, roomHeight(format)) };
+  return { template, format, labels, values, context: layoutContext(typefaces, contentHeight(format)) };
 }
 
 /** The height of the message's heading, in points. */
@@ -133,7 +133,7 @@ function* piecesOf(
   const file = new PdfFile(security);
   const document = new PdfDocument(file, format);
   const pages = { document, ...bodyStyle };
-  const room = { width: roomWidth(format), height: roomHeight(format) };
+  const room = { width: contentWidth(format), height: contentHeight(format) };
   const body = printed?.body ?? mailBody(octets, content, { labels, language, ...room });
   const attached = attachedFiles(request, content, body, labels);
   coverPage(pages, heading, request.isOwnCopy);
@@ -144,7 +144,7 @@ function* piecesOf(
   );
   yield* file.take();
   lastPage(pages, reply);
-  footPages(pages);
+  drawFooters(pages);
   const specifications = new Map<string, PdfRef>();
   // Truncation by the page limit is known only after layout.
   const texts = isWhole || body.cutTexts.length > 0 ? [] : textFiles(request, content.texts, labels);
@@ -174,7 +174,7 @@ function placeMail(
   const { entity, content, body, names, printed } = mail;
   const node = mailHeading(pages, content.heading, names);
   const first = document.flow.painters.length - 1;
-  const remark = (text: string) => paragraph([words(text, { ...BODY, italic: true, colour: GREY })]);
+  const remark = (text: string) => paragraph([textRun(text, { ...BODY, italic: true, colour: GREY })]);
   let isWhole = body.cutTexts.length === 0;
   if (printed !== null) {
     const { scale, belowHeading } = printed;
@@ -184,9 +184,9 @@ function placeMail(
   }
   const isEmpty = body.blocks.length === 0 && printed === null;
   const blocks = isEmpty ? [remark(labels.emptyMessage)] : body.blocks;
-  const place = { flow: document.flow, context, width: roomWidth(format), node, entity };
+  const place = { flow: document.flow, context, width: contentWidth(format), node, entity };
   isWhole = placeBlocks(blocks, place) && isWhole;
-  if (!isWhole) document.flow.place(context.layOut([remark(labels.cutMessage)], roomWidth(format), node));
+  if (!isWhole) document.flow.place(context.layOut([remark(labels.cutMessage)], contentWidth(format), node));
   const children = document.flow.painters
     .slice(first)
     .flatMap((painter) =>

@@ -11,7 +11,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { type MailContent, mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import type { PrintEnd, PrintPages, PrintPicture } from '#node/formats/render/port.ts';
+import type { PrintPages, PrintPicture, PrintResult } from '#node/formats/render/port.ts';
 import { forwardedRows } from './forwarded-rows.ts';
 import {
   browserHeading,
@@ -22,7 +22,7 @@ import {
 } from './html/browser-page.ts';
 import { LinkNotes } from './html/link-notes.ts';
 import { invitationRows } from './invitation.ts';
-import { roomHeight } from './layout/page-flow.ts';
+import { contentHeight } from './layout/page-flow.ts';
 import { linkList, type MailBody } from './mail-body.ts';
 import { PICTURES_MAX, PICTURES_OCTETS_MAX, pictureOctets } from './mail-pictures.ts';
 import { headingRoom, makePdf } from './make-pdf.ts';
@@ -42,11 +42,11 @@ interface PrintableBody {
 
 /** Recipients of one message share its printed pages if their layout is the same. */
 export function mailPrinter(print: PrintPages): (request: PdfRequest) => Promise<PdfResult> {
-  const printed = new WeakMap<MimeEntity, Map<string, Promise<PrintEnd>>>();
+  const printed = new WeakMap<MimeEntity, Map<string, Promise<PrintResult>>>();
 
-  function printOnce(request: PdfRequest, printable: PrintableBody, headRoom: number): Promise<PrintEnd> {
+  function printOnce(request: PdfRequest, printable: PrintableBody, headRoom: number): Promise<PrintResult> {
     const { entity, template, language } = request;
-    const known = printed.get(entity) ?? new Map<string, Promise<PrintEnd>>();
+    const known = printed.get(entity) ?? new Map<string, Promise<PrintResult>>();
     printed.set(entity, known);
     const key = `${template.page} ${language} ${headRoom}`;
     const { width, height, margin } = PAGE_FORMATS[template.page];
@@ -58,16 +58,16 @@ export function mailPrinter(print: PrintPages): (request: PdfRequest) => Promise
 
   return async (request) => {
     const content = mailContent(request.entity);
-    if (!holdsHtml(content)) return makePdf(request);
+    if (!containsHtml(content)) return makePdf(request);
     const printable = printableBody(request.octets, content, request.language);
     const heading = headingRoom(request, content, printable.body);
-    const belowHeading = heading <= roomHeight(PAGE_FORMATS[request.template.page]) * HEADING_SHARE_MAX;
-    const end = await printOnce(request, printable, belowHeading ? Math.ceil(heading) : 0);
-    if (end.kind === 'failed') {
-      const made = makePdf(request);
-      return 'refused' in made ? made : { ...made, notRendered: end.why };
+    const belowHeading = heading <= contentHeight(PAGE_FORMATS[request.template.page]) * HEADING_SHARE_MAX;
+    const outcome = await printOnce(request, printable, belowHeading ? Math.ceil(heading) : 0);
+    if (outcome.kind === 'failed') {
+      const rendered = makePdf(request);
+      return 'refused' in rendered ? rendered : { ...rendered, notRendered: outcome.why };
     }
-    const { pages, scale } = end;
+    const { pages, scale } = outcome;
     return makePdf(request, { body: printable.body, pages, scale, belowHeading });
   };
 }
@@ -75,9 +75,9 @@ export function mailPrinter(print: PrintPages): (request: PdfRequest) => Promise
 const isHtml = (entity: MimeEntity): boolean => entity.contentType.value === 'text/html';
 
 /** Includes forwarded messages. */
-const holdsHtml = ({ shown }: MailContent): boolean =>
+const containsHtml = ({ shown }: MailContent): boolean =>
   shown.some((part) =>
-    part.kind === 'mail' ? holdsHtml(part.content) : part.kind === 'text' && isHtml(part.entity),
+    part.kind === 'mail' ? containsHtml(part.content) : part.kind === 'text' && isHtml(part.entity),
   );
 
 function printableBody(octets: Octets, content: MailContent, language: Language): PrintableBody {
@@ -89,15 +89,15 @@ function printableBody(octets: Octets, content: MailContent, language: Language)
 
   function htmlOf(entity: MimeEntity, byId: MailContent['pictures']): string {
     const { text, isCut } = textOf(octets, entity);
-    const made = isHtml(entity)
+    const rendered = isHtml(entity)
       ? browserPage(text, {
           links,
           picture: (source) => pictures.addressOf(source, byId),
           pictureNotShown: labels.pictureNotShown,
         })
       : { html: browserText(text), isCut: false };
-    if (isCut || made.isCut) cutTexts.push(entity);
-    return made.html;
+    if (isCut || rendered.isCut) cutTexts.push(entity);
+    return rendered.html;
   }
 
   function piecesOf(mail: MailContent): string[] {

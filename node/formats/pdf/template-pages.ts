@@ -13,12 +13,12 @@ import {
 } from '#node/formats/pdf/text/model.ts';
 import type { PdfDocument } from './document.ts';
 import { readImage } from './image/read-image.ts';
-import { type PageFormat, roomWidth } from './layout/page-flow.ts';
+import { contentWidth, type PageFormat } from './layout/page-flow.ts';
 import type { Painter } from './layout/painter.ts';
 import { fillLines, prepareParagraph } from './layout/paragraph.ts';
 import type { LayoutContext } from './layout/strip.ts';
 import { gapStrip, heightOf, type Strip } from './layout/strip.ts';
-import { BODY, colourOf, GREY, LIGHT, paragraph, words } from './layout/styles.ts';
+import { BODY, colourOf, GREY, LIGHT, paragraph, textRun } from './layout/styles.ts';
 import type { PdfButton } from './port.ts';
 import { StructureNode } from './write/structure.ts';
 
@@ -26,7 +26,7 @@ const LOGO_WIDTH_MAX = 170;
 const LOGO_HEIGHT_MAX = 54;
 const BAR_HEIGHT = 7;
 const BUTTON_HEIGHT = 42;
-const FOOT_SIZE = 7.5;
+const FOOTER_SIZE = 7.5;
 
 export interface OwnPages {
   readonly document: Pick<PdfDocument, 'flow' | 'structure' | 'bookmarks' | 'link'>;
@@ -49,7 +49,7 @@ export function coverPage(pages: OwnPages, heading: MailHeading, isOwnCopy = fal
   const node = startOwnPage(pages, labels.cover, accent);
   const blocks: Block[] = [
     ...headOf(template),
-    paragraph([words(fillText(coverTitle, values), { ...BODY, sizePt: 23, bold: true, colour: accent })], {
+    paragraph([textRun(fillText(coverTitle, values), { ...BODY, sizePt: 23, bold: true, colour: accent })], {
       tag: 'H1',
     }),
     gap(14),
@@ -63,7 +63,7 @@ export function coverPage(pages: OwnPages, heading: MailHeading, isOwnCopy = fal
       [labels.date, values.date],
     ]),
   ];
-  document.flow.place(pages.context.layOut(blocks, roomWidth(pages.format), node));
+  document.flow.place(pages.context.layOut(blocks, contentWidth(pages.format), node));
 }
 
 /** The gap below the message heading. */
@@ -80,7 +80,7 @@ export function mailHeading(pages: OwnPages, heading: MailHeading, attached: str
     y: 0,
     children: [],
   });
-  const strips = context.layOut(headingBlocks(pages, heading, attached), roomWidth(format), node);
+  const strips = context.layOut(headingBlocks(pages, heading, attached), contentWidth(format), node);
   document.flow.place([...strips, gapStrip(HEADING_GAP)]);
   return node;
 }
@@ -92,7 +92,7 @@ export function headingHeight(
   attached: string,
 ): number {
   const blocks = headingBlocks(pages, heading, attached);
-  const strips = pages.context.layOut(blocks, roomWidth(pages.format), new StructureNode('Part'));
+  const strips = pages.context.layOut(blocks, contentWidth(pages.format), new StructureNode('Part'));
   return heightOf(strips) + HEADING_GAP;
 }
 
@@ -110,7 +110,7 @@ function headingBlocks(
     [labels.attachments, attached],
   ];
   return [
-    paragraph([words(values.subject, title)], { tag: 'H1' }),
+    paragraph([textRun(values.subject, title)], { tag: 'H1' }),
     gap(8),
     headingTable(rows),
     gap(8),
@@ -126,16 +126,16 @@ export function lastPage(pages: OwnPages, reply: PdfButton | null): void {
     : template.texts;
   const accent = colourOf(template.accent);
   const node = startOwnPage(pages, fillText(lastTitle, values), accent);
-  const width = roomWidth(format);
+  const width = contentWidth(format);
   const title = { ...BODY, sizePt: 20, bold: true, colour: accent };
   const before: Block[] = [
     ...headOf(template),
-    paragraph([words(fillText(lastTitle, values), title)], { tag: 'H1' }),
+    paragraph([textRun(fillText(lastTitle, values), title)], { tag: 'H1' }),
     gap(12),
     ...paragraphsOf(fillText(last, values)),
   ];
   const after: Block[] = [
-    paragraph([words(fillText(replyHint, values), { ...BODY, sizePt: 9.5, colour: GREY })]),
+    paragraph([textRun(fillText(replyHint, values), { ...BODY, sizePt: 9.5, colour: GREY })]),
   ];
   document.flow.place([
     ...pages.context.layOut(before, width, node),
@@ -147,15 +147,15 @@ export function lastPage(pages: OwnPages, reply: PdfButton | null): void {
 }
 
 /** Draws the footer and page number on every page, once the page count is known. */
-export function footPages({ document, context, format, template, labels, values }: OwnPages): void {
+export function drawFooters({ document, context, format, template, labels, values }: OwnPages): void {
   const { painters } = document.flow;
-  const style = { ...BODY, sizePt: FOOT_SIZE, colour: GREY };
+  const style = { ...BODY, sizePt: FOOTER_SIZE, colour: GREY };
   const y = format.height - format.margin.bottom + 16;
   const left = fillText(template.texts.footer, values);
   painters.forEach((painter, i) => {
     const number = `${labels.page} ${i + 1} / ${painters.length}`;
     painter.artifact(() => {
-      painter.rectangle(format.margin.left, y - 6, roomWidth(format), 0.5, LIGHT);
+      painter.rectangle(format.margin.left, y - 6, contentWidth(format), 0.5, LIGHT);
       const width = drawLine(
         painter,
         context,
@@ -166,8 +166,8 @@ export function footPages({ document, context, format, template, labels, values 
         y,
         200,
       );
-      const room = roomWidth(format) - width - 12;
-      drawLine(painter, context, left, style, 'left', format.margin.left, y, room);
+      const maxWidth = contentWidth(format) - width - 12;
+      drawLine(painter, context, left, style, 'left', format.margin.left, y, maxWidth);
     });
   });
 }
@@ -184,7 +184,7 @@ function headOf({ logo, company, accent }: PdfTemplate): Block[] {
   const image = logo === null ? null : readImage(Buffer.from(logo));
   if (image === null) {
     const style = { ...BODY, sizePt: 13, bold: true, colour: colourOf(accent) };
-    return company === '' ? [] : [gap(6), paragraph([words(company, style)]), gap(44)];
+    return company === '' ? [] : [gap(6), paragraph([textRun(company, style)]), gap(44)];
   }
   const scale = Math.min(LOGO_WIDTH_MAX / image.width, LOGO_HEIGHT_MAX / image.height);
   const size = { width: image.width * scale, height: image.height * scale };
@@ -194,7 +194,7 @@ function headOf({ logo, company, accent }: PdfTemplate): Block[] {
 function paragraphsOf(text: string): Block[] {
   return text
     .split(/\n\s*\n/)
-    .flatMap((part): Block[] => [gap(9), paragraph([words(part.trim(), { ...BODY, sizePt: 12 })])])
+    .flatMap((part): Block[] => [gap(9), paragraph([textRun(part.trim(), { ...BODY, sizePt: 12 })])])
     .slice(1);
 }
 
@@ -206,7 +206,7 @@ export function headingTable(rows: readonly (readonly [string, string])[]): Bloc
   const value = { ...BODY, sizePt: 10.5 };
   const cell = (text: string, isHead: boolean): Cell => ({
     // Keep the value next to its label, even if it starts with a right-to-left name.
-    children: [{ ...paragraph([words(text, isHead ? label : value)]), direction: 'ltr' }],
+    children: [{ ...paragraph([textRun(text, isHead ? label : value)]), direction: 'ltr' }],
     style: {
       ...PLAIN_BOX,
       padding: { ...ALL_SIDES(2), left: 0, right: isHead ? 12 : 0 },
@@ -233,11 +233,11 @@ function buttonStrip(pages: OwnPages, node: StructureNode, text: string, address
   const { document, context, template, format } = pages;
   const style = { ...BODY, sizePt: 14, bold: true, colour: WHITE };
   const line = fillLines(
-    prepareParagraph(paragraph([words(text, style)]), context.typefaces),
-    roomWidth(format) - 40,
+    prepareParagraph(paragraph([textRun(text, style)]), context.typefaces),
+    contentWidth(format) - 40,
     context.typefaces,
   )[0];
-  const width = Math.min(roomWidth(format), (line?.width ?? 0) + 56);
+  const width = Math.min(contentWidth(format), (line?.width ?? 0) + 56);
   const link = node.add('Link');
   link.alt = text;
   return {
@@ -267,9 +267,13 @@ function drawLine(
   side: 'left' | 'right',
   x: number,
   y: number,
-  room: number,
+  maxWidth: number,
 ): number {
-  const line = fillLines(prepareParagraph(paragraph([words(text, style)]), typefaces), room, typefaces)[0];
+  const line = fillLines(
+    prepareParagraph(paragraph([textRun(text, style)]), typefaces),
+    maxWidth,
+    typefaces,
+  )[0];
   if (line === undefined) return 0;
   const left = side === 'left' ? x : x - line.width;
   for (const { x: dx, part } of line.parts) {

@@ -12,7 +12,7 @@ import type { Readable, Writable } from 'node:stream';
 import { PAGES_MAX } from '#node/formats/pdf/layout/page-flow.ts';
 import { readPages } from '#node/formats/pdf/read/read-pages.ts';
 import { DevTools } from './devtools.ts';
-import type { PrintEnd, PrintRequest } from './port.ts';
+import type { PrintRequest, PrintResult } from './port.ts';
 import { printPage } from './print-page.ts';
 
 const PAGE_BYTES = 4096; // The x86 page size. With larger pages, the effective budget is larger too.
@@ -77,11 +77,11 @@ export async function printOnce(
   settings: ChromiumSettings,
   confinement: Confinement,
   sandbox: boolean,
-): Promise<PrintEnd> {
+): Promise<PrintResult> {
   const profile = mkdtempSync(join(tmpdir(), 'sealgate-render-'));
   if (confinement.user !== null) chownSync(profile, confinement.user, confinement.user);
   const child = launch(settings.program, profile, confinement, sandbox);
-  const gone = new Promise<void>((resolve) => child.once('close', () => resolve()));
+  const exited = new Promise<void>((resolve) => child.once('close', () => resolve()));
   const tools = new DevTools(child.stdio[3] as Writable, child.stdio[4] as Readable);
   child.on('error', (error) => tools.end(error));
   const budget = watchBudget(child, settings, tools);
@@ -99,7 +99,7 @@ export async function printOnce(
     budget.stop();
     if (child.pid !== undefined) {
       killGroup(child.pid);
-      await gone;
+      await exited;
     }
     rmSync(profile, { recursive: true, force: true, maxRetries: 3 });
   }
@@ -107,8 +107,8 @@ export async function printOnce(
 
 function launch(program: string, profile: string, { prefix }: Confinement, sandbox: boolean): ChildProcess {
   const own = [program, ...ARGUMENTS, `--user-data-dir=${profile}`, ...(sandbox ? [] : ['--no-sandbox'])];
-  const [first = '', ...words] = [...prefix, ...own, 'about:blank'];
-  return spawn(first, words, {
+  const [first = '', ...args] = [...prefix, ...own, 'about:blank'];
+  return spawn(first, args, {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'],
     detached: true, // Its own process group, so that it can be killed as a whole.
     cwd: profile,
@@ -128,10 +128,10 @@ function watchBudget(
   tools: DevTools,
 ): Budget {
   let exceeded: string | null = null;
-  const end = (why: string): void => {
-    exceeded ??= why;
+  const end = (reason: string): void => {
+    exceeded ??= reason;
     if (child.pid !== undefined) killGroup(child.pid);
-    tools.end(new Error(why));
+    tools.end(new Error(reason));
   };
   const time = setTimeout(() => end(`the browser took longer than ${timeoutMs} ms`), timeoutMs);
   const memory = setInterval(() => {
@@ -150,7 +150,7 @@ function watchBudget(
 
 /** Debian's `nobody`. */
 const NOBODY = 65_534;
-const TRY_MS = 5_000;
+const PROBE_TIMEOUT_MS = 5_000;
 
 export interface Confinement {
   /** The command that wraps Chromium. */
@@ -167,16 +167,16 @@ export interface Confinement {
 export function detectConfinement(): Confinement {
   const isRoot = process.getuid?.() === 0;
   const ids = [`--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'];
-  const other = isRoot && works(['setpriv', ...ids, 'true']) ? ['setpriv', ...ids] : [];
-  const alone = isRoot ? ['unshare', '--net'] : ['unshare', '--user', '--map-current-user', '--net'];
-  const network = works([...alone, ...other, 'true']) ? alone : [];
+  const setpriv = isRoot && succeeds(['setpriv', ...ids, 'true']) ? ['setpriv', ...ids] : [];
+  const unshare = isRoot ? ['unshare', '--net'] : ['unshare', '--user', '--map-current-user', '--net'];
+  const network = succeeds([...unshare, ...setpriv, 'true']) ? unshare : [];
   return {
-    prefix: [...network, ...other],
-    user: other.length > 0 ? NOBODY : null,
+    prefix: [...network, ...setpriv],
+    user: setpriv.length > 0 ? NOBODY : null,
     network: network.length > 0 ? 'none' : 'refused',
   };
 }
 
-function works([program = '', ...args]: readonly string[]): boolean {
-  return spawnSync(program, args, { stdio: 'ignore', timeout: TRY_MS }).status === 0;
+function succeeds([program = '', ...args]: readonly string[]): boolean {
+  return spawnSync(program, args, { stdio: 'ignore', timeout: PROBE_TIMEOUT_MS }).status === 0;
 }

@@ -8,7 +8,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { FRAME_BYTES_MAX } from '#node/platform/ipc/frame.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import type { PrintEnd, PrintPages } from './port.ts';
+import type { PrintPages, PrintResult } from './port.ts';
 
 /** The limit for HTML and images, so that they fit in one frame. */
 const REQUEST_BYTES_MAX = FRAME_BYTES_MAX / 2;
@@ -22,12 +22,12 @@ export function renderClient(layout: Layout): PrintPages {
     );
     if (sizeBytes > REQUEST_BYTES_MAX) return { kind: 'failed', why: 'too large for a browser' };
     try {
-      const end = await ipc.call<PrintEnd>('print', request);
-      if (end.kind === 'failed') return end;
+      const result = await ipc.call<PrintResult>('print', request);
+      if (result.kind === 'failed') return result;
       // Validate the result, since a message may have compromised the browser.
-      const pages = foreignPagesSchema.safeParse(end.pages);
-      return pages.success && end.scale >= 1
-        ? { kind: 'printed', pages: pages.data, scale: end.scale }
+      const pages = foreignPagesSchema.safeParse(result.pages);
+      return pages.success && result.scale >= 1
+        ? { kind: 'printed', pages: pages.data, scale: result.scale }
         : { kind: 'failed', why: 'unusable pages' };
     } catch (error) {
       return { kind: 'failed', why: `render process: ${(error as Error).message.slice(0, 100)}` };

@@ -27,11 +27,11 @@ export interface PrintRequest {
   readonly headRoom: number;
 }
 
-export type PrintEnd =
+export type PrintResult =
   /** `scale`: the factor by which the pages were enlarged to fit a wide message. */
   | { readonly kind: 'printed'; readonly pages: ForeignPages; readonly scale: number }
   /** `why` is for the trace and contains nothing from the message. */
   | { readonly kind: 'failed'; readonly why: string };
 
 /** Never rejects. */
-export type PrintPages = (request: PrintRequest) => Promise<PrintEnd>;
+export type PrintPages = (request: PrintRequest) => Promise<PrintResult>;

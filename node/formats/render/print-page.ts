@@ -47,7 +47,7 @@ export async function printPage(tools: DevTools, request: PrintRequest): Promise
   tools.session = attached.sessionId;
   const width = request.page.width - request.page.margin.left - request.page.margin.right;
   const view = Math.round(width * PIXELS_PER_POINT);
-  answerRequests(tools, request);
+  interceptRequests(tools, request);
   await tools.call('Page.enable');
   await tools.call('DOM.enable');
   await tools.call('CSS.enable');
@@ -64,7 +64,7 @@ export async function printPage(tools: DevTools, request: PrintRequest): Promise
   await loaded;
   const { cssContentSize } = await tools.call<{ cssContentSize: { width: number } }>('Page.getLayoutMetrics');
   const scale = Math.min(SCALE_MAX, Math.max(1, cssContentSize.width / view));
-  await layPages(tools, frameId, request, scale);
+  await setPageLayout(tools, frameId, request, scale);
   return { pdf: await readPdf(tools, request, scale), scale };
 }
 
@@ -72,38 +72,40 @@ export async function printPage(tools: DevTools, request: PrintRequest): Promise
 const pictureHeight = ({ page: { height, margin }, headRoom }: PrintRequest): number =>
   height - margin.top - margin.bottom - headRoom - PICTURE_ROOM;
 
-function answerRequests(tools: DevTools, request: PrintRequest): void {
+function interceptRequests(tools: DevTools, request: PrintRequest): void {
   const { html, pictures } = request;
   const style = `:root { --page: ${pictureHeight(request)}pt }${STYLE}`;
   const page = `<!doctype html><meta charset="utf-8"><style>${style}</style>${html}`;
-  const answers = new Map<string, { type: string; body: Buffer }>([
+  const responses = new Map<string, { type: string; body: Buffer }>([
     [PAGE, { type: 'text/html; charset=utf-8', body: Buffer.from(page, 'utf8') }],
     ...pictures.map(
       ({ name, type, octets }) => [`${PAGE}${name}`, { type, body: Buffer.from(octets) }] as const,
     ),
   ]);
-  const gone = (): void => {}; // The browser is killed at the timeout, which fails the pending print.
+  const ignore = (): void => {}; // The browser is killed at the timeout, which fails the pending print.
   tools.on(
     'Fetch.requestPaused',
     ({ requestId, request }: { requestId: string; request: { url: string } }) => {
-      const answer = answers.get(request.url);
-      if (answer === undefined) {
-        tools.call('Fetch.failRequest', { requestId, errorReason: 'BlockedByClient' }).catch(gone);
+      const response = responses.get(request.url);
+      if (response === undefined) {
+        tools.call('Fetch.failRequest', { requestId, errorReason: 'BlockedByClient' }).catch(ignore);
         return;
       }
       const responseHeaders = [
-        { name: 'Content-Type', value: answer.type },
+        { name: 'Content-Type', value: response.type },
         { name: 'Content-Security-Policy', value: POLICY },
         { name: 'X-Content-Type-Options', value: 'nosniff' },
       ];
-      const body = answer.body.toString('base64');
-      tools.call('Fetch.fulfillRequest', { requestId, responseCode: 200, responseHeaders, body }).catch(gone);
+      const body = response.body.toString('base64');
+      tools
+        .call('Fetch.fulfillRequest', { requestId, responseCode: 200, responseHeaders, body })
+        .catch(ignore);
     },
   );
 }
 
 /** Sets the page size and the space for our heading, overriding the message's own styles. */
-async function layPages(
+async function setPageLayout(
   tools: DevTools,
   frameId: string,
   request: PrintRequest,

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { detectConfinement, printOnce } from './chromium.ts';
-import type { PrintEnd, PrintRequest } from './port.ts';
+import type { PrintRequest, PrintResult } from './port.ts';
 
 /** Each browser has several processes of about 100 MB. */
 const BROWSERS_MAX = 2;
@@ -48,16 +48,16 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       log.info({ network: confinement.network }, 'Chromium prints in its own sandbox');
       return true;
     }
-    const end = await printOnce(PROBE, render, confinement, false);
+    const result = await printOnce(PROBE, render, confinement, false);
     const facts = { network: confinement.network, otherUser: confinement.user !== null };
-    if (end.kind === 'failed') log.error({ ...facts, why: end.why }, 'Chromium does not print');
+    if (result.kind === 'failed') log.error({ ...facts, why: result.why }, 'Chromium does not print');
     else log.warn(facts, 'Chromium prints without its own sandbox');
     return false;
   })();
   let running = 0;
   const waiting: (() => void)[] = [];
 
-  async function print(params: unknown): Promise<PrintEnd> {
+  async function print(params: unknown): Promise<PrintResult> {
     const request = requestSchema.parse(params);
     const sandbox = await sandboxed;
     if (running >= BROWSERS_MAX) {

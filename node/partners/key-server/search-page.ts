@@ -67,7 +67,7 @@ ${
   certificate === undefined
     ? null
     : html`<h3>${t('certificate')}</h3><p>${t('certificateText')}</p>
-${factsOf(language, sha256(certificate.der), endOf(certificate.der))}
+${factsOf(language, sha256(certificate.der), expiryOf(certificate.der))}
 <p class="files"><a class="file" href="${file('certificate.cer')}" download>${t('certificateFile')}</a> <a href="${file('certificates.p7b')}" download>${t('chainFile')}</a></p>`
 }${
   openPgp === null
@@ -78,12 +78,12 @@ ${factsOf(language, openPgp.fingerprints[0] ?? '', openPgp.expiresAtMs)}
 }</section>`;
 }
 
-function factsOf(language: Language, fingerprint: string, endMs: number | null): Html {
+function factsOf(language: Language, fingerprint: string, expiresAtMs: number | null): Html {
   const t = keyServerTexts(language);
   const day =
-    endMs === null
+    expiresAtMs === null
       ? null
-      : new Intl.DateTimeFormat(language, { dateStyle: 'long', timeZone: 'UTC' }).format(endMs);
+      : new Intl.DateTimeFormat(language, { dateStyle: 'long', timeZone: 'UTC' }).format(expiresAtMs);
   return html`<dl class="about"><dt>${t('fingerprint')}</dt><dd><code>${grouped(fingerprint)}</code></dd>${
     day === null ? null : html`<dt>${t('until')}</dt><dd>${day}</dd>`
   }</dl>`;
@@ -108,6 +108,6 @@ function languageLinks(current: Language, typed: string): Html {
 }
 
 const sha256 = (der: Uint8Array): string => createHash('sha256').update(der).digest('hex');
-const endOf = (der: Uint8Array): number => new X509Certificate(der).validToDate.getTime();
+const expiryOf = (der: Uint8Array): number => new X509Certificate(der).validToDate.getTime();
 /** Groups of four, for reading aloud. */
 const grouped = (hex: string): string => (hex.toUpperCase().match(/.{1,4}/g) ?? []).join(' ');

@@ -15,7 +15,11 @@ export interface OcspSource {
 }
 
 export function serveOcsp(app: FastifyInstance, { answerOcsp, lookUpStatus }: OcspSource): void {
-  async function result(request: FastifyRequest, reply: FastifyReply, query: unknown): Promise<FastifyReply> {
+  async function respond(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    query: unknown,
+  ): Promise<FastifyReply> {
     if (!(query instanceof Uint8Array)) return sendText(reply, 400, 'Not an OCSP request.\n');
     const found = await lookUpStatus(request.ip, () => answerOcsp(query));
     if (found.kind !== 'found') return sendLookupFailure(reply, found);
@@ -30,8 +34,8 @@ export function serveOcsp(app: FastifyInstance, { answerOcsp, lookUpStatus }: Oc
     (_request: FastifyRequest, body: string | Buffer, done: (error: null, body: unknown) => void) =>
       done(null, body),
   );
-  app.post(PATH, (request, reply) => result(request, reply, request.body));
+  app.post(PATH, (request, reply) => respond(request, reply, request.body));
   app.get(`${PATH}/*`, (request, reply) =>
-    result(request, reply, requestInPath(request.url.slice(PATH.length))),
+    respond(request, reply, requestInPath(request.url.slice(PATH.length))),
   );
 }

@@ -38,8 +38,8 @@ const DOWNLOADS: Readonly<Record<string, Download>> = {
     ending: 'p7b',
     of: ({ certificates }) => {
       const all = certificates.flatMap(({ der, chain }) => [der, ...chain]);
-      const once = new Map(all.map((der) => [Buffer.from(der).toString('base64'), der]));
-      return once.size === 0 ? null : certificatesOnly([...once.values()]);
+      const unique = new Map(all.map((der) => [Buffer.from(der).toString('base64'), der]));
+      return unique.size === 0 ? null : certificatesOnly([...unique.values()]);
     },
   },
   'key.asc': {

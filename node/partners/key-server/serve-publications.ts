@@ -60,8 +60,8 @@ export function publicationAt(authorities: readonly PublishedAuthority[], path: 
 }
 
 /** Serves GET and HEAD requests for `route`, including conditional ones (RFC 9110 §13). */
-export function servePublications(app: FastifyInstance, under: '/crl/*' | '/*', find: Publications): void {
-  app.get(under, async (request: FastifyRequest, reply) => {
+export function servePublications(app: FastifyInstance, route: '/crl/*' | '/*', find: Publications): void {
+  app.get(route, async (request: FastifyRequest, reply) => {
     const found = await find(pathOf(request));
     if (!found) return sendNotFound(reply);
     const tag = `"${createHash('sha256').update(found.bytes).digest('base64url').slice(0, 22)}"`;

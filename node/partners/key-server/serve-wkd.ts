@@ -55,8 +55,8 @@ export function serveWkd(app: FastifyInstance, { keys, lookUp }: KeySource): voi
     return found.kind === 'found' ? sendText(reply, 200, '') : sendLookupFailure(reply, found);
   };
 
-  for (const place of [ROOT, `${ROOT}/:domain`]) {
-    app.get(`${place}/hu/:name`, serveKey);
-    app.get(`${place}/policy`, servePolicy);
+  for (const prefix of [ROOT, `${ROOT}/:domain`]) {
+    app.get(`${prefix}/hu/:name`, serveKey);
+    app.get(`${prefix}/policy`, servePolicy);
   }
 }

@@ -81,10 +81,10 @@ export async function startServer(
   serveWkd(app, deps);
   servePage(app, deps, authorities);
   const plain = httpPort === undefined ? null : httpApp(settings, { tls: false, certificate: null, log });
-  for (const one of plain === null ? [app] : [app, plain]) {
-    serveHkp(one, deps);
-    serveOcsp(one, deps);
-    servePublications(one, '/*', publications);
+  for (const listener of plain === null ? [app] : [app, plain]) {
+    serveHkp(listener, deps);
+    serveOcsp(listener, deps);
+    servePublications(listener, '/*', publications);
   }
   const url = await app.listen({ host, port });
   return {

@@ -57,33 +57,33 @@ export function problemText(language: Language, problem: FormProblem, limits: Co
   return pageTexts(language)(`common.formProblems.${problem}`, valuesOf(language, limits));
 }
 
-export function composeForm({ language }: Frame, limits: ComposeLimits, facts: ComposeFormProps): Html {
+export function composeForm({ language }: Frame, limits: ComposeLimits, props: ComposeFormProps): Html {
   const t = pageTexts(language);
   const limit = valuesOf(language, limits);
-  const { draft } = facts;
-  const more = Array.from({ length: Math.min(PLAIN_INPUTS, limits.filesMax) - 1 }, (_, i) => {
+  const { draft } = props;
+  const extraInputs = Array.from({ length: Math.min(PLAIN_INPUTS, limits.filesMax) - 1 }, (_, i) => {
     return html`<input name="file" type="file" multiple aria-label="${`${t('common.files')} ${i + 2}`}">`;
   });
-  const drafting =
+  const draftAttributes =
     draft &&
     html` data-draft-place="${draft.place}" data-draft-kept="${draft.kept}" data-draft-apart="${draft.apart}"`;
   // The script fills in `{percent}` and `{name}`.
-  return html`<form method="post" action="${facts.action}" enctype="multipart/form-data" class="stack" id="reply" data-letter="${facts.storageKey}" data-session="${facts.session}" data-sending="${t('common.sending', { percent: '{percent}' })}" data-failed="${t('common.sendFailed')}" data-again="${t('common.retry')}" data-ended="${facts.ended}" data-large="${t('common.formProblems.tooLarge', limit)}" data-many="${t('common.formProblems.tooMany', limit)}" data-long="${t('common.formProblems.textTooLong', limit)}" data-remove="${t('common.removeFile', { name: '{name}' })}" data-bytes-max="${limits.bytesMax}" data-files-max="${limits.filesMax}" data-message-max="${limits.messageBytesMax}"${drafting ?? null}>
-${tokenField(facts.formToken)}
-<input type="hidden" name="submission" value="${facts.submission}">
-${facts.above ?? null}
+  return html`<form method="post" action="${props.action}" enctype="multipart/form-data" class="stack" id="reply" data-letter="${props.storageKey}" data-session="${props.session}" data-sending="${t('common.sending', { percent: '{percent}' })}" data-failed="${t('common.sendFailed')}" data-again="${t('common.retry')}" data-ended="${props.ended}" data-large="${t('common.formProblems.tooLarge', limit)}" data-many="${t('common.formProblems.tooMany', limit)}" data-long="${t('common.formProblems.textTooLong', limit)}" data-remove="${t('common.removeFile', { name: '{name}' })}" data-bytes-max="${limits.bytesMax}" data-files-max="${limits.filesMax}" data-message-max="${limits.messageBytesMax}"${draftAttributes ?? null}>
+${tokenField(props.formToken)}
+<input type="hidden" name="submission" value="${props.submission}">
+${props.above ?? null}
 <label for="message">${t('common.message')}</label>
 <textarea id="message" name="message" rows="12" autocomplete="off">
-${facts.message}</textarea>
+${props.message}</textarea>
 <p class="hint script-only" hidden>${t('common.keptInWindow')}</p>
 <label for="files">${t('common.files')}</label>
 <input id="files" name="file" type="file" multiple aria-describedby="limit">
-<noscript class="stack">${more}</noscript>
+<noscript class="stack">${extraInputs}</noscript>
 <ul id="chosen"></ul>
 <p id="limit" class="hint">${t('common.filesLimit', limit)}</p>
 <progress id="progress" max="100" value="0" aria-labelledby="state" hidden></progress>
 <p id="state" role="status"></p>
 <button type="submit">${t('common.send')}</button>
-${facts.below ?? null}
+${props.below ?? null}
 </form>`;
 }

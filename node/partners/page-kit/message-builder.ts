@@ -47,11 +47,12 @@ export class MessageBuilder {
     // RFC 5322 §3.6.4: the original's references, then its own id.
     const references = [...idsIn(head.references).slice(-REFERENCES_MAX), inReplyTo].join(' ').trim();
     const text = `${message}${quoted}`.toWellFormed().replace(/\r\n|\r|\n/g, '\r\n');
-    const people = (addresses: readonly string[]): string => addresses.map((one) => `<${one}>`).join(', ');
+    const addressList = (addresses: readonly string[]): string =>
+      addresses.map((one) => `<${one}>`).join(', ');
     return Buffer.concat([
       utf8Field('From', `<${from}>`),
-      utf8Field('To', people(to)),
-      ...(cc.length === 0 ? [] : [utf8Field('Cc', people(cc))]),
+      utf8Field('To', addressList(to)),
+      ...(cc.length === 0 ? [] : [utf8Field('Cc', addressList(cc))]),
       textField('Subject', oneLine(subject)),
       structuredField('Date', dateText(atMs)),
       ...(inReplyTo === ''
@@ -67,9 +68,9 @@ export class MessageBuilder {
     ]);
   }
 
-  beginFile(givenName: string, givenType: string): Uint8Array {
-    const name = fileName(givenName);
-    const lower = givenType.toLowerCase();
+  beginFile(rawName: string, rawType: string): Uint8Array {
+    const name = fileName(rawName);
+    const lower = rawType.toLowerCase();
     const type =
       TYPE.test(lower) && !/^(multipart|message)\//.test(lower) ? lower : 'application/octet-stream';
     return Buffer.concat([
@@ -106,9 +107,9 @@ function oneLine(text: string): string {
 }
 
 /** The base name of the browser's file name, without control characters or bidirectional marks. */
-function fileName(given: string): string {
-  const last = given.toWellFormed().split(/[/\\]/).at(-1) ?? '';
+function fileName(rawName: string): string {
+  const last = rawName.toWellFormed().split(/[/\\]/).at(-1) ?? '';
   const plain = last.replace(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, '').trim();
-  const cut = [...plain].slice(0, NAME_CHARS_MAX).join('');
-  return cut === '' || /^\.+$/.test(cut) ? 'file' : cut;
+  const truncated = [...plain].slice(0, NAME_CHARS_MAX).join('');
+  return truncated === '' || /^\.+$/.test(truncated) ? 'file' : truncated;
 }

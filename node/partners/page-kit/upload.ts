@@ -59,10 +59,10 @@ export function receiveUpload(
     const refuse = (problem: UploadProblem): void => {
       if (!settled) upload.refuse(problem); // A complete upload is kept even if the browser disconnects.
     };
-    form.on('field', (name, value, _cutName, cut) => {
+    form.on('field', (name, value, _cutName, isTruncated) => {
       upload.field(name, value);
       if (name !== 'message') return;
-      if (cut || Buffer.byteLength(value) > messageBytesMax) refuse('textTooLong');
+      if (isTruncated || Buffer.byteLength(value) > messageBytesMax) refuse('textTooLong');
       else if (upload.problem !== null) settle();
     });
     form.on('file', (_name, stream, filename, _encoding, type) => {

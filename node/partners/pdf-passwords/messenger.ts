@@ -26,10 +26,10 @@ export type HandOver = { readonly kind: 'done' } | { readonly kind: 'failed'; re
 export async function handOver(
   ports: { readonly fetch: Pick<FetchPort, 'post'>; readonly keys: Pick<KeysPort, 'signOrder'> },
   url: string,
-  given: MessengerOrder,
+  request: MessengerOrder,
   nowMs: number,
 ): Promise<HandOver> {
-  const { order, ...rest } = given;
+  const { order, ...rest } = request;
   const body = Buffer.from(JSON.stringify({ v: 1, order, ...rest }), 'utf8');
   const timestamp = String(Math.floor(nowMs / 1000));
   const data = Buffer.concat([Buffer.from(`${timestamp}.${order}.`, 'utf8'), body]);

@@ -50,10 +50,10 @@ export async function addressLockedUntil(
 export async function recordAddress(
   ledger: Ledger,
   address: string,
-  end: 'wrong' | 'right',
+  outcome: 'wrong' | 'right',
   meta: CommandMeta,
 ): Promise<void> {
-  const type = end === 'wrong' ? 'FailPdfAddress' : 'ClearPdfAddress';
+  const type = outcome === 'wrong' ? 'FailPdfAddress' : 'ClearPdfAddress';
   const own = { ...meta, requestId: `${meta.requestId}|address` };
   await execute(ledger, pdfAddressDecider, streamOf(address), { type, at: meta.atMs }, own);
 }

@@ -92,7 +92,7 @@ export async function setPassword(
   ports: PairPorts,
   policy: PdfPolicy,
   pair: PairName,
-  given: {
+  input: {
     readonly password: string;
     readonly origin: Exclude<PdfPasswordOrigin, 'made'>;
     /** The message whose subject gave it, which may be processed twice; otherwise empty. */
@@ -100,7 +100,7 @@ export async function setPassword(
   },
   meta: CommandMeta,
 ): Promise<SetResult> {
-  const { password, origin, spoolId } = given;
+  const { password, origin, spoolId } = input;
   const rules = { charactersMin: policy.chosenCharactersMin, encryption: policy.encryption };
   const addresses = [pair.sender, pair.recipient];
   const problem = validateChosenPassword(password, rules, addresses);

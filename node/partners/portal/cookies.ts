@@ -53,8 +53,8 @@ export function cookies(isTls: boolean): Cookies {
       }
     },
     languageOf(request) {
-      const word = cookieOf(request, LANGUAGE_COOKIE);
-      return isLanguage(word) ? word : null;
+      const value = cookieOf(request, LANGUAGE_COOKIE);
+      return isLanguage(value) ? value : null;
     },
     setLanguage: (reply, language) => setForYear(reply, LANGUAGE_COOKIE, language),
   };

@@ -15,7 +15,7 @@ import {
 import { fieldsOf, type Portal, plainFrame } from './portal.ts';
 
 type LinkRequest = FastifyRequest<{ Params: { link: string } }>;
-type Known = Extract<LinkState, { kind: 'reply' | 'invitation' }>;
+type ValidLink = Extract<LinkState, { kind: 'reply' | 'invitation' }>;
 
 export function serveLinks(app: FastifyInstance, portal: Portal): void {
   const { backend, cookies } = portal;
@@ -35,8 +35,8 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
   async function open(
     request: LinkRequest,
     reply: FastifyReply,
-    kind: Known['kind'],
-  ): Promise<{ opening: Known; frame: Frame } | null> {
+    kind: ValidLink['kind'],
+  ): Promise<{ opening: ValidLink; frame: Frame } | null> {
     const linkState = await backend.open({ link: request.params.link });
     if (linkState.kind === kind) {
       const language = cookies.languageOf(request) ?? linkState.language;
@@ -48,12 +48,12 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     }
     const frame = plainFrame(portal, request);
     if (linkState.kind === 'expired') {
-      const own = {
+      const brandedFrame = {
         ...frame,
         branding: linkState.branding,
         language: cookies.languageOf(request) ?? linkState.language,
       };
-      sendPage(reply, 410, outcomePage(own, 'expired'));
+      sendPage(reply, 410, outcomePage(brandedFrame, 'expired'));
     } else if (linkState.kind === 'unavailable') sendPage(reply, 503, outcomePage(frame, 'unavailable'));
     else sendPage(reply, 404, outcomePage(frame, 'unknown'));
     return null;
@@ -69,7 +69,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     const opened = await open(request, reply, 'reply');
     if (!opened) return reply;
     const fields = fieldsOf(request);
-    const again = (status: number, problem: SignInError): FastifyReply =>
+    const showForm = (status: number, problem: SignInError): FastifyReply =>
       sendPage(reply, status, signInPage(opened.frame, opened.opening, problem));
     const password = fields.get('password') ?? '';
     const result = await backend.signIn({ link: request.params.link, password, address: request.ip });
@@ -79,9 +79,9 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       case 'code':
         return sendPage(reply, 200, codePage({ ...opened.frame, returnPath: null }, result.pending, null));
       case 'locked':
-        return again(429, { kind: 'locked', waitMs: result.waitMs });
+        return showForm(429, { kind: 'locked', waitMs: result.waitMs });
       case 'wrong':
-        return again(403, { kind: 'wrong' });
+        return showForm(403, { kind: 'wrong' });
       case 'unavailable':
         return sendPage(reply, 503, outcomePage(opened.frame, 'unavailable'));
       case 'expired':
@@ -94,7 +94,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     const fields = fieldsOf(request);
     const pending = fields.get('pending') ?? '';
     const frame = plainFrame(portal, request);
-    const again = (status: number, problem: SignInError): FastifyReply =>
+    const showForm = (status: number, problem: SignInError): FastifyReply =>
       sendPage(reply, status, codePage(frame, pending, problem));
     if (!TOKEN.test(pending)) return sendPage(reply, 404, outcomePage(frame, 'unknown'));
     const code = (fields.get('code') ?? '').slice(0, CODE_CHARS_MAX);
@@ -103,9 +103,9 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       case 'signed-in':
         return signIn(request, reply, result, './');
       case 'locked':
-        return again(429, { kind: 'locked', waitMs: result.waitMs });
+        return showForm(429, { kind: 'locked', waitMs: result.waitMs });
       case 'wrong':
-        return again(403, { kind: 'wrong' });
+        return showForm(403, { kind: 'wrong' });
       case 'unavailable':
         return sendPage(reply, 503, outcomePage(frame, 'unavailable'));
       case 'expired':
@@ -160,7 +160,7 @@ const RETURN_PATH =
   /^(?:(?:answer|register)\/[A-Za-z0-9_-]{1,3000}|letter\/[A-Za-z0-9_-]{16}\/(?:reply|sent|earlier|password))$/;
 
 function invitation(
-  { opening: linkState, frame }: { opening: Known; frame: Frame },
+  { opening: linkState, frame }: { opening: ValidLink; frame: Frame },
   problem: Parameters<typeof invitationPage>[2]['problem'],
 ): string {
   const { charactersMin, sender } = linkState;

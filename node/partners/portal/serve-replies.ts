@@ -114,14 +114,14 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     else sendPage(reply, 503, form(auth, message, 'unavailableText', submission));
   }
 
-  function serve(place: string): void {
-    app.get(`${place}/reply`, async (request: MessageRequest, reply) => {
+  function serve(prefix: string): void {
+    app.get(`${prefix}/reply`, async (request: MessageRequest, reply) => {
       const auth = await authenticate(request, reply, 'reply');
       if (auth) sendPage(reply, 200, form(auth, '', null));
       return reply;
     });
 
-    app.post(`${place}/reply`, async (request: MessageRequest, reply) => {
+    app.post(`${prefix}/reply`, async (request: MessageRequest, reply) => {
       if (uploads >= UPLOADS_MAX) {
         const message = await readMessage(request);
         return sendPage(reply, 503, outcomePage(plainFrame(portal, request), 'unavailable', message));
@@ -135,34 +135,35 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       return reply;
     });
 
-    app.get(`${place}/sent`, async (request: MessageRequest, reply) => {
+    app.get(`${prefix}/sent`, async (request: MessageRequest, reply) => {
       const auth = await authenticate(request, reply, 'sent');
       if (auth) sendPage(reply, 200, sentPage(auth.frame, auth.view));
       return reply;
     });
 
-    app.get(`${place}/earlier`, async (request: MessageRequest, reply) => {
+    app.get(`${prefix}/earlier`, async (request: MessageRequest, reply) => {
       const auth = await authenticate(request, reply, 'earlier');
       if (!auth) return reply;
       const replies = await backend.earlier({ session: auth.view.session });
       return sendPage(reply, 200, earlierPage(auth.frame, auth.view, replies));
     });
 
-    app.get(`${place}/password`, async (request: MessageRequest, reply) => {
+    app.get(`${prefix}/password`, async (request: MessageRequest, reply) => {
       const auth = await authenticate(request, reply, 'password');
-      if (auth) sendPage(reply, 200, change(auth, null));
+      if (auth) sendPage(reply, 200, passwordChangePage(auth, null));
       return reply;
     });
 
-    app.post(`${place}/password`, async (request: MessageRequest, reply) => {
+    app.post(`${prefix}/password`, async (request: MessageRequest, reply) => {
       const auth = await authenticate(request, reply, 'password', { renews: false });
       if (!auth) return reply;
       const fields = fieldsOf(request);
-      if (fields.get('token') !== auth.view.formToken) return sendPage(reply, 403, change(auth, null));
+      if (fields.get('token') !== auth.view.formToken)
+        return sendPage(reply, 403, passwordChangePage(auth, null));
       const password = fields.get('password') ?? '';
-      if (password !== fields.get('again')) return sendPage(reply, 422, change(auth, 'differ'));
+      if (password !== fields.get('again')) return sendPage(reply, 422, passwordChangePage(auth, 'differ'));
       const result = await backend.changePassword({ session: auth.view.session, password });
-      if (result.kind === 'refused') return sendPage(reply, 422, change(auth, result.problem));
+      if (result.kind === 'refused') return sendPage(reply, 422, passwordChangePage(auth, result.problem));
       const frame = { ...auth.frame, returnPath: null };
       if (result.kind === 'elsewhere') return sendPage(reply, 403, outcomePage(frame, 'elsewhere'));
       if (result.kind !== 'registered') return sendPage(reply, 503, outcomePage(frame, 'unavailable'));
@@ -170,7 +171,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       return sendPage(reply, 200, outcomePage(frame, 'changed'));
     });
 
-    app.post(`${place}/sign-out`, async (request: MessageRequest, reply) => {
+    app.post(`${prefix}/sign-out`, async (request: MessageRequest, reply) => {
       const auth = await authenticate(request, reply, 'reply', { renews: false });
       if (!auth) return reply;
       const { view, frame } = auth;
@@ -192,7 +193,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
 const readMessage = async (request: FastifyRequest): Promise<string> =>
   (await readFields(request.raw, request.headers)).get('message') ?? '';
 
-function change(
+function passwordChangePage(
   { view, frame }: { view: ValidView; frame: Frame },
   problem: Parameters<typeof changePage>[1]['problem'],
 ): string {

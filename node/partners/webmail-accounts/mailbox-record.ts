@@ -52,7 +52,7 @@ export async function queueForMailbox(
   deliveryFor: (server: string) => Delivery,
   { servers, node, nowMs, followedBy }: Sending,
 ): Promise<void> {
-  const front = Buffer.from(`To: <${address}>\r\n\r\n`);
+  const headerBytes = Buffer.from(`To: <${address}>\r\n\r\n`);
   const queue = queueWriter(layout);
   const headerFor = (server: string): QueueHeader => {
     const spoolId = `${node}.0.webmail-record`;
@@ -69,14 +69,14 @@ export async function queueForMailbox(
         requireTls: false,
         dsn: {},
       },
-      webmail: { server, delivery, headerBytes: front.length },
+      webmail: { server, delivery, headerBytes: headerBytes.length },
     };
     if (!followedBy) return header;
     const then = [followedBy];
     return { ...header, then };
   };
   try {
-    await queue.write(servers.map((server) => ({ header: headerFor(server), pieces: [front] })));
+    await queue.write(servers.map((server) => ({ header: headerFor(server), pieces: [headerBytes] })));
   } finally {
     await queue.close();
   }

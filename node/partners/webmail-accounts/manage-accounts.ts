@@ -71,9 +71,9 @@ export function resetAccount(
   ports: ManagingPorts,
   address: string,
   form: PasswordForm,
-  by: CommandMeta,
+  meta: CommandMeta,
 ): Promise<ShownPassword> {
-  return issuePassword(ports, address, form, false, by);
+  return issuePassword(ports, address, form, false, meta);
 }
 
 /** Reopens a closed account with the same key, so its remaining messages are readable again. */
@@ -81,9 +81,9 @@ export function reopenAccount(
   ports: ManagingPorts,
   address: string,
   form: PasswordForm,
-  by: CommandMeta,
+  meta: CommandMeta,
 ): Promise<ShownPassword> {
-  return issuePassword(ports, address, form, true, by);
+  return issuePassword(ports, address, form, true, meta);
 }
 
 type Changed = { readonly kind: 'done' } | { readonly kind: 'refused'; readonly refusal: 'unknown' };
@@ -92,18 +92,18 @@ type Changed = { readonly kind: 'done' } | { readonly kind: 'refused'; readonly 
 export function closeAccount(
   ports: Pick<ManagingPorts, 'ledger'>,
   address: string,
-  by: CommandMeta,
+  meta: CommandMeta,
 ): Promise<Changed> {
-  return change(ports, address, { type: 'CloseWebmailAccount', by: 'operator', at: by.atMs }, by);
+  return change(ports, address, { type: 'CloseWebmailAccount', by: 'operator', at: meta.atMs }, meta);
 }
 
 /** For a partner who has lost both phone and recovery codes. The password is unchanged. */
 export function removeTwoFactor(
   ports: Pick<ManagingPorts, 'ledger'>,
   address: string,
-  by: CommandMeta,
+  meta: CommandMeta,
 ): Promise<Changed> {
-  return change(ports, address, { type: 'RemoveWebmailSecondStep', at: by.atMs }, by);
+  return change(ports, address, { type: 'RemoveWebmailSecondStep', at: meta.atMs }, meta);
 }
 
 /** Oldest first; empty if the account never existed. */
@@ -119,9 +119,9 @@ async function change(
   { ledger }: Pick<ManagingPorts, 'ledger'>,
   address: string,
   command: WebmailAccountCommand,
-  by: CommandMeta,
+  meta: CommandMeta,
 ): Promise<Changed> {
-  const { kind } = await execute(ledger, webmailAccountDecider, webmailAccountStream(address), command, by);
+  const { kind } = await execute(ledger, webmailAccountDecider, webmailAccountStream(address), command, meta);
   return kind === 'done' ? { kind } : { kind, refusal: 'unknown' };
 }
 
@@ -130,10 +130,10 @@ async function issuePassword(
   address: string,
   form: PasswordForm,
   reopen: boolean,
-  by: CommandMeta,
+  meta: CommandMeta,
 ): Promise<ShownPassword> {
   const options = { by: 'operator', spoolId: '', sender: '', reopen } as const;
-  const done = await resetPassword(ports, address, form, options, by);
+  const done = await resetPassword(ports, address, form, options, meta);
   if (done.kind === 'refused') return done;
   const stream = webmailAccountStream(address);
   const password = await ports.keys.showWebmailPassword({ stream, version: done.account.password });

@@ -105,20 +105,22 @@ async function record(
   ledger: AccountPorts['ledger'],
   stream: string,
   meta: CommandMeta,
-  counts: 'once' | 'again',
+  repeat: 'once' | 'again',
   commandFor: (account: WebmailAccount, version: number) => Promise<WebmailAccountCommand | null>,
 ): Promise<WebmailAccount> {
   for (let attempt = 0; ; attempt++) {
     if (attempt > RETRIES_MAX) throw new Error(`too many retries appending to ${stream}`);
     const stored = await ledger.readStream(stream);
     const state = foldStream(webmailAccountDecider, stored);
-    const own = counts === 'once' ? meta : { ...meta, requestId: `${meta.requestId}|${stored.length}` };
-    if (wasRecorded(stored, own)) return state;
+    const eventMeta = repeat === 'once' ? meta : { ...meta, requestId: `${meta.requestId}|${stored.length}` };
+    if (wasRecorded(stored, eventMeta)) return state;
     const command = await commandFor(state, stored.length + 1);
     if (command === null) return state;
     const decision = webmailAccountDecider.decide(command, state);
     if (decision.kind === 'refused') throw new Error(`${stream}: ${decision.refusal}`);
-    const drafts = decision.events.map((event, i) => draftOf(webmailAccountDecider, stream, event, own, i));
+    const drafts = decision.events.map((event, i) =>
+      draftOf(webmailAccountDecider, stream, event, eventMeta, i),
+    );
     try {
       await appendWithRetry(ledger, drafts, { stream, version: stored.length });
     } catch (error) {

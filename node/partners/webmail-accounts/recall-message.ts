@@ -42,11 +42,11 @@ export type RecallResult = 'asked' | 'none' | RecallFinding;
 /** Rejects with the event log's errors. Repeating a recall asks the servers again but records nothing. */
 export async function recallMessage(
   ports: RecallPorts,
-  { queueId, ...letter }: RecalledMessage,
+  { queueId, ...message }: RecalledMessage,
   meta: CommandMeta,
 ): Promise<RecallResult> {
   const item = itemOfQueueId(queueId);
-  return item === null ? 'none' : recallItem(ports, { ...letter, item }, meta);
+  return item === null ? 'none' : recallItem(ports, { ...message, item }, meta);
 }
 
 export async function recallItem(
@@ -80,6 +80,6 @@ export async function recallItem(
 
 /** The webmail item name for a queue id, or null if the id is not a message's. */
 function itemOfQueueId(queueId: string): string | null {
-  const [, letter] = /^(.+\.\d+)\.[0-9a-f]{12}(?:\.[^.]+)?$/.exec(queueId) ?? [];
-  return letter === undefined ? null : `m.${letter}`;
+  const [, message] = /^(.+\.\d+)\.[0-9a-f]{12}(?:\.[^.]+)?$/.exec(queueId) ?? [];
+  return message === undefined ? null : `m.${message}`;
 }

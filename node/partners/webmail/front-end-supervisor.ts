@@ -40,9 +40,9 @@ export async function superviseFrontEnd(
     args: [],
     execArgv: permissionArguments(settings, { ...sockets, folders: [], present: [layout.webmailSessions] }),
   });
-  const nothing = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
+  const emptyEnv = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
   const env = {
-    ...nothing,
+    ...emptyEnv,
     NODE_NO_WARNINGS: '1',
     SEALGATE_LOG_LEVEL: process.env.SEALGATE_LOG_LEVEL,
     MALLOC_ARENA_MAX: '2',
@@ -67,7 +67,7 @@ export async function superviseFrontEnd(
      * Anonymous requests count too: an invitation link contains an address, and a form from an expired session contains
      * its text.
      */
-    const visited =
+    const trackUse =
       <Params, Result>(call: (params: Params) => Result) =>
       (params: Params): Result => {
         isUsed = true;
@@ -75,8 +75,8 @@ export async function superviseFrontEnd(
         return call(params);
       };
     const { begin, session, shared } = calls;
-    const counted = { begin: visited(begin), session: visited(session), shared: visited(shared) };
-    serveChild(worker.process, { ...calls, ...counted, cannotOpen } as never, (error, method) =>
+    const tracked = { begin: trackUse(begin), session: trackUse(session), shared: trackUse(shared) };
+    serveChild(worker.process, { ...calls, ...tracked, cannotOpen } as never, (error, method) =>
       log.error({ method, error: error.message }, 'call from the front end failed'),
     );
     worker.once('exit', (code) => {

@@ -10,7 +10,7 @@ import { isRecalled, isUnread } from './store/mailbox-rows.ts';
 import { mergeOwnerRows, NO_OWNER_ROW, type OwnerRow } from './store/owner-row.ts';
 
 /** A timestamp after `formerMs`, so the latest change wins even if another server's clock was ahead. */
-const after = (formerMs = 0): number => Math.max(Date.now(), formerMs + 1);
+const timestampAfter = (formerMs = 0): number => Math.max(Date.now(), formerMs + 1);
 
 export function mailboxCalls(
   { store, failed, writeNote, receiver, isGatewayConnected }: SessionDeps,
@@ -18,7 +18,7 @@ export function mailboxCalls(
   sessions: ReadonlyMap<string, Session>,
   writer: Parameters<SessionDeps['receiver']>[0],
 ): Omit<SessionCalls, 'start'> {
-  const { id: own, mailbox, network } = session;
+  const { id: sessionId, mailbox, network } = session;
 
   async function updateOwner(change: Partial<OwnerRow>): Promise<void> {
     const row = await store.mailbox(mailbox);
@@ -30,15 +30,16 @@ export function mailboxCalls(
   async function endSession({ id }: { readonly id: string }): Promise<void> {
     const found = (await store.mailbox(mailbox))?.owner?.signIns.find((one) => one.id === id);
     if (found) await updateOwner({ signIns: [{ ...found, endedAtMs: Date.now() }] });
-    const here = sessions.get(id);
-    if (here?.mailbox === mailbox && id !== own) here.process.kill();
+    const local = sessions.get(id);
+    if (local?.mailbox === mailbox && id !== sessionId) local.process.kill();
   }
 
   const notifyPasswordChosen = (series: number, atMs: number): void =>
     writeNote({ note: 'password-chosen', mailbox, atMs, series });
 
   const endOthers = (): void => {
-    for (const one of sessions.values()) if (one.mailbox === mailbox && one.id !== own) one.process.kill();
+    for (const one of sessions.values())
+      if (one.mailbox === mailbox && one.id !== sessionId) one.process.kill();
   };
 
   return {
@@ -50,17 +51,17 @@ export function mailboxCalls(
       const atMs = Date.now();
       const notifies = what !== 'gone' && (await store.mailbox(mailbox))?.record.ofPdf !== true;
       let fault: unknown = null;
-      const item = await store.changeItem(mailbox, name, (now) => {
-        if (now[`${what}AtMs`] !== undefined || isRecalled(now)) return now;
-        const { about } = now;
+      const item = await store.changeItem(mailbox, name, (current) => {
+        if (current[`${what}AtMs`] !== undefined || isRecalled(current)) return current;
+        const { about } = current;
         try {
           // Write the note before the mark. After a crash it is sent twice, which the gateways tolerate.
           if (notifies) writeNote({ note: what, mailbox, item: name, atMs, ...(about && { about }) });
         } catch (error) {
           fault = error; // Fail only this call; throwing here would break the store.
-          return now;
+          return current;
         }
-        return { ...now, [`${what}AtMs`]: atMs };
+        return { ...current, [`${what}AtMs`]: atMs };
       });
       if (fault !== null) throw fault;
       return item !== null && !isRecalled(item);
@@ -68,10 +69,13 @@ export function mailboxCalls(
     async setNew({ name, is }) {
       const item = await store.item(mailbox, name);
       if (item)
-        await store.mergeItem(mailbox, { ...item, newAgain: { is, atMs: after(item.newAgain?.atMs) } });
+        await store.mergeItem(mailbox, {
+          ...item,
+          newAgain: { is, atMs: timestampAfter(item.newAgain?.atMs) },
+        });
     },
     async choose({ lock }) {
-      const atMs = after((await store.mailbox(mailbox))?.chosen?.atMs);
+      const atMs = timestampAfter((await store.mailbox(mailbox))?.chosen?.atMs);
       session.chosenAtMs = atMs;
       await store.choose(mailbox, lock, atMs);
       const series = (await store.mailbox(mailbox))?.record.series;
@@ -82,7 +86,7 @@ export function mailboxCalls(
       const atMs = Date.now();
       session.state = 'open';
       failed.succeeded(mailbox, atMs);
-      await updateOwner({ signIns: [{ id: own, server: store.id, atMs, about, endedAtMs: null }] });
+      await updateOwner({ signIns: [{ id: sessionId, server: store.id, atMs, about, endedAtMs: null }] });
       const row = await store.mailbox(mailbox);
       // Repeat the note: if a crash had lost it, the gateways would expire the invitation and close the account.
       if (row?.chosen) notifyPasswordChosen(row.record.series, row.chosen.atMs);
@@ -94,7 +98,7 @@ export function mailboxCalls(
     },
     async keepSecond({ sealed }) {
       const { record, owner } = (await store.mailbox(mailbox)) ?? {};
-      const atMs = after(owner?.second?.atMs);
+      const atMs = timestampAfter(owner?.second?.atMs);
       const { afterRemoval } = session;
       await updateOwner({ second: { sealed, publicKey: record?.publicKey ?? '', atMs, afterRemoval } });
     },

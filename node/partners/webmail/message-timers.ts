@@ -28,9 +28,9 @@ const CHANGES_MAX = 500;
 /** How long before expiry the reader is warned, or a third of the message's lifetime if that is less. */
 const EXPIRY_WARNING_MS = 7 * DAY_MS;
 /** Messages that expire soon afterwards are covered by the same warning. */
-const TOGETHER_MS = 3 * DAY_MS;
+const WARNING_WINDOW_MS = 3 * DAY_MS;
 /** Messages due later than this are not kept in memory. No announcement is delayed this long. */
-const AHEAD_MS = 2 * DAY_MS;
+const LOOKAHEAD_MS = 2 * DAY_MS;
 /** By then, a server that was offline has reported whether the message was read there. */
 const RECALL_MS = DAY_MS;
 /**
@@ -39,7 +39,7 @@ const RECALL_MS = DAY_MS;
  */
 const CLOSED_MS = 600_000;
 
-interface Known {
+interface TrackedMessage {
   readonly mailbox: string;
   readonly dueAtMs: number;
   /** When this server first saw it. */
@@ -54,10 +54,10 @@ export interface MessageTimers {
 }
 
 export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers {
-  const messages = new Map<string, Known>();
+  const messages = new Map<string, TrackedMessage>();
   /** The mailboxes that their owners have closed, and when this server learnt of it. */
   const closed = new Map<string, number>();
-  let number = 0;
+  let lastChange = 0;
   /** Everything that is due before this time is in `messages`. */
   let knownUntilMs = Number.NEGATIVE_INFINITY;
   let nextMs = NEVER;
@@ -86,28 +86,28 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
 
   async function follow(nowMs: number): Promise<void> {
     if (nowMs > knownUntilMs - DAY_MS) {
-      number = 0;
-      knownUntilMs = nowMs + AHEAD_MS;
+      lastChange = 0;
+      knownUntilMs = nowMs + LOOKAHEAD_MS;
     }
     for (;;) {
-      const changes = await store.changes(number, CHANGES_MAX);
+      const changes = await store.changes(lastChange, CHANGES_MAX);
       for (const { key, row } of changes) {
         const [kind, mailbox = ''] = key.split('/');
         if (kind === 'item') track(mailbox, row as ItemRow, nowMs);
         else if (kind === 'mailbox') await trackMailbox(mailbox, row as MailboxRow, nowMs);
       }
-      number = changes.at(-1)?.number ?? number;
+      lastChange = changes.at(-1)?.number ?? lastChange;
       if (changes.length < CHANGES_MAX) return;
     }
   }
 
-  async function serve(mailbox: string, nowMs: number): Promise<void> {
+  async function runDueActions(mailbox: string, nowMs: number): Promise<void> {
     const row = (await store.row(`mailbox/${mailbox}`)) as MailboxRow | null;
     // The reader already has the message as a PDF, so no notes are written.
     const notify: WriteNote = row?.record.ofPdf ? () => {} : writeNote;
     const rows = await store.items(mailbox);
-    const mark = async (some: readonly ItemRow[], marks: Partial<ItemRow>): Promise<void> => {
-      for (const row of some) await store.mergeItem(mailbox, { ...row, ...marks });
+    const mark = async (targets: readonly ItemRow[], marks: Partial<ItemRow>): Promise<void> => {
+      for (const row of targets) await store.mergeItem(mailbox, { ...row, ...marks });
     };
     const noteOn = ({ name, about }: ItemRow) => ({
       mailbox,
@@ -116,10 +116,10 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
       ...(about && { about }),
     });
     const cameAt = ({ name }: ItemRow): number => messages.get(`item/${mailbox}/${name}`)?.cameAtMs ?? nowMs;
-    const over = rows.filter((row) => endOf(row) <= nowMs || closedAt(mailbox, cameAt(row)) <= nowMs);
-    for (const row of over) if (isUnread(row)) notify(neverRead(mailbox, row, nowMs));
-    await mark(over, { goneAtMs: nowMs });
-    const unread = rows.filter((row) => isUnread(row) && !over.includes(row));
+    const expired = rows.filter((row) => expiryOf(row) <= nowMs || closedAt(mailbox, cameAt(row)) <= nowMs);
+    for (const row of expired) if (isUnread(row)) notify(neverRead(mailbox, row, nowMs));
+    await mark(expired, { goneAtMs: nowMs });
+    const unread = rows.filter((row) => isUnread(row) && !expired.includes(row));
 
     const waiting = unread.filter((row) => announcedAt(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
     if (waiting[0]) {
@@ -127,11 +127,11 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
       await mark(waiting, { waitingToldAtMs: nowMs }); // legacy name
     }
 
-    const [first] = unread.filter((row) => endingAt(row) <= nowMs).sort((a, b) => endOf(a) - endOf(b));
+    const [first] = unread.filter((row) => warningAt(row) <= nowMs).sort((a, b) => expiryOf(a) - expiryOf(b));
     if (first) {
-      notify({ note: 'ending', ...noteOn(first), endsAtMs: endOf(first) });
+      notify({ note: 'ending', ...noteOn(first), endsAtMs: expiryOf(first) });
       const warned = unread.filter(
-        (row) => row.endingToldAtMs === undefined && endingAt(row) <= nowMs + TOGETHER_MS, // legacy name
+        (row) => row.endingToldAtMs === undefined && warningAt(row) <= nowMs + WARNING_WINDOW_MS, // legacy name
       );
       await mark(warned, { endingToldAtMs: nowMs }); // legacy name
     }
@@ -151,7 +151,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
       const due = [...messages].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
       const mailboxes = [...new Set(due.map(([, known]) => known.mailbox))];
       await runAll([
-        ...mailboxes.map((mailbox) => () => serve(mailbox, nowMs)),
+        ...mailboxes.map((mailbox) => () => runDueActions(mailbox, nowMs)),
         ...due.map(
           ([key, { mailbox }]) =>
             () =>
@@ -172,30 +172,30 @@ export function startMessageTimers(
   now: () => number | null,
   log: Log,
 ): () => Promise<void> {
-  const clock = messageTimers(store, writeNote);
+  const timers = messageTimers(store, writeNote);
   return poll(
     POLL_MS,
     async () => {
       const nowMs = now();
-      if (nowMs !== null) await clock.tick(nowMs);
+      if (nowMs !== null) await timers.tick(nowMs);
     },
     (error) => log.error({ error: error.message }, 'message timers failed'),
   );
 }
 
-const endOf = ({ expiresAtMs }: ItemRow): number => expiresAtMs ?? NEVER;
+const expiryOf = ({ expiresAtMs }: ItemRow): number => expiresAtMs ?? NEVER;
 
 const announcedAt = (row: ItemRow): number =>
   row.waitingToldAtMs === undefined ? (row.announceAtMs ?? NEVER) : NEVER; // legacy name
 
-const endingAt = (row: ItemRow): number =>
+const warningAt = (row: ItemRow): number =>
   row.endingToldAtMs === undefined // legacy name
-    ? endOf(row) - Math.min(EXPIRY_WARNING_MS, (endOf(row) - row.atMs) / 3)
+    ? expiryOf(row) - Math.min(EXPIRY_WARNING_MS, (expiryOf(row) - row.atMs) / 3)
     : NEVER;
 
 /** When the message's next action is due. */
 function dueAt(row: ItemRow): number {
   if (row.goneAtMs !== undefined) return NEVER;
-  if (isRecalled(row)) return Math.min(endOf(row), (row.recalledAtMs ?? 0) + RECALL_MS);
-  return isUnread(row) ? Math.min(endOf(row), announcedAt(row), endingAt(row)) : endOf(row);
+  if (isRecalled(row)) return Math.min(expiryOf(row), (row.recalledAtMs ?? 0) + RECALL_MS);
+  return isUnread(row) ? Math.min(expiryOf(row), announcedAt(row), warningAt(row)) : expiryOf(row);
 }

@@ -11,8 +11,8 @@ export function messageRecaller(
   return async (mailbox, { name, server }) => {
     const atMs = Date.now();
     const mark = { recalledAtMs: atMs };
-    let row = await store.changeItem(mailbox, name, (now) =>
-      now.readAtMs === undefined && now.goneAtMs === undefined ? { ...mark, ...now } : now,
+    let row = await store.changeItem(mailbox, name, (current) =>
+      current.readAtMs === undefined && current.goneAtMs === undefined ? { ...mark, ...current } : current,
     );
     if (row === null) {
       // The message has not arrived yet; this tombstone discards it when it does.

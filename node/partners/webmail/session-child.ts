@@ -39,12 +39,17 @@ export interface SessionChild {
 
 export function startSessionChild({ settings, layout, log }: ProcessContext): SessionChild {
   const id = randomBytes(8).toString('hex');
-  const own = join(layout.webmailSessions, id);
-  const socket = join(own, 's');
-  const messages = join(own, 'letters');
+  const sessionFolder = join(layout.webmailSessions, id);
+  const socket = join(sessionFolder, 's');
+  const messages = join(sessionFolder, 'letters');
   const written = join(layout.webmailWritten, id);
-  const rights = permissionArguments(settings, { read: [], write: [], folders: [own, written], present: [] });
-  const child = spawn(process.execPath, [...HEAP, ...rights, PROGRAM], {
+  const permissions = permissionArguments(settings, {
+    read: [],
+    write: [],
+    folders: [sessionFolder, written],
+    present: [],
+  });
+  const child = spawn(process.execPath, [...HEAP, ...permissions, PROGRAM], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     env: {
       NODE_NO_WARNINGS: '1',
@@ -54,13 +59,13 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
     },
   });
   const begun = Promise.withResolvers<SessionStart>();
-  const served: Record<string, unknown> = { start: () => begun.promise };
-  serveChild(child, served as never, (error, method) =>
+  const handlers: Record<string, unknown> = { start: () => begun.promise };
+  serveChild(child, handlers as never, (error, method) =>
     log.error({ method, error: error.message }, 'call from a session process failed'),
   );
   child.once('error', (error) => log.error({ error: error.message }, 'cannot start a session process'));
   child.once('exit', () => {
-    for (const folder of [own, written]) rmSync(folder, { recursive: true, force: true });
+    for (const folder of [sessionFolder, written]) rmSync(folder, { recursive: true, force: true });
   });
   return {
     id,
@@ -70,14 +75,14 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
     begin(start, folder, calls) {
       mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
       symlinkSync(folder, messages);
-      Object.assign(served, calls);
+      Object.assign(handlers, calls);
       begun.resolve({ ...start, id, socket, written, folder: messages });
-      return isReady(child);
+      return waitUntilReady(child);
     },
   };
 }
 
-function isReady(child: ChildProcess): Promise<void> {
+function waitUntilReady(child: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       child.kill();

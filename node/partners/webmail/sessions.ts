@@ -74,11 +74,11 @@ export function startSessions(deps: SessionDeps): Sessions {
       const row = await store.mailbox(session.mailbox);
       if (session.state === 'checking' || !row) continue;
       const isEnded = row.owner?.signIns.some(({ id, endedAtMs }) => id === session.id && endedAtMs !== null);
-      const isOther =
+      const hasChangedCredentials =
         row.record.series !== session.series ||
         (row.record.secondRemoved ?? 0) > session.afterRemoval ||
         chosenAtOf(row) > session.chosenAtMs;
-      if (isEnded || isOther) session.process.kill();
+      if (isEnded || hasChangedCredentials) session.process.kill();
     }
   }
   const timer = setInterval(() => {
@@ -87,8 +87,8 @@ export function startSessions(deps: SessionDeps): Sessions {
 
   return {
     async begin({ mailbox, network }) {
-      const now = shared();
-      if (!now) return { kind: 'notReady' };
+      const sharedSettings = shared();
+      if (!sharedSettings) return { kind: 'notReady' };
       // Checked before the attempt is counted, so that a busy server locks nobody out.
       if (sessions.size >= sessionsMax || !(await waitForSlot())) return { kind: 'busy' };
       const waitMs = failed.attempt(mailbox, network, Date.now());
@@ -107,7 +107,7 @@ export function startSessions(deps: SessionDeps): Sessions {
       const calls = mailboxCalls(deps, session, sessions, {
         mailbox,
         folder: written,
-        keepDays: now.keepDays,
+        keepDays: sharedSettings.keepDays,
       });
       child.once('exit', () => {
         sessions.delete(id);
@@ -124,7 +124,7 @@ export function startSessions(deps: SessionDeps): Sessions {
           ofPdf: row?.record.ofPdf === true,
           publicKey: row?.record.publicKey ?? '',
           second: row ? secondFactorOf(row.owner, row.record.publicKey) : null,
-          shared: now,
+          shared: sharedSettings,
           clockLateMs: deps.clockLateMs(),
         },
         store.folderOf(mailbox),
@@ -142,8 +142,8 @@ export function startSessions(deps: SessionDeps): Sessions {
     entered({ id, browser, before }) {
       const session = sessions.get(id);
       if (!session) return;
-      const left = [...sessions.values()].find((one) => before !== '' && one.browser === before);
-      left?.process.kill();
+      const previous = [...sessions.values()].find((one) => before !== '' && one.browser === before);
+      previous?.process.kill();
       session.browser = browser;
       if (session.state === 'checking') session.state = 'entered';
       const own = [...sessions.values()].filter(({ mailbox }) => mailbox === session.mailbox);

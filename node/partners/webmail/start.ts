@@ -30,16 +30,16 @@ import { startSweep } from './store/sweep.ts';
 const GATEWAY_TIMEOUT_MS = 15_000;
 const KEEP_DAYS = 90; // The default until the gateways send their settings.
 
-export const start: StartProcess = async (given) => {
-  const context = { ...given, settings: withDemoWebmail(given.settings) };
+export const start: StartProcess = async (processContext) => {
+  const context = { ...processContext, settings: withDemoWebmail(processContext.settings) };
   const { settings, layout, log } = context;
-  const own = settings.webmail;
-  if (!own)
+  const webmail = settings.webmail;
+  if (!webmail)
     throw new SettingsError(`${settings.file}: the 'webmail' section is missing. See docs/guides/webmail.md`);
-  if (!given.settings.webmail)
-    console.log(`Demo mode, reachable from this machine only: http://${own.address}:${own.port}/`);
+  if (!processContext.settings.webmail)
+    console.log(`Demo mode, reachable from this machine only: http://${webmail.address}:${webmail.port}/`);
   const folder = layout.webmail;
-  const store = await openedStore(folder, own.freeBytesMin);
+  const store = await openStore(folder, webmail.freeBytesMin);
   const posts = openOutbox(join(folder, 'posts'));
   const pairing = openPairing(folder, Date.now);
   const identity = await ownIdentity(folder, settings.hostname, Date.now());
@@ -62,9 +62,9 @@ export const start: StartProcess = async (given) => {
   const link = await startLinkServer({
     pageEndsAtMs: () => current && new X509Certificate(current.cert).validToDate.getTime(),
     ...{ identity, pairing, store, failed, posts: { ...posts, list }, sweep, log, time },
-    ...{ freeBytesMin: own.freeBytesMin, recall: messageRecaller(store, writeNote) },
-    address: own.linkAddress,
-    port: own.linkPort,
+    ...{ freeBytesMin: webmail.freeBytesMin, recall: messageRecaller(store, writeNote) },
+    address: webmail.linkAddress,
+    port: webmail.linkPort,
     onSettings(received) {
       writeDurable(sharedPath, JSON.stringify(received));
       shared = received;
@@ -72,7 +72,7 @@ export const start: StartProcess = async (given) => {
   });
   const stopTimers = startMessageTimers(store, writeNote, time.now, log);
   const receiver = submissionReceiver({
-    ...{ store, posts, scratch: join(folder, 'incoming'), freeBytesMin: own.freeBytesMin, log },
+    ...{ store, posts, scratch: join(folder, 'incoming'), freeBytesMin: webmail.freeBytesMin, log },
   });
   const isGatewayConnected = (): boolean => performance.now() - gatewayAtMs < GATEWAY_TIMEOUT_MS;
   const sessions = startSessions({
@@ -84,11 +84,11 @@ export const start: StartProcess = async (given) => {
     context,
     {
       start: () => ({
-        address: own.address,
-        port: own.port,
+        address: webmail.address,
+        port: webmail.port,
         certificate: current && { cert: current.cert.toString(), key: current.key.toString() },
-        behindTls: own.behindTls,
-        trustedProxies: own.trustedProxies,
+        behindTls: webmail.behindTls,
+        trustedProxies: webmail.trustedProxies,
       }),
       shared: () => shared && { looks: shared.looks, nameKey: shared.nameKey },
       begin: sessions.begin,
@@ -104,7 +104,7 @@ export const start: StartProcess = async (given) => {
   });
 
   if (!pairing.hasOwner) {
-    const place = { host: own.linkHost ?? settings.hostname, port: own.linkPort };
+    const place = { host: webmail.linkHost ?? settings.hostname, port: webmail.linkPort };
     const token = newToken(folder, { ...place, fingerprint: identity.fingerprint }, { nowMs: Date.now() });
     console.log(
       `This webmail server is not paired with a gateway yet. Its pairing token is valid for one day:\n\n${token}\n`,
@@ -128,7 +128,7 @@ export const start: StartProcess = async (given) => {
   };
 };
 
-async function openedStore(folder: string, freeBytesMin: number): Promise<MailboxStore> {
+async function openStore(folder: string, freeBytesMin: number): Promise<MailboxStore> {
   try {
     return await MailboxStore.open(folder, freeBytesMin);
   } catch (error) {

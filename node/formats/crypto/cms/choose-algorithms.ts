@@ -15,7 +15,7 @@ import { readTransport, type SendTransport } from './key-transport.ts';
 import type { EnvelopeRecipient } from './recipient-info.ts';
 
 /** A recipient's signed SMIMECapabilities, or null if unknown. A partner profile is such a list too. */
-export interface Abilities {
+export interface RecipientCapabilities {
   readonly certificate: X509Certificate;
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
 }
@@ -26,7 +26,7 @@ export interface Sending {
 }
 
 /** One content algorithm for all recipients of one message, a key transport for each. */
-export function chooseSending(recipients: readonly Abilities[]): Sending {
+export function chooseSending(recipients: readonly RecipientCapabilities[]): Sending {
   return {
     algorithm: contentAlgorithm(recipients.map(({ capabilities }) => capabilities)),
     recipients: recipients.map(({ certificate, capabilities }) => ({
@@ -46,12 +46,12 @@ const CBC = [OID.aes128Cbc, OID.aes192Cbc, OID.aes256Cbc];
 
 /** GCM if all recipients announced it; AES-128-CBC if one announced that but no AES-256. */
 function contentAlgorithm(all: readonly Capabilities[]): ContentAlgorithm {
-  const everybody = (oid: string) => all.length > 0 && all.every((item) => announces(item, oid));
-  if (everybody(OID.aes256Gcm)) return 'aes-256-gcm';
-  if (everybody(OID.aes128Gcm)) return 'aes-128-gcm';
+  const announcedByAll = (oid: string) => all.length > 0 && all.every((item) => announces(item, oid));
+  if (announcedByAll(OID.aes256Gcm)) return 'aes-256-gcm';
+  if (announcedByAll(OID.aes128Gcm)) return 'aes-128-gcm';
   // An extension's cipher is used only if no recipient accepts the standard ones.
-  const isPlain = all.some((item) => item === null || CBC.some((oid) => announces(item, oid)));
-  const added = isPlain ? undefined : addedCiphers().find(({ oid }) => everybody(oid));
+  const acceptsStandard = all.some((item) => item === null || CBC.some((oid) => announces(item, oid)));
+  const added = acceptsStandard ? undefined : addedCiphers().find(({ oid }) => announcedByAll(oid));
   if (added) return `added:${added.oid}`;
   const limited = all.some(
     (item) =>

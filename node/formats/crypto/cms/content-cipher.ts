@@ -98,7 +98,7 @@ export const contentCipherText = (cipher: ContentAlgorithm): string =>
   addedNamed(cipher)?.name ?? cipher.toUpperCase();
 
 /** Unsupported ciphers, listed for error messages. They were never part of S/MIME, but some clients used them. */
-const UNREAD: Readonly<Record<string, string>> = {
+const UNSUPPORTED_CIPHERS: Readonly<Record<string, string>> = {
   '1.3.6.1.4.1.188.7.1.1.2': 'IDEA',
   '1.3.6.1.4.1.3029.1.2': 'Blowfish',
   '1.2.840.113533.7.66.10': 'CAST5',
@@ -110,7 +110,7 @@ const UNREAD: Readonly<Record<string, string>> = {
 };
 
 /** The display name of a cipher that `readContentCipher` does not support. */
-export const unreadCipherName = (oid: string): string => UNREAD[oid] ?? oid;
+export const unsupportedCipherName = (oid: string): string => UNSUPPORTED_CIPHERS[oid] ?? oid;
 
 interface NamedCipher {
   readonly text: string;
@@ -166,7 +166,7 @@ function readAdded(added: AddedCipher, { parameters }: AlgorithmIdentifier): Rea
         ...named,
         authenticated: true,
         tagBytes: GCM_TAG_BYTES,
-        decipher: (key, more) => added.decrypt(key, nonce, more),
+        decipher: (key, additionalData) => added.decrypt(key, nonce, additionalData),
       }
     : { ...named, authenticated: false, decipher: (key) => added.decrypt(key, nonce, null) };
 }
@@ -189,9 +189,9 @@ function gcm(
     throw new Asn1Error('malformed', 'authentication tag of another length');
   }
   const decipher: AuthenticatedCipher['decipher'] = (key, additionalData) => {
-    const made = createDecipheriv(cipher, createSecretKey(key), nonce, { authTagLength: tagBytes });
-    if (additionalData !== null) made.setAAD(additionalData);
-    return made;
+    const instance = createDecipheriv(cipher, createSecretKey(key), nonce, { authTagLength: tagBytes });
+    if (additionalData !== null) instance.setAAD(additionalData);
+    return instance;
   };
   return { authenticated: true, tagBytes, decipher };
 }

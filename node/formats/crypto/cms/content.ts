@@ -20,17 +20,17 @@ export function wholeOf(content: Content): Buffer {
   return whole;
 }
 
-const KEPT_BYTES_MAX = 128 * 1024;
+const CACHED_BYTES_MAX = 128 * 1024;
 
 /** Measures the content in a first pass. Small content is cached from that pass, so it is produced and encrypted only once. */
 export function measuredContent(chunks: () => Iterable<Uint8Array>): Content {
-  const kept: Uint8Array[] = [];
+  const cached: Uint8Array[] = [];
   let sizeBytes = 0;
   for (const piece of chunks()) {
     sizeBytes += piece.length;
-    if (sizeBytes <= KEPT_BYTES_MAX) kept.push(Buffer.from(piece));
+    if (sizeBytes <= CACHED_BYTES_MAX) cached.push(Buffer.from(piece));
   }
-  if (sizeBytes > KEPT_BYTES_MAX) return { sizeBytes, chunks };
-  const whole = [Buffer.concat(kept)];
+  if (sizeBytes > CACHED_BYTES_MAX) return { sizeBytes, chunks };
+  const whole = [Buffer.concat(cached)];
   return { sizeBytes, chunks: () => whole };
 }

@@ -37,7 +37,7 @@ const RC2_BITS_DEFAULT = 32;
 export function legacyCipherOf({ oid, parameters }: AlgorithmIdentifier): LegacyCipher | null {
   switch (oid) {
     case OID.desCbc: {
-      const iv = initialisation(parameters === null ? null : readBer(parameters).octets());
+      const iv = checkedIv(parameters === null ? null : readBer(parameters).octets());
       const decipher = (key: Uint8Array) =>
         createDecipheriv('des-ede3-cbc', Buffer.concat([key, key, key]), iv);
       return { text: 'DES', weakCipher: 'des', keyBytes: DES_BLOCK_BYTES, decipher };
@@ -51,7 +51,7 @@ export function legacyCipherOf({ oid, parameters }: AlgorithmIdentifier): Legacy
   }
 }
 
-function initialisation(iv: Uint8Array | null): Uint8Array {
+function checkedIv(iv: Uint8Array | null): Uint8Array {
   if (iv === null || iv.length !== DES_BLOCK_BYTES) {
     throw new Asn1Error('malformed', 'initialisation vector of another length');
   }
@@ -65,7 +65,7 @@ function rc2(parameters: Uint8Array | null): LegacyCipher {
   const version = fields?.peek === TAG.integer ? fields.number() : null;
   const bits = version === null ? RC2_BITS_DEFAULT : RC2_BITS[version];
   if (bits === undefined) throw new Asn1Error('unsupported', 'RC2 with another key size');
-  const iv = initialisation(isBare ? element.octets() : (fields?.octets() ?? null));
+  const iv = checkedIv(isBare ? element.octets() : (fields?.octets() ?? null));
   const decipher = (key: Uint8Array) => rc2Decipher(key, bits, iv);
   return { text: `RC2-${bits}`, weakCipher: 'rc2', keyBytes: bits / 8, decipher };
 }
@@ -81,10 +81,10 @@ function rc2Decipher(key: Uint8Array, bits: number, iv: Uint8Array): Decipher {
     update: (piece) => {
       size += piece.length;
       cipher.update(forge.util.createBuffer(binary(piece)));
-      const open = Buffer.concat([held, Buffer.from(cipher.output.getBytes(), 'latin1')]);
-      const released = Math.max(0, open.length - RC2_BLOCK_BYTES);
-      held = open.subarray(released);
-      return open.subarray(0, released);
+      const plaintext = Buffer.concat([held, Buffer.from(cipher.output.getBytes(), 'latin1')]);
+      const released = Math.max(0, plaintext.length - RC2_BLOCK_BYTES);
+      held = plaintext.subarray(released);
+      return plaintext.subarray(0, released);
     },
     final: () => {
       const padding = held.at(-1) ?? 0;
@@ -103,9 +103,9 @@ const binary = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin
 function rc4(key: Uint8Array): Decipher {
   const state = Uint8Array.from({ length: 256 }, (_, i) => i);
   const swap = (a: number, b: number) => {
-    const kept = state[a] as number;
+    const previous = state[a] as number;
     state[a] = state[b] as number;
-    state[b] = kept;
+    state[b] = previous;
   };
   for (let i = 0, j = 0; i < 256; i++) {
     j = (j + (state[i] as number) + (key[i % key.length] as number)) & 0xff;

@@ -19,7 +19,7 @@ import {
   type PlainCipher,
   type ReadCipher,
   readContentCipher,
-  unreadCipherName,
+  unsupportedCipherName,
 } from './content-cipher.ts';
 import { keyStrength } from './key-strength.ts';
 import type { SeenRecipients } from './recipient-cache.ts';
@@ -83,7 +83,7 @@ function readRecipients(
 }
 
 function* entriesIn(stream: BerStream, seen: SeenRecipients): Generator<Uint8Array> {
-  const kept: Uint8Array[] = [];
+  const cached: Uint8Array[] = [];
   const start = stream.offset;
   let sizeBytes = 0;
   stream.enter(TAG.set);
@@ -91,16 +91,16 @@ function* entriesIn(stream: BerStream, seen: SeenRecipients): Generator<Uint8Arr
     if (count >= RECIPIENTS_MAX) throw new Asn1Error('too-large', 'too many recipients');
     const raw = stream.element(RECIPIENT_BYTES_MAX);
     sizeBytes += raw.length;
-    if (sizeBytes <= SEEN_BYTES_MAX) kept.push(raw);
+    if (sizeBytes <= SEEN_BYTES_MAX) cached.push(raw);
     yield raw;
   }
   stream.leave();
   if (sizeBytes <= SEEN_BYTES_MAX)
-    seen.list = { sizeBytes: stream.offset - start, entriesFor: entryFinder(kept) };
+    seen.list = { sizeBytes: stream.offset - start, entriesFor: entryFinder(cached) };
 }
 
 /** Up to this much plaintext is buffered until its tag is verified; larger content is decrypted twice. */
-const HELD_BYTES_MAX = 1024 * 1024;
+const BUFFERED_BYTES_MAX = 1024 * 1024;
 
 export interface OpenRequest {
   /** Called once, and again for large authenticated content. */
@@ -170,17 +170,17 @@ function refusalOf(
 function reportOf(head: Head | null): OpenReport {
   const key = head?.match?.key ?? null;
   const publicKey = key?.certificate.publicKey ?? null;
-  const keyNamed = publicKey === null ? null : keyStrength(publicKey);
+  const strength = publicKey === null ? null : keyStrength(publicKey);
   const weak: string[] = [];
   if (head?.cipher?.strength === 'weak') weak.push(head.cipher.text);
-  if (keyNamed !== null && keyNamed.strength !== 'fine') weak.push(keyNamed.text);
-  const named = [
-    head && (head.cipher?.text ?? unreadCipherName(head.cipherOid)),
+  if (strength !== null && strength.strength !== 'fine') weak.push(strength.text);
+  const algorithms = [
+    head && (head.cipher?.text ?? unsupportedCipherName(head.cipherOid)),
     head?.usesDiffieHellman ? 'Diffie-Hellman' : head?.match?.text,
   ];
   return {
     outcome: 'failed',
-    algorithms: named.filter((text): text is string => typeof text === 'string'),
+    algorithms: algorithms.filter((text): text is string => typeof text === 'string'),
     weak,
     authenticated: head?.authenticated ?? false,
     contentType: head?.contentType ?? null,
@@ -192,7 +192,7 @@ function reportOf(head: Head | null): OpenReport {
 
 function unknownMethodOf(head: Head | null): string | null {
   if (head?.usesDiffieHellman) return 'Diffie-Hellman';
-  return head?.match && head.cipher === null ? unreadCipherName(head.cipherOid) : null;
+  return head?.match && head.cipher === null ? unsupportedCipherName(head.cipherOid) : null;
 }
 
 /** [0] IMPLICIT OCTET STRING */
@@ -200,7 +200,7 @@ const ENCRYPTED_CONTENT = contextTag(0, false);
 
 function openPlain(stream: BerStream, request: OpenRequest, cipher: PlainCipher, key: Uint8Array): boolean {
   const decipher = cipher.decipher(key);
-  return sameOutcome(() => {
+  return withUniformFailure(() => {
     for (const piece of stream.octets(ENCRYPTED_CONTENT)) release(request, decipher.update(piece));
     stream.leave();
     if (stream.peek === contextTag(1, true)) stream.element(SKIPPED_BYTES_MAX);
@@ -217,7 +217,7 @@ function release({ onContent }: OpenRequest, piece: Uint8Array): void {
 }
 
 /** Once the key is in use, a malformed structure must look like any other decryption failure. */
-function sameOutcome(open: () => boolean): boolean {
+function withUniformFailure(open: () => boolean): boolean {
   try {
     return open();
   } catch (error) {
@@ -250,24 +250,24 @@ function openAuthenticated(
   cipher: AuthenticatedCipher,
   key: Uint8Array,
 ): boolean {
-  return sameOutcome(() => {
+  return withUniformFailure(() => {
     let pass = decryptTagged(stream, cipher, key, null);
     const { additionalData } = pass.tagged;
     if (additionalData !== null)
-      pass = again(request, (next) => decryptTagged(next, cipher, key, additionalData));
-    if (!pass.isRight) return false;
+      pass = rereadContent(request, (next) => decryptTagged(next, cipher, key, additionalData));
+    if (!pass.isAuthentic) return false;
     if (pass.held !== null) {
       for (const piece of pass.held) release(request, piece);
       return true;
     }
     const onPiece = (piece: Uint8Array) => release(request, piece);
-    const last = again(request, (next) => decryptTagged(next, cipher, key, additionalData, onPiece));
-    if (!last.isRight) throw new Error('the message changed while it was read');
+    const last = rereadContent(request, (next) => decryptTagged(next, cipher, key, additionalData, onPiece));
+    if (!last.isAuthentic) throw new Error('the message changed while it was read');
     return true;
   });
 }
 
-function again<T>(request: OpenRequest, read: (stream: BerStream) => T): T {
+function rereadContent<T>(request: OpenRequest, read: (stream: BerStream) => T): T {
   const stream = new BerStream(request.cms());
   try {
     readHead(stream, [], request.seen);
@@ -278,7 +278,7 @@ function again<T>(request: OpenRequest, read: (stream: BerStream) => T): T {
 }
 
 interface Pass {
-  readonly isRight: boolean;
+  readonly isAuthentic: boolean;
   /** The plaintext, or null if it was too large to buffer or went to `onPiece`. */
   readonly held: readonly Uint8Array[] | null;
   readonly tagged: Tagged;
@@ -292,19 +292,19 @@ function decryptTagged(
   onPiece?: (piece: Uint8Array) => void,
 ): Pass {
   const decipher = cipher.decipher(key, additionalData);
-  let held: Uint8Array[] | null = onPiece === undefined ? [] : null;
-  let heldBytes = 0;
+  let buffered: Uint8Array[] | null = onPiece === undefined ? [] : null;
+  let bufferedBytes = 0;
   for (const piece of stream.octets(ENCRYPTED_CONTENT)) {
     const open = decipher.update(piece);
     onPiece?.(open);
-    heldBytes += open.length;
-    if (heldBytes > HELD_BYTES_MAX) held = null;
-    held?.push(open);
+    bufferedBytes += open.length;
+    if (bufferedBytes > BUFFERED_BYTES_MAX) buffered = null;
+    buffered?.push(open);
   }
   stream.leave();
   const tagged = readTagged(stream, cipher);
   decipher.setAuthTag(tagged.tag);
-  return { isRight: finalOrNull(decipher) !== null, held, tagged };
+  return { isAuthentic: finalOrNull(decipher) !== null, held: buffered, tagged };
 }
 
 /** RFC 5083 §2.1: authAttrs [1], mac, unauthAttrs [2]; the attributes are authenticated as SET OF (§2.2). */

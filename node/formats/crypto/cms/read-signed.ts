@@ -19,7 +19,7 @@ import { readAlgorithms, readSignerInfo, type SignerInfo } from './signer-info.t
 import { type SignerReport, verifySigner } from './verify-signer.ts';
 
 /** The total size of a message's certificates and CRLs. A large company's CRL can be a few megabytes. */
-const KEPT_BYTES_MAX = 16 * 1024 * 1024;
+const CERTIFICATE_SET_BYTES_MAX = 16 * 1024 * 1024;
 /** A chain has about four, and a sender may include other people's certificates. */
 const CERTIFICATES_MAX = 100;
 /** Only a single signer is verified; multiple signers are merely listed. */
@@ -141,7 +141,7 @@ function readContent(stream: BerStream, source: SignedSource, parsed: Parsed, an
 }
 
 function readSets(stream: BerStream, parsed: Parsed): void {
-  let budget = KEPT_BYTES_MAX;
+  let budget = CERTIFICATE_SET_BYTES_MAX;
   const read = (tag: number, into: Uint8Array[], max: number) => {
     if (stream.peek !== tag) return;
     stream.enter(tag);
@@ -175,9 +175,9 @@ function verifySigners(source: SignedSource, parsed: Parsed): SignerReport[] {
   return signerInfos.map((signer) => {
     const certificate = certificateOf(signer.name, sent, source, read);
     const digest = only ? (digests.get(signer.digestAlgorithm.oid)?.digest() ?? null) : null;
-    const answers = signer.signed?.encryptionKey ?? null;
+    const keyPreference = signer.signed?.encryptionKey ?? null;
     const encryptionCertificate =
-      answers === null ? null : (sent.find((item) => isNamed(item, answers)) ?? null);
+      keyPreference === null ? null : (sent.find((item) => isNamed(item, keyPreference)) ?? null);
     return verifySigner({
       signer,
       certificate,

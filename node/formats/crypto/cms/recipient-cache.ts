@@ -24,27 +24,27 @@ const textOf = (octets: Uint8Array): string => Buffer.from(octets).toString('lat
  * recipient.
  */
 export function entryFinder(entries: readonly Uint8Array[]): EntryFinder {
-  let places: Map<string | null, number[]> | null = null;
+  let positions: Map<string | null, number[]> | null = null;
   return (keys) => {
-    const known = places ?? placesByName(entries);
-    places = known;
+    const known = positions ?? positionsByName(entries);
+    positions = known;
     const names = keys.flatMap(({ certificate }) =>
       [certificate.serialOctets, ...keyIdsOf(certificate)].map(textOf),
     );
     const found = new Set([null, ...names].flatMap((name) => known.get(name) ?? []));
-    return [...found].sort((a, b) => a - b).map((place) => entries[place] as Uint8Array);
+    return [...found].sort((a, b) => a - b).map((position) => entries[position] as Uint8Array);
   };
 }
 
-function placesByName(entries: readonly Uint8Array[]): Map<string | null, number[]> {
-  const places = new Map<string | null, number[]>();
-  for (const [place, entry] of entries.entries())
+function positionsByName(entries: readonly Uint8Array[]): Map<string | null, number[]> {
+  const positions = new Map<string | null, number[]>();
+  for (const [position, entry] of entries.entries())
     for (const name of namesOf(entry)) {
-      const all = places.get(name) ?? [];
-      places.set(name, all);
-      all.push(place);
+      const all = positions.get(name) ?? [];
+      positions.set(name, all);
+      all.push(position);
     }
-  return places;
+  return positions;
 }
 
 /** Serial numbers or key identifiers. Null marks an entry that affects every recipient, because it is malformed or unsupported. */

@@ -41,9 +41,9 @@ export interface RecipientMatch {
 /** Returns null if the entry matches none of the keys. Throws Asn1Error. */
 export function matchRecipient(raw: Uint8Array, keys: readonly DecryptionKey[]): RecipientMatch | null {
   return matchBy(raw, (name, types) => {
-    const fits = ({ certificate }: DecryptionKey) =>
+    const matches = ({ certificate }: DecryptionKey) =>
       isRecipient(certificate, name) && types.includes(certificate.publicKey?.asymmetricKeyType ?? '');
-    return keys.find(fits) ?? null;
+    return keys.find(matches) ?? null;
   });
 }
 
@@ -57,19 +57,19 @@ export function namesInRecipient(raw: Uint8Array): CertificateName[] {
   return names;
 }
 
-type KeyNamed = (name: CertificateName, types: readonly string[]) => DecryptionKey | null;
+type FindKey = (name: CertificateName, types: readonly string[]) => DecryptionKey | null;
 
-function matchBy(raw: Uint8Array, keyNamed: KeyNamed): RecipientMatch | null {
+function matchBy(raw: Uint8Array, findKey: FindKey): RecipientMatch | null {
   const info = readBer(raw);
-  if (info.tag === TAG.sequence) return matchTransport(info.children(), keyNamed);
-  if (info.isContext(1)) return matchAgreement(info.children(), keyNamed);
-  return info.isContext(4) ? matchEncapsulation(info.children(), keyNamed) : null; // Others need passwords or shared keys.
+  if (info.tag === TAG.sequence) return matchTransport(info.children(), findKey);
+  if (info.isContext(1)) return matchAgreement(info.children(), findKey);
+  return info.isContext(4) ? matchEncapsulation(info.children(), findKey) : null; // Others need passwords or shared keys.
 }
 
 /** KeyTransRecipientInfo (RFC 5652 §6.2.1). */
-function matchTransport(fields: BerCursor, keyNamed: KeyNamed): RecipientMatch | null {
+function matchTransport(fields: BerCursor, findKey: FindKey): RecipientMatch | null {
   fields.number();
-  const key = keyNamed(readCertificateName(fields.next()), ['rsa']);
+  const key = findKey(readCertificateName(fields.next()), ['rsa']);
   if (key === null) return null;
   const transport = readTransport(readAlgorithm(fields));
   const ciphertext = fields.octets();
@@ -84,10 +84,10 @@ function matchTransport(fields: BerCursor, keyNamed: KeyNamed): RecipientMatch |
 }
 
 /** OtherRecipientInfo (RFC 5652 §6.2.5) with a KEMRecipientInfo (RFC 9629 §3); other kinds are not for us. */
-function matchEncapsulation(fields: BerCursor, keyNamed: KeyNamed): RecipientMatch | null {
+function matchEncapsulation(fields: BerCursor, findKey: FindKey): RecipientMatch | null {
   if (fields.oid() !== OID.kemRecipient) return null;
   const info = readEncapsulation(fields.sequence());
-  const key = keyNamed(info.name, ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024']);
+  const key = findKey(info.name, ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024']);
   if (key === null) return null;
   const { ciphertext, unwrap, text } = info;
   if (unwrap === null) return unsupported(key);
@@ -122,7 +122,7 @@ export function isDiffieHellman(raw: Uint8Array): boolean {
 }
 
 /** KeyAgreeRecipientInfo (RFC 5652 §6.2.2). */
-function matchAgreement(fields: BerCursor, keyNamed: KeyNamed): RecipientMatch | null {
+function matchAgreement(fields: BerCursor, findKey: FindKey): RecipientMatch | null {
   fields.number();
   const originator = fields.next().children().next(); // [0] EXPLICIT
   const userKeying = fields.optionalContext(1)?.children().octets() ?? null;
@@ -131,7 +131,7 @@ function matchAgreement(fields: BerCursor, keyNamed: KeyNamed): RecipientMatch |
   fields.finish();
   while (!recipients.atEnd) {
     const recipient = recipients.sequence();
-    const key = keyNamed(readRecipientName(recipient.next()), ['ec', 'x25519']);
+    const key = findKey(readRecipientName(recipient.next()), ['ec', 'x25519']);
     const wrapped = recipient.octets();
     if (key !== null) return agreement({ key, originator, userKeying, algorithm, wrapped });
   }

@@ -34,15 +34,17 @@ export const PROFILE_CAPABILITIES: Readonly<Record<ReadyProfile, readonly Algori
 
 /** Returns null for an unknown profile. */
 export function capabilitiesOfProfile(name: ProfileName): readonly AlgorithmIdentifier[] | null {
-  const ready = PROFILE_NAMES.find((item) => item === name);
-  return ready ? PROFILE_CAPABILITIES[ready] : addedProfile(name);
+  const builtIn = PROFILE_NAMES.find((item) => item === name);
+  return builtIn ? PROFILE_CAPABILITIES[builtIn] : addedProfile(name);
 }
 
 /** Looks up a built-in capability by display name or object identifier. */
-export function knownCapability(word: string): AlgorithmIdentifier | null {
+export function knownCapability(nameOrOid: string): AlgorithmIdentifier | null {
   const all = [...CIPHERS.keys()].flatMap((oid) => list(algorithm(oid, 'absent')));
   const oaep = (['rsa-oaep-sha256', 'rsa-oaep-sha384', 'rsa-oaep-sha512'] as const).map(transportIdentifier);
-  return [...list(...oaep), ...all].find((item) => [item.oid, capabilityText(item)].includes(word)) ?? null;
+  return (
+    [...list(...oaep), ...all].find((item) => [item.oid, capabilityText(item)].includes(nameOrOid)) ?? null
+  );
 }
 
 /** `AES-256-GCM`, `RSA-OAEP with SHA-256`, `RC2`, or the object identifier if it has no known name. */

@@ -17,7 +17,7 @@ import type { SignedAttributes, SignerInfo } from './signer-info.ts';
 // The signature algorithm of a SignerInfo, with its strength and a verification function.
 
 export interface CmsSignature extends NamedStrength {
-  readonly isRight: (key: KeyObject, tbs: Uint8Array, value: Uint8Array) => boolean;
+  readonly verify: (key: KeyObject, tbs: Uint8Array, value: Uint8Array) => boolean;
 }
 
 const never = (): boolean => false;
@@ -32,19 +32,19 @@ const DSA: Readonly<Record<string, HashName | null>> = {
 /** RFC 3370 §3, RFC 5754 §3, RFC 4056, RFC 5753 §2.1.1, RFC 8419. DSA is supported for verification only. */
 function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorithm): CmsSignature {
   const { oid } = algorithm;
-  if (oid === OID.md5WithRsa) return { text: 'RSA with MD5', strength: 'forbidden', isRight: never };
+  if (oid === OID.md5WithRsa) return { text: 'RSA with MD5', strength: 'forbidden', verify: never };
   if (oid in DSA) {
     const hash = DSA[oid] ?? digest.hash;
-    if (hash === 'md5') return { text: 'DSA with MD5', strength: 'forbidden', isRight: never };
+    if (hash === 'md5') return { text: 'DSA with MD5', strength: 'forbidden', verify: never };
     return named(`DSA with ${digestNamed(hash).text}`, hash, verifyDsa(hash));
   }
   const scheme = bareScheme(oid, digest) ?? readSignatureAlgorithm(algorithm).scheme;
-  if (scheme === 'forbidden') return { text: 'RSA with MD5', strength: 'forbidden', isRight: never };
-  if (scheme === null) return { text: oid, strength: 'unsupported', isRight: never };
+  if (scheme === 'forbidden') return { text: 'RSA with MD5', strength: 'forbidden', verify: never };
+  if (scheme === null) return { text: oid, strength: 'unsupported', verify: never };
   const text = schemeText(scheme);
   const isValid = (key: KeyObject, tbs: Uint8Array, value: Uint8Array) =>
     verifySignature({ scheme }, key, tbs, value);
-  return 'hash' in scheme ? named(text, scheme.hash, isValid) : { text, strength: 'fine', isRight: isValid };
+  return 'hash' in scheme ? named(text, scheme.hash, isValid) : { text, strength: 'fine', verify: isValid };
 }
 
 /** For identifiers that name only the key type, the hash comes from the digest algorithm. */
@@ -61,11 +61,11 @@ function schemeText(scheme: SignatureScheme): string {
   return `${name} with ${digestNamed(scheme.hash).text}`;
 }
 
-function named(text: string, hash: HashName, isValid: CmsSignature['isRight']): CmsSignature {
-  return { text, strength: digestNamed(hash).strength, isRight: isValid };
+function named(text: string, hash: HashName, isValid: CmsSignature['verify']): CmsSignature {
+  return { text, strength: digestNamed(hash).strength, verify: isValid };
 }
 
-function verifyDsa(hash: HashName): CmsSignature['isRight'] {
+function verifyDsa(hash: HashName): CmsSignature['verify'] {
   return (key, tbs, value) => {
     if (key.asymmetricKeyType !== 'dsa') return false;
     try {
@@ -149,7 +149,7 @@ function problemOf(verification: SignerCheck, named: readonly NamedStrength[]): 
   if (signer.signed.contentType !== contentType) return 'bytes-altered';
   if (Buffer.compare(signer.signed.messageDigest, digest) !== 0) return 'bytes-altered';
   const signature = readCmsSignature(signer.signatureAlgorithm, known);
-  if (!signature.isRight(key, signer.signed.tbs, signer.signature)) return 'bytes-altered';
+  if (!signature.verify(key, signer.signed.tbs, signer.signature)) return 'bytes-altered';
   if (!bindsCertificate(signer.signed, certificate)) return 'signer-certificate-missing';
   return DECIDING.some((at) => named[at]?.strength === 'weak') ? 'weak-algorithm' : null;
 }

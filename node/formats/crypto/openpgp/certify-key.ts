@@ -30,7 +30,7 @@ export type Certification = 'public' | 'local' | 'withdrawn';
 export async function certifiedKey(
   publicKey: Uint8Array,
   certifier: OpenPgpSigner,
-  word: Certification,
+  certification: Certification,
   atMs: number,
 ): Promise<Uint8Array> {
   const key = await parsedKey(publicKey);
@@ -53,8 +53,8 @@ export async function certifiedKey(
       continue;
     }
     const others = part.signatures.filter((item) => !isBy(item, ourId));
-    const wanted = valid.has(Buffer.from(part.body).toString('utf8'));
-    const ours = wanted ? [await certificationOf(part, primary, chosen, word)] : [];
+    const isValid = valid.has(Buffer.from(part.body).toString('utf8'));
+    const ours = isValid ? [await certificationOf(part, primary, chosen, certification)] : [];
     certified.push({ ...part, signatures: [...others, ...ours] });
   }
   return joinParts(certified);
@@ -83,11 +83,11 @@ async function certificationOf(
   part: KeyPart,
   primary: KeyPart,
   by: ChosenSigner,
-  word: Certification,
+  certification: Certification,
 ): Promise<Buffer> {
   const { version } = by.packet;
   const data = Buffer.concat([signedKeyOctets(version, primary.body), signedUserIdOctets(part.body)]);
-  const kind = word === 'withdrawn' ? enums.signature.certRevocation : enums.signature.certGeneric;
-  const local = word === 'local' ? [subpacket(SUBPACKET.exportable, Buffer.from([0]), true)] : [];
+  const kind = certification === 'withdrawn' ? enums.signature.certRevocation : enums.signature.certGeneric;
+  const local = certification === 'local' ? [subpacket(SUBPACKET.exportable, Buffer.from([0]), true)] : [];
   return (await makeSignature(by, kind, data, local)).packet;
 }

@@ -3,10 +3,10 @@ import { readArmour } from './armour.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 
 /** Trailing white space is not signed (§7.2). */
-export const signedLines = (lines: readonly string[]): string[] => lines.map(withoutBlanksAtEnd);
+export const signedLines = (lines: readonly string[]): string[] => lines.map(trimTrailingBlanks);
 
 /** A loop, because the equivalent regular expression takes quadratic time on a long run of blanks inside a line. */
-function withoutBlanksAtEnd(line: string): string {
+function trimTrailingBlanks(line: string): string {
   let end = line.length;
   while (end > 0 && ' \t\r'.includes(line[end - 1] as string)) end -= 1;
   return line.slice(0, end);

@@ -9,10 +9,10 @@ import { addressOfUserId } from './user-id-address.ts';
 
 /** `publicKey`: binary transferable public key. Null when it does not name the address. */
 export function keyOfAddress(publicKey: Uint8Array, address: string): Uint8Array | null {
-  const isIt = (body: Uint8Array): boolean => {
+  const matchesAddress = (body: Uint8Array): boolean => {
     const named = addressOfUserId(Buffer.from(body).toString('utf8'));
     return named !== null && addressKey(named) === addressKey(address);
   };
-  const parts = keyParts(publicKey).filter(({ tag, body }) => tag !== TAG.userId || isIt(body));
+  const parts = keyParts(publicKey).filter(({ tag, body }) => tag !== TAG.userId || matchesAddress(body));
   return parts.some(({ tag }) => tag === TAG.userId) ? joinParts(parts) : null;
 }

@@ -13,7 +13,7 @@ import { packetsOf, TAG } from './packets.ts';
 
 export const KEY_BYTES_MAX = 1024 * 1024; // A key with a thousand certifications is about 500 KiB.
 export const KEY_SIGNATURES_MAX = 2_000; // At about 0.3 ms each, checking takes under a second.
-const KEPT_MAX = 1200; // More than one message's recipients, to avoid thrashing.
+const CACHE_ENTRIES_MAX = 1200; // More than one message's recipients, to avoid thrashing.
 
 /** How far a partner's clock may be ahead, so that a newly created key is not rejected as future-dated. */
 export const CLOCK_SKEW_MS = 10 * 60_000;
@@ -21,23 +21,23 @@ export const CLOCK_SKEW_MS = 10 * 60_000;
 /** The time at which keys are validated. As a result, keys expire CLOCK_SKEW_MS early. */
 export const validationTime = (atMs: number): Date => new Date(atMs + CLOCK_SKEW_MS);
 
-const kept = new LRUCache<string, Promise<Key>>({ max: KEPT_MAX });
+const parsedKeys = new LRUCache<string, Promise<Key>>({ max: CACHE_ENTRIES_MAX });
 
 /** `publicKey`: one binary transferable public key. Throws `malformed` or `too-large`. */
 export async function parsedKey(publicKey: Uint8Array): Promise<Key> {
   const id = hash('sha256', publicKey, 'base64');
-  const key = kept.get(id) ?? parse(publicKey);
-  kept.set(id, key);
+  const key = parsedKeys.get(id) ?? parse(publicKey);
+  parsedKeys.set(id, key);
   try {
     return await key;
   } catch (error) {
-    kept.delete(id);
+    parsedKeys.delete(id);
     throw error;
   }
 }
 
 async function parse(publicKey: Uint8Array): Promise<Key> {
-  refuseFlooded(publicKey);
+  rejectFloodedKey(publicKey);
   try {
     // Copy, because the library keeps views into its input.
     return await readKey({ binaryKey: Uint8Array.from(publicKey) });
@@ -46,7 +46,7 @@ async function parse(publicKey: Uint8Array): Promise<Key> {
   }
 }
 
-function refuseFlooded(publicKey: Uint8Array): void {
+function rejectFloodedKey(publicKey: Uint8Array): void {
   if (publicKey.length > KEY_BYTES_MAX) {
     throw new OpenPgpError('too-large', `a key of ${publicKey.length} octets`);
   }
@@ -60,9 +60,9 @@ function refuseFlooded(publicKey: Uint8Array): void {
 // How long the choice of encryption or signing subkey is cached. The library checks all of a key's signatures for each
 // lookup.
 
-const REMEMBERED_MS = 60_000;
+const CACHE_TTL_MS = 60_000;
 
-interface Remembered<T> {
+interface CacheEntry<T> {
   readonly fromMs: number;
   readonly value: Promise<T>;
 }
@@ -74,17 +74,17 @@ interface Remembered<T> {
 export function oncePerMinute<T extends { readonly part: Key | Subkey }>(
   find: (key: Key, date: Date) => Promise<T>,
 ): (key: Key, date: Date) => Promise<T> {
-  const remembered = new WeakMap<Key, Remembered<T>>();
+  const cache = new WeakMap<Key, CacheEntry<T>>();
   return (key, date) => {
     const atMs = date.getTime();
-    const known = remembered.get(key);
-    if (known && atMs >= known.fromMs && atMs < known.fromMs + REMEMBERED_MS) return known.value;
+    const known = cache.get(key);
+    if (known && atMs >= known.fromMs && atMs < known.fromMs + CACHE_TTL_MS) return known.value;
     const value = find(key, date);
-    const holds = async (): Promise<void> => {
-      const later = await find(key, new Date(atMs + REMEMBERED_MS));
-      if (later.part === (await value).part) remembered.set(key, { fromMs: atMs, value });
+    const cacheIfStable = async (): Promise<void> => {
+      const later = await find(key, new Date(atMs + CACHE_TTL_MS));
+      if (later.part === (await value).part) cache.set(key, { fromMs: atMs, value });
     };
-    holds().catch(() => {}); // It expires within the minute, or already has; do not cache.
+    cacheIfStable().catch(() => {}); // It expires within the minute, or already has; do not cache.
     return value;
   };
 }

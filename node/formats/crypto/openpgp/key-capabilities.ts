@@ -21,16 +21,24 @@ export interface KeyAbilities {
 type ParsedKey = Awaited<ReturnType<typeof parsedKey>>;
 type Part = Awaited<ReturnType<ParsedKey['getSigningKey']>>;
 /** The part of the key that would be used; rejects when there is none. */
-type Choose = (date: Date, by: typeof config) => Promise<Part>;
+type Choose = (date: Date, settings: typeof config) => Promise<Part>;
 
 /** Throws `malformed` or `too-large`. */
 export async function abilitiesOfKey(publicKey: Uint8Array, atMs: number): Promise<KeyAbilities> {
   const key = await parsedKey(publicKey);
   const date = validationTime(atMs);
-  const ends = await endsOf(key, date);
+  const expiryTimes = await pastExpiryTimes(key, date);
   return {
-    sign: await abilityOf((at, by) => key.getSigningKey(undefined, at, undefined, by), date, ends),
-    encrypt: await abilityOf((at, by) => key.getEncryptionKey(undefined, at, undefined, by), date, ends),
+    sign: await abilityOf(
+      (at, settings) => key.getSigningKey(undefined, at, undefined, settings),
+      date,
+      expiryTimes,
+    ),
+    encrypt: await abilityOf(
+      (at, settings) => key.getEncryptionKey(undefined, at, undefined, settings),
+      date,
+      expiryTimes,
+    ),
   };
 }
 
@@ -43,35 +51,36 @@ export async function abilitiesOfOwnKey(
   const key = await parsedKey(publicKey);
   const { sign, encrypt } = await abilitiesOfKey(publicKey, atMs);
   const date = validationTime(atMs);
-  const here = async (ability: Ability, chosen: () => Promise<Part>): Promise<Ability> => {
+  const requireSecret = async (ability: Ability, chosen: () => Promise<Part>): Promise<Ability> => {
     if (!ability.can || secretParts.includes((await chosen()).getFingerprint())) return ability;
     return { can: false, why: 'elsewhere' };
   };
   return {
-    sign: await here(sign, () => key.getSigningKey(undefined, date)),
-    encrypt: await here(encrypt, () => key.getEncryptionKey(undefined, date)),
+    sign: await requireSecret(sign, () => key.getSigningKey(undefined, date)),
+    encrypt: await requireSecret(encrypt, () => key.getEncryptionKey(undefined, date)),
   };
 }
 
-async function abilityOf(choose: Choose, date: Date, ends: readonly number[]): Promise<Ability> {
-  const chosen = (at: Date, by: typeof config): Promise<Part | null> => choose(at, by).catch(() => null);
+async function abilityOf(choose: Choose, date: Date, expiryTimes: readonly number[]): Promise<Ability> {
+  const chosen = (at: Date, settings: typeof config): Promise<Part | null> =>
+    choose(at, settings).catch(() => null);
   if (await chosen(date, config)) return { can: true };
   const weak = await chosen(date, READING);
   if (weak) {
     return { can: false, why: 'weak', algorithm: publicKeyName(weak.getAlgorithmInfo()).name };
   }
-  for (const end of ends) {
+  for (const end of expiryTimes) {
     if (await chosen(new Date(end - 1000), READING)) return { can: false, why: 'ended', atMs: end };
   }
   return { can: false, why: 'none' };
 }
 
 /** The past expiry times of the key and its subkeys, latest first. */
-async function endsOf(key: ParsedKey, date: Date): Promise<number[]> {
+async function pastExpiryTimes(key: ParsedKey, date: Date): Promise<number[]> {
   const times = await Promise.all([
     key.getExpirationTime(undefined, READING).catch(() => null),
     ...key.subkeys.map((subkey) => subkey.getExpirationTime(date, READING).catch(() => null)),
   ]);
-  const ended = times.flatMap((end) => (end instanceof Date && end <= date ? [end.getTime()] : []));
-  return [...new Set(ended)].sort((a, b) => b - a);
+  const expired = times.flatMap((end) => (end instanceof Date && end <= date ? [end.getTime()] : []));
+  return [...new Set(expired)].sort((a, b) => b - a);
 }

@@ -89,7 +89,7 @@ export async function ownSignature(
     const kind = signature.signatureType as enums.signature;
     const binds = kinds.binds.includes(kind);
     if (!binds && !kinds.others.includes(kind)) return null;
-    const signed = { key: keyPacket, ...(await signedBeside(part)) };
+    const signed = { key: keyPacket, ...(await signedComponent(part)) };
     await signature.verify(keyPacket, kind, signed, date, false, READING);
     return { binds, madeAtMs: signature.created?.getTime() ?? 0 };
   } catch {
@@ -97,7 +97,7 @@ export async function ownSignature(
   }
 }
 
-async function signedBeside({ tag, packet }: KeyPart): Promise<object> {
+async function signedComponent({ tag, packet }: KeyPart): Promise<object> {
   if (tag === TAG.userId) return { userID: await onePacket(packet, UserIDPacket) };
   return tag === TAG.publicSubkey ? { bind: await onePacket(packet, PublicSubkeyPacket) } : {};
 }

@@ -9,26 +9,26 @@ import { joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts'
 import { TAG } from './packets.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
-const KEPT_MS = 60_000; // A key that expires in this time is advertised up to a minute too long, but with its expiry.
-const KEPT_MAX = 1000;
+const CACHE_TTL_MS = 60_000; // A key that expires in this time is advertised up to a minute too long, but with its expiry.
+const CACHE_ENTRIES_MAX = 1000;
 
-interface Kept {
+interface CacheEntry {
   readonly madeAtMs: number;
   readonly publicKey: Uint8Array;
   readonly minimal: Promise<Uint8Array | null>;
 }
 
 /** Cached by address, because checking the key's signatures again costs more than signing the message. */
-const kept = new LRUCache<string, Kept>({ max: KEPT_MAX });
+const cache = new LRUCache<string, CacheEntry>({ max: CACHE_ENTRIES_MAX });
 
 /** Null for a key that does not name the address, or that has no subkey to encrypt to now. */
 export function minimalKey(publicKey: Uint8Array, address: string, atMs: number): Promise<Uint8Array | null> {
-  const known = kept.get(address);
-  const isRecent = known !== undefined && Math.abs(atMs - known.madeAtMs) < KEPT_MS;
+  const known = cache.get(address);
+  const isRecent = known !== undefined && Math.abs(atMs - known.madeAtMs) < CACHE_TTL_MS;
   if (isRecent && Buffer.compare(known.publicKey, publicKey) === 0) return known.minimal;
   const minimal = makeMinimal(publicKey, address, atMs);
-  kept.set(address, { madeAtMs: atMs, publicKey, minimal });
-  minimal.catch(() => kept.delete(address));
+  cache.set(address, { madeAtMs: atMs, publicKey, minimal });
+  minimal.catch(() => cache.delete(address));
   return minimal;
 }
 

@@ -28,7 +28,7 @@ import { MESSAGE_BYTES_MAX } from './encrypt.ts';
 import { parsedKey } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { allPackets, plainOctets } from './packet-list.ts';
-import { bodyOf, type PacketPlace, packetsOf, TAG } from './packets.ts';
+import { bodyOf, type PacketRange, packetsOf, TAG } from './packets.ts';
 import { type FindSigners, verifySignatures } from './verify.ts';
 
 // What an encrypted OpenPGP message reveals without a key: its recipients and how its data is protected.
@@ -52,12 +52,12 @@ export interface EncryptedParts {
   readonly cipher: number | null;
   readonly aead: number | null;
   /** The packet with the encrypted data, the last one of the message. */
-  readonly data: PacketPlace;
+  readonly data: PacketRange;
 }
 
 /** Null when the message is not encrypted. Throws `malformed` when it is not an OpenPGP message at all. */
 function encryptedParts(binary: Uint8Array): EncryptedParts | null {
-  const sessionKeys: PacketPlace[] = [];
+  const sessionKeys: PacketRange[] = [];
   let onlySessionKeys = true;
   for (const place of packetsOf(binary)) {
     switch (place.tag) {
@@ -92,7 +92,7 @@ function encryptedParts(binary: Uint8Array): EncryptedParts | null {
 
 function protectionOf(
   binary: Uint8Array,
-  { tag, body }: PacketPlace,
+  { tag, body }: PacketRange,
 ): Pick<EncryptedParts, 'integrity' | 'cipher' | 'aead'> {
   if (tag === TAG.symmetricallyEncrypted) return { integrity: 'none', cipher: null, aead: null };
   if (tag === TAG.seipd && binary[body] === 1) return { integrity: 'mdc', cipher: null, aead: null };
@@ -101,7 +101,7 @@ function protectionOf(
 }
 
 /** RFC 9580 §5.1.1 (version 3: key id) and §5.1.2 (version 6: key version and fingerprint, or nothing). */
-function recipientOf(binary: Uint8Array, { body, end }: PacketPlace): Omit<EncryptedRecipient, 'pkesk'> {
+function recipientOf(binary: Uint8Array, { body, end }: PacketRange): Omit<EncryptedRecipient, 'pkesk'> {
   const fields = Buffer.from(binary.subarray(body, end));
   if (fields[0] !== 6) {
     const keyId = fields.toString('hex', 1, 9);
@@ -111,8 +111,8 @@ function recipientOf(binary: Uint8Array, { body, end }: PacketPlace): Omit<Encry
   const algorithm = fields[2 + length] ?? 0;
   if (length === 0) return { keyId: null, algorithm };
   const fingerprint = fields.subarray(3, 2 + length);
-  const isNew = (fields[2] ?? 0) >= 5;
-  const keyId = isNew
+  const isV5OrLater = (fields[2] ?? 0) >= 5;
+  const keyId = isV5OrLater
     ? fingerprint.toString('hex', 0, 8)
     : fingerprint.toString('hex', length - 9, length - 1);
   return { keyId, algorithm };
@@ -172,7 +172,7 @@ export async function openOpenPgp(request: OpenRequest): Promise<Opening> {
     const cipher = parts.cipher === null ? sessionKey.algorithm : cipherOfNumber(parts.cipher);
     const packets = await decrypted(binary, parts, { ...sessionKey, algorithm: cipher });
     if (packets) {
-      return inside(packets, request, reportOf(parts, found.recipient, cipher, 'opened'));
+      return readLiteral(packets, request, reportOf(parts, found.recipient, cipher, 'opened'));
     }
   }
   return notOpened({
@@ -281,11 +281,11 @@ async function openSigned(binary: Uint8Array, request: OpenRequest): Promise<Ope
   } catch (error) {
     return notOpened(failedReport((error as Error).message));
   }
-  return inside(packets, request, null);
+  return readLiteral(packets, request, null);
 }
 
 /** Extracts the literal data from decrypted packets and verifies the signature. */
-async function inside(
+async function readLiteral(
   outer: unknown[],
   request: OpenRequest,
   encrypted: EncryptedReport | null,

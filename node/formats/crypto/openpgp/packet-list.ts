@@ -17,13 +17,13 @@ interface StreamedList extends Iterable<unknown> {
 /** Rejects when the rest is malformed, against the grammar of RFC 9580 §10.3, or not authentic. */
 export async function allPackets(list: unknown): Promise<unknown[]> {
   const { stream } = list as StreamedList;
-  return [...(list as StreamedList), ...(stream ? await restOf(stream) : [])];
+  return [...(list as StreamedList), ...(stream ? await drain(stream) : [])];
 }
 
 /** Collects data that may be an array or a stream. */
 export async function allOctets(data: unknown): Promise<Uint8Array> {
   if (data instanceof Uint8Array) return data;
-  return plainOctets(Buffer.concat((await restOf(data as Stream)) as Uint8Array[]));
+  return plainOctets(Buffer.concat((await drain(data as Stream)) as Uint8Array[]));
 }
 
 /**
@@ -34,7 +34,7 @@ export function plainOctets(octets: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Uint8Array(octets.buffer as ArrayBuffer, octets.byteOffset, octets.length);
 }
 
-async function restOf(stream: Stream): Promise<unknown[]> {
+async function drain(stream: Stream): Promise<unknown[]> {
   const items: unknown[] = [];
   const reader = stream.getReader();
   for (;;) {

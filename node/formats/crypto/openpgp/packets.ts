@@ -27,7 +27,7 @@ export const TAG = {
   padding: 21,
 } as const;
 
-export interface PacketPlace {
+export interface PacketRange {
   readonly tag: number;
   /** First octet of the header. */
   readonly start: number;
@@ -37,7 +37,7 @@ export interface PacketPlace {
   readonly end: number;
 }
 
-export function* packetsOf(bytes: Uint8Array): Generator<PacketPlace> {
+export function* packetsOf(bytes: Uint8Array): Generator<PacketRange> {
   let start = 0;
   while (start < bytes.length) {
     const packet = packetAt(bytes, start);
@@ -46,7 +46,7 @@ export function* packetsOf(bytes: Uint8Array): Generator<PacketPlace> {
   }
 }
 
-function packetAt(bytes: Uint8Array, start: number): PacketPlace {
+function packetAt(bytes: Uint8Array, start: number): PacketRange {
   const first = bytes[start] as number;
   if ((first & 0x80) === 0) throw new OpenPgpError('malformed', 'not an OpenPGP packet');
   const place = first & 0x40 ? newFormat(bytes, start, first & 0x3f) : oldFormat(bytes, start, first);
@@ -57,7 +57,7 @@ function packetAt(bytes: Uint8Array, start: number): PacketPlace {
 }
 
 /** RFC 9580 §4.2.2, legacy format. */
-function oldFormat(bytes: Uint8Array, start: number, first: number): PacketPlace {
+function oldFormat(bytes: Uint8Array, start: number, first: number): PacketRange {
   const tag = (first >> 2) & 0x0f;
   const lengthType = first & 3;
   if (lengthType === 3) return { tag, start, body: start + 1, end: bytes.length };
@@ -67,7 +67,7 @@ function oldFormat(bytes: Uint8Array, start: number, first: number): PacketPlace
 }
 
 /** RFC 9580 §4.2.1; a body in partial lengths is followed to its end. */
-function newFormat(bytes: Uint8Array, start: number, tag: number): PacketPlace {
+function newFormat(bytes: Uint8Array, start: number, tag: number): PacketRange {
   let at = start + 1;
   let body = -1;
   for (;;) {
@@ -90,7 +90,7 @@ function newFormat(bytes: Uint8Array, start: number, tag: number): PacketPlace {
 }
 
 /** The packet body as one array, with partial length headers removed. */
-export function bodyOf(bytes: Uint8Array, { start, body, end }: PacketPlace): Uint8Array {
+export function bodyOf(bytes: Uint8Array, { start, body, end }: PacketRange): Uint8Array {
   const isNewFormat = ((bytes[start] as number) & 0x40) !== 0;
   const pieces: Uint8Array[] = [];
   let at = start + 1;

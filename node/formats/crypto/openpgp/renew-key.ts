@@ -61,13 +61,16 @@ export async function withExtendedExpiry(
       renewed.push(part);
       continue;
     }
-    const made = part.tag === TAG.publicSubkey ? part.body : primary.body;
-    const seconds = secondsOctets(expiresAtMs - Buffer.from(made).readUInt32BE(1) * 1000);
+    const keyBody = part.tag === TAG.publicSubkey ? part.body : primary.body;
+    const seconds = secondsOctets(expiresAtMs - Buffer.from(keyBody).readUInt32BE(1) * 1000);
     const kept = fields
       .filter(({ type }) => !REPLACED_SUBPACKETS.includes(type) && type !== SUBPACKET.keyExpires)
       .map(({ type, content, isCritical }) => subpacket(type, content, isCritical));
     const kind = bodyOfPacket(newest.octets)[1] as enums.signature;
-    const signed = Buffer.concat([signedKeyOctets(by.packet.version, primary.body), besideKey(part, by)]);
+    const signed = Buffer.concat([
+      signedKeyOctets(by.packet.version, primary.body),
+      signedComponent(part, by),
+    ]);
     const { packet } = await makeSignature(by, kind, signed, [
       ...kept,
       subpacket(SUBPACKET.keyExpires, seconds),
@@ -80,23 +83,23 @@ export async function withExtendedExpiry(
 
 export async function revokedKey(
   signer: OpenPgpSigner,
-  why: KeyRevocationReason,
+  revocationReason: KeyRevocationReason,
   atMs: number,
 ): Promise<Uint8Array> {
   const [primary, ...others] = keyParts(signer.publicKey);
   if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
-  const revocation = await revocationOf(signer, why, atMs);
+  const revocation = await revocationOf(signer, revocationReason, atMs);
   return joinParts([{ ...primary, signatures: [revocation, ...primary.signatures] }, ...others]);
 }
 
 /** A standalone revocation signature (a revocation certificate). */
 export async function revocationOf(
   signer: OpenPgpSigner,
-  why: KeyRevocationReason,
+  revocationReason: KeyRevocationReason,
   atMs: number,
 ): Promise<Buffer> {
   const { primary, by } = await keyToRenew(signer, atMs);
-  const reason = subpacket(SUBPACKET.revocationReason, Buffer.from([REASONS[why]]));
+  const reason = subpacket(SUBPACKET.revocationReason, Buffer.from([REASONS[revocationReason]]));
   const signed = signedKeyOctets(by.packet.version, primary.body);
   return (await makeSignature(by, enums.signature.keyRevocation, signed, [reason])).packet;
 }
@@ -119,7 +122,10 @@ export async function keyWithSubkey(
       all.push(part);
       continue;
     }
-    const signed = Buffer.concat([signedKeyOctets(by.packet.version, primary.body), besideKey(part, by)]);
+    const signed = Buffer.concat([
+      signedKeyOctets(by.packet.version, primary.body),
+      signedComponent(part, by),
+    ]);
     const { packet } = await makeSignature(by, enums.signature.subkeyRevocation, signed, [reason]);
     all.push({ ...part, signatures: [packet, ...part.signatures] });
   }
@@ -133,13 +139,13 @@ async function encryptingSubkeys(publicKey: Uint8Array, atMs: number): Promise<s
   const found: string[] = [];
   for (const { keyPacket } of key.subkeys) {
     const id = keyPacket.getKeyID();
-    const can = (part: Promise<unknown>): Promise<boolean> =>
+    const succeeds = (part: Promise<unknown>): Promise<boolean> =>
       part.then(
         () => true,
         () => false,
       );
-    const encrypts = await can(key.getEncryptionKey(id, date, undefined, READING));
-    if (encrypts && !(await can(key.getSigningKey(id, date, undefined, READING))))
+    const encrypts = await succeeds(key.getEncryptionKey(id, date, undefined, READING));
+    if (encrypts && !(await succeeds(key.getSigningKey(id, date, undefined, READING))))
       found.push(keyPacket.getFingerprint());
   }
   return found;
@@ -158,7 +164,7 @@ async function keyToRenew(
   return { parts, primary, by: { signer, packet: keyPacket, hash: hashFor(keyPacket), atMs: signAtMs } };
 }
 
-function besideKey({ tag, body }: KeyPart, by: ChosenSigner): Buffer {
+function signedComponent({ tag, body }: KeyPart, by: ChosenSigner): Buffer {
   if (tag === TAG.userId) return signedUserIdOctets(body);
   return tag === TAG.publicSubkey ? signedKeyOctets(by.packet.version, body) : Buffer.alloc(0);
 }

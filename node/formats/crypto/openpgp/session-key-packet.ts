@@ -26,7 +26,7 @@ export interface SessionKey {
 }
 
 /** Members of an openpgp.js public key packet that its typings omit. */
-interface ShownKey {
+interface KeyPacketInternals {
   getFingerprintBytes(): Uint8Array;
   readonly publicParams: EcdhParams | { readonly A: Uint8Array };
 }
@@ -70,15 +70,15 @@ export async function sessionKeyPacket(
 ): Promise<Buffer> {
   const value = nativeValue(key, sessionKey);
   if (value) return packet(TAG.pkesk, recipientOf(key, sessionKey, hidden), ...value);
-  const made = LIBRARY.fromObject({
+  const libraryPacket = LIBRARY.fromObject({
     version: sessionKey.aead === null ? 3 : 6,
     encryptionKeyPacket: key,
     anonymousRecipient: hidden,
     sessionKey: new Uint8Array(sessionKey.data),
     sessionKeyAlgorithm: sessionKey.cipher,
   });
-  await made.encrypt(key);
-  return packet(TAG.pkesk, made.write());
+  await libraryPacket.encrypt(key);
+  return packet(TAG.pkesk, libraryPacket.write());
 }
 
 /** §5.1.1, §5.1.2, up to the algorithm. */
@@ -93,12 +93,12 @@ function recipientOf(key: AnyKeyPacket, { aead }: SessionKey, hidden: boolean): 
   return Buffer.concat([Buffer.from([6, fingerprint.length + 1, key.version]), fingerprint, algorithm]);
 }
 
-const shown = (key: AnyKeyPacket): ShownKey => key as unknown as ShownKey;
-const fingerprintOf = (key: AnyKeyPacket): Uint8Array => shown(key).getFingerprintBytes();
+const internalsOf = (key: AnyKeyPacket): KeyPacketInternals => key as unknown as KeyPacketInternals;
+const fingerprintOf = (key: AnyKeyPacket): Uint8Array => internalsOf(key).getFingerprintBytes();
 
 /** Returns null for other key types. */
 function nativeValue(key: AnyKeyPacket, sessionKey: SessionKey): Uint8Array[] | null {
-  const { publicParams } = shown(key);
+  const { publicParams } = internalsOf(key);
   if (key.algorithm === enums.publicKey.x25519 && 'A' in publicParams) {
     return x25519Value(publicParams.A, sessionKey);
   }

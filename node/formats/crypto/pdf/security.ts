@@ -162,39 +162,39 @@ export function pdfSecurity(
 ): PdfSecurity | { readonly refused: SecurityRefusal } {
   const prepared = saslPrep(password);
   if ('refused' in prepared) return prepared;
-  return algorithm === 'aes-256' ? newSecurity(prepared.text) : oldSecurity(prepared.text);
+  return algorithm === 'aes-256' ? aes256Security(prepared.text) : aes128Security(prepared.text);
 }
 
-function newSecurity(password: string): PdfSecurity | { refused: SecurityRefusal } {
+function aes256Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
   const octets = Buffer.from(password, 'utf8');
   if (octets.length > PASSWORD_BYTES_MAX) return { refused: 'too-long' };
-  const made = makeRevision6(octets, PERMISSIONS);
+  const keys = makeRevision6(octets, PERMISSIONS);
   return {
     algorithm: 'aes-256',
     fileId: randomBytes(16),
     entries: {
-      O: made.owner,
-      U: made.user,
-      OE: made.ownerKey,
-      UE: made.userKey,
-      Perms: made.permissions,
+      O: keys.owner,
+      U: keys.user,
+      OE: keys.ownerKey,
+      UE: keys.userKey,
+      Perms: keys.permissions,
       P: PERMISSIONS,
     },
-    cipher: () => withIv('aes-256-cbc', made.fileKey),
+    cipher: () => withIv('aes-256-cbc', keys.fileKey),
   };
 }
 
-function oldSecurity(password: string): PdfSecurity | { refused: SecurityRefusal } {
+function aes128Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
   // PDFDocEncoding is ASCII and Latin-1 where all readers agree on it.
   if (/[^\u0020-\u007e\u00a1-\u00ac\u00ae-\u00ff]/.test(password)) return { refused: 'not-latin' };
   if (password.length > OLD_PASSWORD_BYTES_MAX) return { refused: 'too-long' };
   const fileId = randomBytes(16);
-  const made = makeRevision4(Buffer.from(password, 'latin1'), PERMISSIONS, fileId);
+  const keys = makeRevision4(Buffer.from(password, 'latin1'), PERMISSIONS, fileId);
   return {
     algorithm: 'aes-128',
     fileId,
-    entries: { O: made.owner, U: made.user, P: PERMISSIONS },
-    cipher: (objectNumber) => withIv('aes-128-cbc', objectKey(made.fileKey, objectNumber)),
+    entries: { O: keys.owner, U: keys.user, P: PERMISSIONS },
+    cipher: (objectNumber) => withIv('aes-128-cbc', objectKey(keys.fileKey, objectNumber)),
   };
 }
 

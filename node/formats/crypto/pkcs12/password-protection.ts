@@ -148,15 +148,15 @@ function pkcs12Kdf(request: Pkcs12KdfRequest): Buffer {
   const blockBytes = name === 'sha384' || name === 'sha512' ? 128 : 64;
   const diversifier = Buffer.alloc(blockBytes, purpose);
   const input = Buffer.concat([repeated(salt, blockBytes), repeated(password, blockBytes)]);
-  const made: Buffer[] = [];
+  const blocks: Buffer[] = [];
   for (let have = 0; have < length; ) {
     let block = hash(name, Buffer.concat([diversifier, input]), 'buffer');
     for (let i = 1; i < iterations; i++) block = hash(name, block, 'buffer');
-    made.push(block);
+    blocks.push(block);
     have += block.length;
     addToEach(input, repeated(block, blockBytes).subarray(0, blockBytes), blockBytes);
   }
-  return Buffer.concat(made).subarray(0, length);
+  return Buffer.concat(blocks).subarray(0, length);
 }
 
 /** Repeats the octets to fill whole blocks. Empty input stays empty. */

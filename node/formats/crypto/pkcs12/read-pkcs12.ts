@@ -38,19 +38,19 @@ export interface Pkcs12Content {
 /** Throws Pkcs12Error (`wrong-password`, `malformed`, `unsupported`) and nothing else. */
 export function readPkcs12(octets: Uint8Array, password: string): Pkcs12Content {
   if (octets.length > FILE_BYTES_MAX) throw new Pkcs12Error('malformed', 'the file is too large');
-  let wrong: unknown = null;
+  let firstError: unknown = null;
   for (const form of passwordForms(password)) {
     try {
-      return readUnder(octets, form);
+      return readWithPassword(octets, form);
     } catch (error) {
       if (!(error instanceof Pkcs12Error) || error.code !== 'wrong-password') throw error;
-      wrong ??= error;
+      firstError ??= error;
     }
   }
-  throw wrong;
+  throw firstError;
 }
 
-function readUnder(octets: Uint8Array, password: PasswordForm): Pkcs12Content {
+function readWithPassword(octets: Uint8Array, password: PasswordForm): Pkcs12Content {
   let isAuthentic = false;
   try {
     const pfx = readBer(octets, TAG.sequence).children();
@@ -61,7 +61,7 @@ function readUnder(octets: Uint8Array, password: PasswordForm): Pkcs12Content {
       throw new Pkcs12Error('wrong-password', 'the integrity check failed with this password');
     }
     isAuthentic = macData !== null;
-    return assigned(readSafe(safe, password));
+    return matchCertificates(readSafe(safe, password));
   } catch (error) {
     if (!(error instanceof Asn1Error) && !(error instanceof X509Error)) throw error;
     throw new Pkcs12Error('malformed', `${isAuthentic ? 'content' : 'file'}: ${error.message}`);
@@ -173,7 +173,7 @@ function friendlyNameOf(attributes: BerElement | null): string {
 }
 
 /** Matches certificates to keys by public key, because local key ids are too often missing or wrong. */
-function assigned({ keys, certificates }: Bags): Pkcs12Content {
+function matchCertificates({ keys, certificates }: Bags): Pkcs12Content {
   const spkis = certificates.map((der) => Buffer.from(readCertificate(der).spki));
   const found = keys.map(({ pkcs8, friendlyName }) => {
     const publicKey = publicKeyOf(pkcs8);

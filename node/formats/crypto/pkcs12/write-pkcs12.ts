@@ -44,7 +44,7 @@ export interface Pkcs12Request {
 
 export function writePkcs12({ keys, authorities, password }: Pkcs12Request): Buffer {
   if (keys.length > KEYS_MAX) throw new RangeError(`${keys.length} keys in one file`);
-  const encrypt = cipherUnder(password);
+  const encrypt = passwordCipher(password);
   const certificateBags: DerNode[] = [];
   const keyBags: DerNode[] = [];
   for (const [index, { pkcs8, certificates, friendlyName }] of keys.entries()) {
@@ -86,7 +86,7 @@ interface Encrypted {
 }
 
 /** PBES2 (RFC 8018 §6.2). The key is derived once for all parts of a file, each with an IV of its own. */
-function cipherUnder(password: string): (plain: Uint8Array) => Encrypted {
+function passwordCipher(password: string): (plain: Uint8Array) => Encrypted {
   const salt = randomBytes(SALT_BYTES);
   const key = pbkdf2Sync(Buffer.from(password, 'utf8'), salt, ITERATIONS, 32, 'sha256');
   const prf = algorithm(OID.hmacWithSha256, 'null');

@@ -67,15 +67,16 @@ export function readTimeStampResponse(der: Uint8Array): TimeStampResp {
 }
 
 function rejectionReason(status: BerCursor): string {
-  const words = status.optional(TAG.sequence)?.children();
+  const statusText = status.optional(TAG.sequence)?.children();
   const bits = status.optional(TAG.bitString)?.bits().bytes ?? new Uint8Array(0);
   const known = Object.keys(FAILURES).find(
     (bit) => (bits[Number(bit) >> 3] ?? 0) & (0x80 >> (Number(bit) & 7)),
   );
-  const own = words && !words.atEnd ? words.next().text().slice(0, STATUS_TEXT_MAX) : '';
+  const serverMessage =
+    statusText && !statusText.atEnd ? statusText.next().text().slice(0, STATUS_TEXT_MAX) : '';
   const reasons = [
     known === undefined ? '' : (FAILURES[Number(known)] ?? ''),
-    own && `server message: ${own}`,
+    serverMessage && `server message: ${serverMessage}`,
   ];
   return reasons.filter((text) => text !== '').join('; ') || 'the server gave no reason';
 }

@@ -29,7 +29,7 @@ export interface TimeStamp {
 }
 
 /** Returns null if the token is malformed, covers other data, was altered, or uses a weak algorithm. */
-export function readTimeStamp(token: Uint8Array, over: Uint8Array): TimeStamp | null {
+export function readTimeStamp(token: Uint8Array, stampedData: Uint8Array): TimeStamp | null {
   const pieces: Uint8Array[] = [];
   let bytes = 0;
   const report = readSigned({
@@ -46,7 +46,7 @@ export function readTimeStamp(token: Uint8Array, over: Uint8Array): TimeStamp | 
   const { hashOid, hash, ...rest } = info;
   const digest = digestOf(hashOid);
   if (digest === null || digest.strength !== 'fine') return null;
-  if (!createHash(digest.hash).update(over).digest().equals(hash)) return null;
+  if (!createHash(digest.hash).update(stampedData).digest().equals(hash)) return null;
   return { ...rest, certificate, certificates: report.certificates };
 }
 

@@ -156,10 +156,13 @@ export function issuerAccess({
   readonly issuerUrl?: string | undefined;
   readonly ocspUrl?: string | undefined;
 }): DerNode[] {
-  const place = (method: string, url: string | undefined): DerNode[] =>
+  const accessDescription = (method: string, url: string | undefined): DerNode[] =>
     url === undefined ? [] : [sequence(oid(method), implicit(6, ia5String(url)))];
-  const places = [...place(OID.ocsp, ocspUrl), ...place(OID.caIssuers, issuerUrl)];
-  return places.length === 0 ? [] : [extension(OID.authorityInfoAccess, sequence(...places))];
+  const descriptions = [
+    ...accessDescription(OID.ocsp, ocspUrl),
+    ...accessDescription(OID.caIssuers, issuerUrl),
+  ];
+  return descriptions.length === 0 ? [] : [extension(OID.authorityInfoAccess, sequence(...descriptions))];
 }
 
 /** RFC 5280 §4.2.1.13: DistributionPoint [0] → fullName [0] → URI [6]. */

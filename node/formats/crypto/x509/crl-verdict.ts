@@ -55,19 +55,19 @@ export function crlVerdict(
   let untilMs = Number.POSITIVE_INFINITY;
   for (const list of lists) {
     // A superseded CRL may list a hold that has since been lifted.
-    if (lists.some((other) => replaces(other, list) || holdsChangesOf(other, list))) continue;
+    if (lists.some((other) => replaces(other, list) || includesDelta(other, list))) continue;
     const later = lists.find(
       (other) => isDeltaOf(other, list) && !lists.some((newer) => replaces(newer, other)),
     );
     const { crl } = list;
-    const newest = later && vouches(later.crl, nowMs) ? later.crl : crl;
+    const newest = later && isAuthoritative(later.crl, nowMs) ? later.crl : crl;
     const change = later?.crl.find(certificate) ?? null;
     // A hold that an outdated delta CRL lifts may have been reinstated.
     const isKnown = change?.kind === 'revoked' || newest !== crl;
     const entry = (isKnown ? change : null) ?? crl.find(certificate);
     if (entry?.kind === 'revoked') return entry;
     // §6.3.3 a: a current delta CRL brings an expired complete CRL up to date.
-    if (crl.deltaBase !== null || !vouches(newest, nowMs)) continue;
+    if (crl.deltaBase !== null || !isAuthoritative(newest, nowMs)) continue;
     const reasons = reasonsCovered(crl, certificate);
     covered |= reasons;
     if (reasons !== 0) untilMs = Math.min(untilMs, newest.nextUpdateMs ?? 0);
@@ -76,7 +76,7 @@ export function crlVerdict(
 }
 
 /** Whether absence from this CRL currently proves that a certificate is not revoked. */
-function vouches({ scope, thisUpdateMs, nextUpdateMs }: Crl, nowMs: number): boolean {
+function isAuthoritative({ scope, thisUpdateMs, nextUpdateMs }: Crl, nowMs: number): boolean {
   const isCurrent = thisUpdateMs <= nowMs + CLOCK_SKEW_MS && nowMs <= (nextUpdateMs ?? 0);
   return isCurrent && (scope.users || scope.authorities);
 }
@@ -86,7 +86,7 @@ function namesAddress({ extensions }: X509Certificate, url: string): boolean {
 }
 
 /** Same issuer, key and scope, as RFC 5280 §6.3.3 c also requires of a delta CRL. */
-function isOfOneKind(a: VerifiedCrl, b: VerifiedCrl): boolean {
+function hasSameScope(a: VerifiedCrl, b: VerifiedCrl): boolean {
   return (
     a.signerKey === b.signerKey && a.crl.issuer.key === b.crl.issuer.key && a.crl.scopeKey === b.crl.scopeKey
   );
@@ -95,27 +95,27 @@ function isOfOneKind(a: VerifiedCrl, b: VerifiedCrl): boolean {
 /** Whether `later` is a newer edition of the same CRL. */
 function replaces(later: VerifiedCrl, list: VerifiedCrl): boolean {
   const isSameForm = (later.crl.deltaBase === null) === (list.crl.deltaBase === null);
-  return isSameForm && later.crl.thisUpdateMs > list.crl.thisUpdateMs && isOfOneKind(later, list);
+  return isSameForm && later.crl.thisUpdateMs > list.crl.thisUpdateMs && hasSameScope(later, list);
 }
 
 /** Whether `changes` is a newer delta CRL whose base is no newer than `complete`. */
 function isDeltaOf(changes: VerifiedCrl, complete: VerifiedCrl): boolean {
   const { deltaBase, number } = changes.crl;
-  if (deltaBase === null || complete.crl.deltaBase !== null || !isOfOneKind(changes, complete)) return false;
+  if (deltaBase === null || complete.crl.deltaBase !== null || !hasSameScope(changes, complete)) return false;
   return deltaBase <= (complete.crl.number ?? -1n) && (number ?? 0n) > (complete.crl.number ?? 0n);
 }
 
 /** A complete CRL that is at least as new as a delta CRL already includes it. */
-function holdsChangesOf(complete: VerifiedCrl, changes: VerifiedCrl): boolean {
+function includesDelta(complete: VerifiedCrl, changes: VerifiedCrl): boolean {
   if (changes.crl.deltaBase === null || complete.crl.deltaBase !== null) return false;
-  return isOfOneKind(changes, complete) && (complete.crl.number ?? -1n) >= (changes.crl.number ?? 0n);
+  return hasSameScope(changes, complete) && (complete.crl.number ?? -1n) >= (changes.crl.number ?? 0n);
 }
 
 /** RFC 5280 §6.3.3 b: the revocation reasons that this CRL covers for this certificate. */
 function reasonsCovered(crl: Crl, certificate: X509Certificate): number {
   const { scope } = crl;
-  const isAuthority = certificate.extensions.basicConstraints?.ca === true;
-  if (isAuthority ? !scope.authorities : !scope.users) return 0;
+  const isCa = certificate.extensions.basicConstraints?.ca === true;
+  if (isCa ? !scope.authorities : !scope.users) return 0;
   let covered = 0;
   // In addition to its explicit distribution points, a certificate is covered by its own issuer's CRL.
   for (const point of [...certificate.extensions.distributionPoints, OWN_ISSUER]) {

@@ -60,13 +60,13 @@ function contentOf({ issuer, lines, number, thisUpdateMs, nextUpdateMs }: CrlReq
       issuer.subject.der,
       time(thisUpdateMs),
       time(nextUpdateMs),
-      ...(lines.length > 0 ? [sequenceOf(lines.map(crlLine))] : []), // RFC 5280 §5.1.2.6: absent when empty.
+      ...(lines.length > 0 ? [sequenceOf(lines.map(crlEntry))] : []), // RFC 5280 §5.1.2.6: absent when empty.
       explicit(0, sequence(...extensions)),
     ),
   );
 }
 
-function crlLine({ serial, reason, revokedAt }: RevokedSerial): DerNode {
+function crlEntry({ serial, reason, revokedAt }: RevokedSerial): DerNode {
   const fields = [integer(Buffer.from(serial, 'hex')), time(revokedAt)];
   // RFC 5280 §5.3.1: omit the reason code for `unspecified`.
   if (reason === 'unspecified') return sequence(...fields);

@@ -94,17 +94,17 @@ const READERS: Readonly<Record<string, ReadExtension>> = {
     into.subjectKeyId = readBer(value, TAG.octetString).octets();
   },
   [OID.authorityKeyIdentifier]: (into, value) => {
-    into.authorityKeyId = parts(value).optionalContext(0)?.octets() ?? null;
+    into.authorityKeyId = fieldsOf(value).optionalContext(0)?.octets() ?? null;
   },
   [OID.keyUsage]: (into, value) => {
     const { bytes } = readBer(value, TAG.bitString).bits();
     into.keyUsage = new Set(KEY_USAGE.filter((_, bit) => (bytes[bit >> 3] ?? 0) & (0x80 >> (bit & 7))));
   },
   [OID.extendedKeyUsage]: (into, value) => {
-    into.extendedKeyUsage = readAll(parts(value), (usages) => usages.oid());
+    into.extendedKeyUsage = readAll(fieldsOf(value), (usages) => usages.oid());
   },
   [OID.basicConstraints]: (into, value) => {
-    const fields = parts(value);
+    const fields = fieldsOf(value);
     const ca = fields.optional(TAG.boolean)?.boolean() ?? false;
     const pathLength = fields.optional(TAG.integer)?.number() ?? null;
     fields.finish();
@@ -112,10 +112,10 @@ const READERS: Readonly<Record<string, ReadExtension>> = {
     into.basicConstraints = { ca, pathLength };
   },
   [OID.subjectAltName]: (into, value) => {
-    into.subjectAltName = readGeneralNames(parts(value));
+    into.subjectAltName = readGeneralNames(fieldsOf(value));
   },
   [OID.nameConstraints]: (into, value) => {
-    const fields = parts(value);
+    const fields = fieldsOf(value);
     const permitted = readSubtrees(fields.optionalContext(0)?.children());
     const excluded = readSubtrees(fields.optionalContext(1)?.children());
     fields.finish();
@@ -127,16 +127,16 @@ const READERS: Readonly<Record<string, ReadExtension>> = {
     };
   },
   [OID.certificatePolicies]: (into, value) => {
-    into.policies = readAll(parts(value), (policies) => policies.sequence().oid());
+    into.policies = readAll(fieldsOf(value), (policies) => policies.sequence().oid());
   },
   [OID.policyMappings]: (into, value) => {
-    into.policyMappings = readAll(parts(value), (mappings) => {
+    into.policyMappings = readAll(fieldsOf(value), (mappings) => {
       const mapping = mappings.sequence();
       return { from: mapping.oid(), to: mapping.oid() };
     });
   },
   [OID.policyConstraints]: (into, value) => {
-    const fields = parts(value);
+    const fields = fieldsOf(value);
     const requireExplicitPolicy = skipCount(fields, 0);
     const inhibitPolicyMapping = skipCount(fields, 1);
     fields.finish();
@@ -153,7 +153,7 @@ const READERS: Readonly<Record<string, ReadExtension>> = {
     into.deltaUrls = pointUrls(value);
   },
   [OID.authorityInfoAccess]: (into, value) => {
-    const accesses = readAll(parts(value), (descriptions) => {
+    const accesses = readAll(fieldsOf(value), (descriptions) => {
       const description = descriptions.sequence();
       return { method: description.oid(), location: readGeneralName(description.next()) };
     });
@@ -201,7 +201,7 @@ export function* extensionsIn(
   }
 }
 
-const parts = (value: Uint8Array): BerCursor => readBer(value, TAG.sequence).children();
+const fieldsOf = (value: Uint8Array): BerCursor => readBer(value, TAG.sequence).children();
 
 function readAll<T>(from: BerCursor, read: (from: BerCursor) => T): T[] {
   const items: T[] = [];
@@ -211,7 +211,7 @@ function readAll<T>(from: BerCursor, read: (from: BerCursor) => T): T[] {
 
 /** §4.2.1.4: if the policies are critical, their qualifiers must be understood too. Both known qualifiers are informational. */
 function qualifiersAreKnown(value: Uint8Array): boolean {
-  const qualifiers = readAll(parts(value), (policies) => {
+  const qualifiers = readAll(fieldsOf(value), (policies) => {
     const policy = policies.sequence();
     policy.oid();
     const found = policy.optional(TAG.sequence)?.children();
@@ -244,7 +244,7 @@ function skipCount(from: BerCursor, tag: number): number | null {
 }
 
 const readPoints = (value: Uint8Array): DistributionPoint[] =>
-  readAll(parts(value), (points) => readDistributionPoint(points.sequence()));
+  readAll(fieldsOf(value), (points) => readDistributionPoint(points.sequence()));
 
 /** The URLs in CRLDistributionPoints. */
 export const pointUrls = (value: Uint8Array): string[] =>

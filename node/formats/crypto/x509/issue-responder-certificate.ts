@@ -50,5 +50,5 @@ function responderProfileViolations({ notBeforeMs, notAfterMs, extensions }: X50
     [extensions.keyUsage?.size === 1 && extensions.keyUsage.has('digitalSignature'), 'another key usage'],
     [extensions.ocspNoCheck, 'nobody can ask whether it is revoked'],
   ];
-  return rules.filter(([holds]) => !holds).map(([, text]) => text);
+  return rules.filter(([isMet]) => !isMet).map(([, text]) => text);
 }

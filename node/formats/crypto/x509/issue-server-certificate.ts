@@ -72,5 +72,5 @@ function tlsProfileViolations(
     [extensions.keyUsage?.size === 1 && extensions.keyUsage.has('digitalSignature'), 'another key usage'],
     [extensions.unknownCritical.length === 0, 'an unknown critical extension'],
   ];
-  return rules.filter(([holds]) => !holds).map(([, text]) => text);
+  return rules.filter(([isMet]) => !isMet).map(([, text]) => text);
 }

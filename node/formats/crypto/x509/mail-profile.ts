@@ -78,8 +78,11 @@ const CRITICAL: Readonly<Record<string, boolean | null>> = {
 
 function flagViolations(certificate: X509Certificate): string[] {
   const flags = extensionFlags(certificate);
-  const isNameless = certificate.subject.relative.length === 0;
-  const wanted: Readonly<Record<string, boolean | null>> = { ...CRITICAL, [OID.subjectAltName]: isNameless };
+  const hasEmptySubject = certificate.subject.relative.length === 0;
+  const wanted: Readonly<Record<string, boolean | null>> = {
+    ...CRITICAL,
+    [OID.subjectAltName]: hasEmptySubject,
+  };
   const known = [...flags].filter(([type]) => Object.hasOwn(wanted, type));
   return violated([
     [known.length === flags.size, 'an extension that the profile does not know'],
@@ -99,8 +102,8 @@ function usageFitsKey({ publicKey, extensions }: X509Certificate): boolean {
     ...(type.startsWith('ml-kem') ? [] : (['digitalSignature', 'nonRepudiation'] as const)),
     ...(/^(ed25519|ml-dsa)/.test(type) ? [] : [exchange]),
   ];
-  const isForSomething = bits.includes('digitalSignature') || bits.includes(exchange);
-  return isForSomething && bits.every((bit) => allowed.includes(bit));
+  const hasRequiredUsage = bits.includes('digitalSignature') || bits.includes(exchange);
+  return hasRequiredUsage && bits.every((bit) => allowed.includes(bit));
 }
 
 function isStrictEnough({ extensions }: X509Certificate): boolean {

@@ -50,7 +50,7 @@ export function readOcspRequest(der: Uint8Array): OcspRequest {
     while (!list.atEnd) {
       const request = list.sequence();
       ids.push(readCertificateId(request));
-      refuseCritical(request.optionalContext(0)?.children().sequence());
+      rejectCritical(request.optionalContext(0)?.children().sequence());
       if (ids.length > REQUESTS_MAX) throw malformed('too many certificates');
     }
     if (ids.length === 0) throw malformed('no certificate in the request');
@@ -58,7 +58,7 @@ export function readOcspRequest(der: Uint8Array): OcspRequest {
   });
 }
 
-function refuseCritical(extensions: BerCursor | undefined): void {
+function rejectCritical(extensions: BerCursor | undefined): void {
   if (!extensions) return;
   for (const { type, critical } of extensionsIn(extensions))
     if (critical) throw malformed(`extension ${type}`);

@@ -82,6 +82,6 @@ export function writeOcspResponse(
 function writeStatus(status: OcspCertStatus): DerNode {
   if (status.kind !== 'revoked') return implicit(status.kind === 'good' ? 0 : 2, nothing());
   const { atMs, reason } = status;
-  const why = reason === 'unspecified' ? [] : [explicit(0, enumerated(reasonNumber(reason)))];
-  return implicit(1, sequence(generalizedTime(atMs), ...why));
+  const reasonField = reason === 'unspecified' ? [] : [explicit(0, enumerated(reasonNumber(reason)))];
+  return implicit(1, sequence(generalizedTime(atMs), ...reasonField));
 }

@@ -25,12 +25,12 @@ const STATUS: readonly (string | undefined)[] = [
   'unauthorized',
 ];
 
-const ANSWERS_MAX = 100; // Some responders return a batch (RFC 5019 §2.2.1).
+const SINGLE_RESPONSES_MAX = 100; // Some responders return a batch (RFC 5019 §2.2.1).
 const CERTIFICATES_MAX = 10;
 
 export type OcspCertStatus = { readonly kind: 'good' | 'unknown' } | Revocation;
 
-interface OcspAnswer {
+interface SingleResponse {
   readonly id: CertificateId;
   readonly status: OcspCertStatus;
   readonly thisUpdateMs: number;
@@ -43,7 +43,7 @@ type ResponderId = { readonly name: string } | { readonly key: Uint8Array };
 
 export interface OcspResponse {
   readonly responder: ResponderId;
-  readonly answers: readonly OcspAnswer[];
+  readonly answers: readonly SingleResponse[];
   readonly nonce: Uint8Array | null;
   readonly certificates: readonly X509Certificate[];
   readonly hasUnknownCritical: boolean;
@@ -96,13 +96,13 @@ function readData(
   const responder = readResponder(fields.next());
   fields.next(TAG.generalizedTime);
   const list = fields.sequence();
-  const answers: OcspAnswer[] = [];
+  const answers: SingleResponse[] = [];
   let hasUnknownCritical = false;
   while (!list.atEnd) {
-    const { answer, hasCritical } = readAnswer(list.sequence());
+    const { answer, hasCritical } = readSingleResponse(list.sequence());
     answers.push(answer);
     hasUnknownCritical ||= hasCritical;
-    if (answers.length > ANSWERS_MAX) throw malformed('too many answers');
+    if (answers.length > SINGLE_RESPONSES_MAX) throw malformed('too many answers');
   }
   let nonce: Uint8Array | null = null;
   const extensions = fields.optionalContext(1)?.children().sequence();
@@ -120,7 +120,7 @@ function readResponder(from: BerElement): ResponderId {
 }
 
 /** CRL entry extensions may appear here too (§4.4.5). */
-function readAnswer(fields: BerCursor): { answer: OcspAnswer; hasCritical: boolean } {
+function readSingleResponse(fields: BerCursor): { answer: SingleResponse; hasCritical: boolean } {
   const id = readCertificateId(fields);
   let status = readStatus(fields.next());
   const thisUpdateMs = fields.next(TAG.generalizedTime).time();
@@ -152,7 +152,7 @@ function readStatus(from: BerElement): OcspCertStatus {
 // revocation, unless its certificate has id-pkix-ocsp-nocheck.
 
 const CLOCK_SKEW_MS = 5 * 60_000;
-const WITHOUT_END_MS = 3_600_000; // A response without nextUpdate is valid only momentarily (§2.4); allow for clocks and caches.
+const DEFAULT_LIFETIME_MS = 3_600_000; // A response without nextUpdate is valid only momentarily (§2.4); allow for clocks and caches.
 
 interface StatusFields {
   readonly thisUpdateMs: number;
@@ -187,10 +187,10 @@ export function ocspVerdict(response: OcspResponse, { id, issuer, nonce, atMs }:
   if (!signer) return none('is not signed by the CA or an authorised responder');
   const { status, thisUpdateMs, nextUpdateMs } = answer;
   if (thisUpdateMs > atMs + CLOCK_SKEW_MS) return none('is dated in the future');
-  if ((nextUpdateMs ?? thisUpdateMs + WITHOUT_END_MS) + CLOCK_SKEW_MS < atMs) return none('is outdated');
+  if ((nextUpdateMs ?? thisUpdateMs + DEFAULT_LIFETIME_MS) + CLOCK_SKEW_MS < atMs) return none('is outdated');
   if (status.kind === 'unknown') return none('says that the certificate is unknown');
-  const isAuthority = signer.publicKeySha256 === issuer.publicKeySha256;
-  const delegate = isAuthority || signer.extensions.ocspNoCheck ? null : signer;
+  const isIssuer = signer.publicKeySha256 === issuer.publicKeySha256;
+  const delegate = isIssuer || signer.extensions.ocspNoCheck ? null : signer;
   return { ...status, thisUpdateMs, nextUpdateMs, delegate } as OcspVerdict;
 }
 

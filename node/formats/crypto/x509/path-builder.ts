@@ -6,12 +6,12 @@
  */
 import type { X509Certificate } from './certificate.ts';
 import type { CertificatePool } from './certificate-pool.ts';
-import { type PathDemand, type PathFault, type PathProblem, validatePath } from './path-validation.ts';
+import { type PathFault, type PathProblem, type PathRequirements, validatePath } from './path-validation.ts';
 
 const PATH_CERTIFICATES_MAX = 10; // The longest in public use have five.
 const SIGNATURES_MAX = 64; // Bounds the worst case at about 5 ms of verification.
 
-export interface PathRequest extends PathDemand {
+export interface PathRequest extends PathRequirements {
   readonly anchors: CertificatePool;
   readonly intermediates: CertificatePool;
 }

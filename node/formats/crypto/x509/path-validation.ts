@@ -32,30 +32,33 @@ export interface PathFault {
 
 export type PathUsage = MailUsage | 'time-stamp';
 
-export interface PathDemand {
+export interface PathRequirements {
   /** Null for any usage, as for a CA or a TLS server. */
   readonly usage: PathUsage | null;
   readonly atMs: number;
 }
 
-export function validatePath(path: readonly X509Certificate[], demand: PathDemand): PathFault | null {
+export function validatePath(
+  path: readonly X509Certificate[],
+  requirements: PathRequirements,
+): PathFault | null {
   const leaf = path[0]!;
   const fault = (problem: PathProblem, certificate: X509Certificate): PathFault => ({ problem, certificate });
   for (const [depth, certificate] of path.entries()) {
     const isAnchor = depth === path.length - 1;
-    if (demand.atMs < certificate.notBeforeMs) return fault('not-yet-valid', certificate);
-    if (demand.atMs >= certificate.notAfterMs + WHOLE_SECOND_MS) return fault('expired', certificate);
+    if (requirements.atMs < certificate.notBeforeMs) return fault('not-yet-valid', certificate);
+    if (requirements.atMs >= certificate.notAfterMs + WHOLE_SECOND_MS) return fault('expired', certificate);
     if (certificate.extensions.unknownCritical.length > 0) {
       return fault('unknown-critical-extension', certificate);
     }
     if (!isAnchor && certificate.signatureAlgorithm.weak) return fault('weak-algorithm', certificate);
     if (depth > 0) {
-      const problem = issuerProblem(certificate, path, depth, demand.usage);
+      const problem = issuerProblem(certificate, path, depth, requirements.usage);
       if (problem) return fault(problem, certificate);
     }
   }
-  if (demand.usage && !allowsUsage(leaf, demand.usage)) return fault('wrong-usage', leaf);
-  if (!policiesHold(path)) return fault('policy', leaf);
+  if (requirements.usage && !allowsUsage(leaf, requirements.usage)) return fault('wrong-usage', leaf);
+  if (!satisfiesPolicies(path)) return fault('policy', leaf);
   return null;
 }
 
@@ -70,7 +73,7 @@ function issuerProblem(
   issuer: X509Certificate,
   path: readonly X509Certificate[],
   depth: number,
-  usage: PathDemand['usage'],
+  usage: PathRequirements['usage'],
 ): PathProblem | null {
   const isAnchor = depth === path.length - 1;
   const { basicConstraints, keyUsage, nameConstraints, extendedKeyUsage } = issuer.extensions;
@@ -106,7 +109,7 @@ interface PolicyState {
 }
 
 /** Whether the path satisfies its own policy constraints. The anchor is not included. */
-function policiesHold(path: readonly X509Certificate[]): boolean {
+function satisfiesPolicies(path: readonly X509Certificate[]): boolean {
   const certificates = path.slice(0, -1).reverse();
   const n = certificates.length;
   const skip = n + 1;
@@ -125,8 +128,8 @@ function policiesHold(path: readonly X509Certificate[]): boolean {
   const leaf = certificates.at(-1);
   // §6.1.5 a, b: a requirement that takes effect after the last CA applies to the leaf, which may also impose one
   // itself.
-  const demanded = leaf?.extensions.policyConstraints?.requireExplicitPolicy === 0;
-  return !(demanded || state.explicitPolicy <= 1) || state.valid !== null;
+  const isRequired = leaf?.extensions.policyConstraints?.requireExplicitPolicy === 0;
+  return !(isRequired || state.explicitPolicy <= 1) || state.valid !== null;
 }
 
 /** §6.1.3 d–f */

@@ -42,7 +42,7 @@ export function commonViolations(certificate: X509Certificate): string[] {
 }
 
 export const violated = (rules: readonly [boolean, string][]): string[] =>
-  rules.filter(([holds]) => !holds).map(([, text]) => text);
+  rules.filter(([isMet]) => !isMet).map(([, text]) => text);
 
 /** §6.1.5 and §6.1.6 */
 function keyIsStrong({ publicKey, spki }: X509Certificate): boolean {

@@ -100,7 +100,7 @@ export function verifySignature(
   tbs: Uint8Array,
   signature: Uint8Array,
 ): boolean {
-  if (!scheme || !fits(scheme, key)) return false;
+  if (!scheme || !matchesKeyType(scheme, key)) return false;
   try {
     switch (scheme.scheme) {
       case 'rsa-pkcs1':
@@ -120,7 +120,7 @@ export function verifySignature(
   }
 }
 
-function fits(scheme: SignatureScheme, key: KeyObject): boolean {
+function matchesKeyType(scheme: SignatureScheme, key: KeyObject): boolean {
   const type = key.asymmetricKeyType;
   if (scheme.scheme === 'rsa-pkcs1') return type === 'rsa';
   if (scheme.scheme === 'rsa-pss') return type === 'rsa' || type === 'rsa-pss';

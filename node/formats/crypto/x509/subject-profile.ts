@@ -73,9 +73,10 @@ export function subjectViolations(certificate: X509Certificate, kind: SubjectKin
   const names =
     kind === 'organization' && organization !== undefined ? [...addresses, organization] : addresses;
   const scheme = IDENTIFIER.exec(identifier ?? '')?.[1];
-  const only = kind === 'mailbox' ? 'subject with more than the mailbox' : 'a name that the profile forbids';
+  const forbiddenName =
+    kind === 'mailbox' ? 'subject with more than the mailbox' : 'a name that the profile forbids';
   return violated([
-    [attributes.every(({ oid }) => ALLOWED[kind].includes(oid)), only],
+    [attributes.every(({ oid }) => ALLOWED[kind].includes(oid)), forbiddenName],
     [new Set(attributes.map(({ oid }) => oid)).size === attributes.length, 'a duplicate name attribute'],
     [
       attributes.every(({ value }) => /[\p{L}\p{N}]/u.test(value)),

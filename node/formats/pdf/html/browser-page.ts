@@ -20,7 +20,7 @@ export interface BrowserPagePorts {
 const ELEMENTS_MAX = 40_000;
 const TEXT_CHARS_MAX = 600_000;
 const PIECE_CHARS = 65_536;
-const WORDS_CHARS_MAX = 2_000;
+const LINK_TEXT_CHARS_MAX = 2_000;
 /** In points; used only to resolve em units. */
 const EM = 12;
 
@@ -114,11 +114,11 @@ class PageWriter {
 
   text(text: string): void {
     if (this.isCut || this.#dropped > 0) return;
-    const room = TEXT_CHARS_MAX - this.#chars;
+    const remaining = TEXT_CHARS_MAX - this.#chars;
     this.#chars += text.length;
     this.isCut = this.#chars > TEXT_CHARS_MAX;
-    const kept = text.slice(0, room).toWellFormed();
-    if (this.#link !== null && this.#link.words.length < WORDS_CHARS_MAX) this.#link.words += kept;
+    const kept = text.slice(0, remaining).toWellFormed();
+    if (this.#link !== null && this.#link.words.length < LINK_TEXT_CHARS_MAX) this.#link.words += kept;
     // `</` would end the style element, and we control the page layout.
     this.out.push(
       this.#inStyle

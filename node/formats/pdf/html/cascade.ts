@@ -12,7 +12,7 @@ import { cssColour, cssLength, cssWidth } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';
 import { symbolFontOf } from './symbol-fonts.ts';
 
-const EDGE_STYLE = /^border(?:-\w+)?-style$/;
+const BORDER_STYLE = /^border(?:-\w+)?-style$/;
 const BACKGROUND_ENDS = /^(?:div|p|table|td|th|li|blockquote|pre|h[1-6])$/;
 const SIZE_MIN = 7.5;
 /** Smaller text is meant to be hidden, like the preheader of a newsletter. */
@@ -37,12 +37,12 @@ const MARKERS = new Set(
 export function computedStyle(
   parent: ComputedStyle,
   element: HtmlElement,
-  given: readonly Declarations[],
+  declarationSets: readonly Declarations[],
 ): ComputedStyle {
   const style = new StyleBuilder(parent, element.tag);
   style.tag(element.tag);
   style.attributes(element.attributes, element.tag);
-  for (const declarations of given) style.declare(declarations);
+  for (const declarations of declarationSets) style.declare(declarations);
   return style.done();
 }
 
@@ -125,8 +125,8 @@ class StyleBuilder {
 
   declare(declarations: Declarations): void {
     // Border styles come first, since width and colour apply only to an existing border.
-    for (const [key, value] of declarations) if (EDGE_STYLE.test(key)) this.#declare(key, value);
-    for (const [key, value] of declarations) if (!EDGE_STYLE.test(key)) this.#declare(key, value);
+    for (const [key, value] of declarations) if (BORDER_STYLE.test(key)) this.#declare(key, value);
+    for (const [key, value] of declarations) if (!BORDER_STYLE.test(key)) this.#declare(key, value);
   }
 
   done(): ComputedStyle {
@@ -139,7 +139,7 @@ class StyleBuilder {
   #declare(key: string, value: string): void {
     const style = this.#style;
     const text = this.#text;
-    const word = value.toLowerCase();
+    const keyword = value.toLowerCase();
     switch (key) {
       case 'color':
         text.colour = cssColour(value) ?? text.colour;
@@ -149,50 +149,50 @@ class StyleBuilder {
         this.#background(value);
         return;
       case 'font':
-        this.#font(word);
+        this.#font(keyword);
         return;
       case 'font-size':
-        this.#size(word);
+        this.#size(keyword);
         return;
       case 'font-weight':
-        text.bold = /^bold|^[6-9]00$/.test(word);
+        text.bold = /^bold|^[6-9]00$/.test(keyword);
         return;
       case 'font-style':
-        text.italic = /^(?:italic|oblique)/.test(word);
+        text.italic = /^(?:italic|oblique)/.test(keyword);
         return;
       case 'font-family':
-        this.#family(word);
+        this.#family(keyword);
         return;
       case 'text-decoration':
       case 'text-decoration-line':
-        text.underline = word.includes('underline');
-        text.strike = word.includes('line-through');
+        text.underline = keyword.includes('underline');
+        text.strike = keyword.includes('line-through');
         return;
       case 'text-align':
-        this.#align(word, '');
+        this.#align(keyword, '');
         return;
       case 'text-transform':
-        if (/^(?:uppercase|lowercase|capitalize|none)$/.test(word))
-          style.transform = word as ComputedStyle['transform'];
+        if (/^(?:uppercase|lowercase|capitalize|none)$/.test(keyword))
+          style.transform = keyword as ComputedStyle['transform'];
         return;
       case 'line-height':
-        this.#lineHeight(word);
+        this.#lineHeight(keyword);
         return;
       case 'white-space':
-        style.keepsTogether = word === 'nowrap';
-        style.keepsSpace = /^(?:pre|pre-wrap|pre-line|break-spaces)$/.test(word);
+        style.keepsTogether = keyword === 'nowrap';
+        style.keepsSpace = /^(?:pre|pre-wrap|pre-line|break-spaces)$/.test(keyword);
         return;
       case 'direction':
-        if (word === 'ltr' || word === 'rtl') style.direction = word;
+        if (keyword === 'ltr' || keyword === 'rtl') style.direction = keyword;
         return;
       case 'vertical-align':
-        style.verticalAlign = word;
-        if (word === 'super') text.rise = 0.35;
-        if (word === 'sub') text.rise = -0.15;
+        style.verticalAlign = keyword;
+        if (keyword === 'super') text.rise = 0.35;
+        if (keyword === 'sub') text.rise = -0.15;
         return;
       case 'list-style':
       case 'list-style-type':
-        style.marker = word.split(/\s+/).find((part) => MARKERS.has(part)) ?? style.marker;
+        style.marker = keyword.split(/\s+/).find((part) => MARKERS.has(part)) ?? style.marker;
         return;
       default:
         declareBox(style, text, key, value);
@@ -213,15 +213,15 @@ class StyleBuilder {
   }
 
   #align(value: string, tag: string): void {
-    const word = value.toLowerCase();
+    const keyword = value.toLowerCase();
     if (tag === 'table' || tag === 'img') {
-      this.#style.isCentred = word === 'center';
+      this.#style.isCentred = keyword === 'center';
       return;
     }
-    if (tag !== '' && (word === 'left' || word === 'right' || word === 'center'))
-      this.#style.placesBlocks = word;
-    if (word === 'justify' || word === 'start') this.#style.align = 'start';
-    else if (word === 'left' || word === 'right' || word === 'center') this.#style.align = word;
+    if (tag !== '' && (keyword === 'left' || keyword === 'right' || keyword === 'center'))
+      this.#style.placesBlocks = keyword;
+    if (keyword === 'justify' || keyword === 'start') this.#style.align = 'start';
+    else if (keyword === 'left' || keyword === 'right' || keyword === 'center') this.#style.align = keyword;
   }
 
   /** `<font size>`: 1 to 7, or relative to 3. */
@@ -232,22 +232,22 @@ class StyleBuilder {
     this.#text.sizePt = FONT_SIZES[Math.min(7, Math.max(1, step))]!;
   }
 
-  #size(word: string): void {
-    const size = KEYWORD_SIZES[word] ?? cssLength(word, this.#parentSize, this.#parentSize);
-    if (word === 'smaller') this.#text.sizePt = this.#parentSize * 0.85;
-    else if (word === 'larger') this.#text.sizePt = this.#parentSize * 1.2;
+  #size(keyword: string): void {
+    const size = KEYWORD_SIZES[keyword] ?? cssLength(keyword, this.#parentSize, this.#parentSize);
+    if (keyword === 'smaller') this.#text.sizePt = this.#parentSize * 0.85;
+    else if (keyword === 'larger') this.#text.sizePt = this.#parentSize * 1.2;
     else if (size !== null && size >= 0) this.#text.sizePt = size;
   }
 
   /** CSS Fonts 4 §2.7: style and weight, size with line height, family. */
-  #font(word: string): void {
-    const size = /(?:^|\s)([\d.]+(?:px|pt|em|rem|%))(?:\s*\/\s*([\d.]+\S*))?/.exec(word);
-    this.#text.bold = /\bbold\b|\b[6-9]00\b/.test(word);
-    this.#text.italic = /\b(?:italic|oblique)\b/.test(word);
+  #font(keyword: string): void {
+    const size = /(?:^|\s)([\d.]+(?:px|pt|em|rem|%))(?:\s*\/\s*([\d.]+\S*))?/.exec(keyword);
+    this.#text.bold = /\bbold\b|\b[6-9]00\b/.test(keyword);
+    this.#text.italic = /\b(?:italic|oblique)\b/.test(keyword);
     if (size === null) return;
     this.#size(size[1]!);
     if (size[2] !== undefined) this.#lineHeight(size[2]);
-    this.#family(word.slice(size.index + size[0].length));
+    this.#family(keyword.slice(size.index + size[0].length));
   }
 
   #family(value: string): void {
@@ -256,18 +256,17 @@ class StyleBuilder {
       /mono|courier|consolas|menlo/i.test(value.split(',')[0] ?? '') || /^\s*monospace/i.test(value);
   }
 
-  #lineHeight(word: string): void {
-    const plain = /^\d*\.?\d+$/.test(word) ? Number(word) : null;
-    const length = plain === null ? cssLength(word, this.#text.sizePt, this.#text.sizePt) : null;
-    const times = plain ?? (length === null ? LINE_HEIGHT : length / this.#text.sizePt);
-    this.#style.lineHeight = Math.min(2, Math.max(1.15, times));
+  #lineHeight(keyword: string): void {
+    const plain = /^\d*\.?\d+$/.test(keyword) ? Number(keyword) : null;
+    const length = plain === null ? cssLength(keyword, this.#text.sizePt, this.#text.sizePt) : null;
+    const factor = plain ?? (length === null ? LINE_HEIGHT : length / this.#text.sizePt);
+    this.#style.lineHeight = Math.min(2, Math.max(1.15, factor));
   }
 }
 
-
 // The maximum border width, in points.
 
-const EDGE_MAX = 6;
+const BORDER_WIDTH_MAX = 6;
 
 /** `1px solid #ccc`, in any order; null for none. */
 function edgeOf(value: string, text: TextStyle): Edge | null {
@@ -275,23 +274,24 @@ function edgeOf(value: string, text: TextStyle): Edge | null {
   let colour: Colour = text.colour;
   let isDrawn = false;
   for (const part of value.split(/\s+(?![^(]*\))/)) {
-    const word = part.toLowerCase();
-    const length = word === 'thin' ? 0.75 : cssLength(word, text.sizePt, null);
-    if (/^(?:solid|dashed|dotted|double|groove|ridge|inset|outset)$/.test(word)) isDrawn = true;
+    const keyword = part.toLowerCase();
+    const length = keyword === 'thin' ? 0.75 : cssLength(keyword, text.sizePt, null);
+    if (/^(?:solid|dashed|dotted|double|groove|ridge|inset|outset)$/.test(keyword)) isDrawn = true;
     else if (length !== null) width = length;
     else colour = cssColour(part) ?? colour;
   }
-  return isDrawn && width > 0 ? { width: Math.min(EDGE_MAX, width), colour } : null;
+  return isDrawn && width > 0 ? { width: Math.min(BORDER_WIDTH_MAX, width), colour } : null;
 }
 
 /** Applies `border-style`, `-color` or `-width` to a border that may not exist. */
 function changedEdge(edge: Edge | null, detail: string, value: string, text: TextStyle): Edge | null {
-  const now = edge ?? { width: 0.75, colour: text.colour };
-  if (detail === 'style') return /^(?:none|hidden)$/i.test(value) ? null : now;
-  if (detail === 'color') return edge === null ? null : { ...now, colour: cssColour(value) ?? now.colour };
+  const current = edge ?? { width: 0.75, colour: text.colour };
+  if (detail === 'style') return /^(?:none|hidden)$/i.test(value) ? null : current;
+  if (detail === 'color')
+    return edge === null ? null : { ...current, colour: cssColour(value) ?? current.colour };
   const width = cssLength(value, text.sizePt, null);
   if (width === 0) return null;
-  return edge === null ? null : { ...now, width: Math.min(EDGE_MAX, width ?? now.width) };
+  return edge === null ? null : { ...current, width: Math.min(BORDER_WIDTH_MAX, width ?? current.width) };
 }
 
 const SPACE_MAX = 48;
@@ -300,28 +300,28 @@ export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** Applies box properties (`width`, `margin`, `border`, `display` …) and ignores unknown ones. */
 function declareBox(style: Mutable<ComputedStyle>, text: TextStyle, key: string, value: string): void {
-  const word = value.toLowerCase();
+  const keyword = value.toLowerCase();
   const em = text.sizePt;
   switch (key) {
     case 'display':
       style.display =
-        word === 'none'
+        keyword === 'none'
           ? 'none'
-          : word === 'inline'
+          : keyword === 'inline'
             ? 'inline'
-            : /^(?:block|flex|grid|list-item|table$)/.test(word)
+            : /^(?:block|flex|grid|list-item|table$)/.test(keyword)
               ? 'block'
               : style.display;
       return;
     case 'visibility':
-      style.isHidden = word === 'hidden' || word === 'collapse';
+      style.isHidden = keyword === 'hidden' || keyword === 'collapse';
       return;
     case 'mso-hide':
     case 'opacity':
-      if (word === 'all' || word === '0') style.display = 'none';
+      if (keyword === 'all' || keyword === '0') style.display = 'none';
       return;
     case 'max-height':
-      if (/^0(?:px)?$/.test(word)) style.display = 'none';
+      if (/^0(?:px)?$/.test(keyword)) style.display = 'none';
       return;
     case 'width':
       style.width = cssWidth(value, em);
@@ -330,10 +330,10 @@ function declareBox(style: Mutable<ComputedStyle>, text: TextStyle, key: string,
       style.width ??= 'points' in (cssWidth(value, em) ?? {}) ? cssWidth(value, em) : null;
       return;
     case 'border-collapse':
-      style.collapses = word === 'collapse';
+      style.collapses = keyword === 'collapse';
       return;
     case 'margin':
-      style.isCentred = /^\S+\s+auto/.test(word) || word === 'auto';
+      style.isCentred = /^\S+\s+auto/.test(keyword) || keyword === 'auto';
       style.margin = { ...style.margin, ...sidesOf(value, text) };
       return;
     case 'padding':

@@ -23,7 +23,7 @@ interface Rule {
 
 /** Large newsletters have a few hundred. Rules are indexed by their last compound. */
 const RULES_MAX = 1_000;
-const DECLARATIONS_KEPT_MAX = 5_000;
+const CACHED_DECLARATIONS_MAX = 5_000;
 const COMPOUND = /^(\*|[a-z][a-z0-9]*)?((?:[.#][\w-]+)*)$/i;
 
 export class StyleSheet {
@@ -40,7 +40,7 @@ export class StyleSheet {
       const prelude = text.slice(at, open).trim();
       const end =
         prelude.startsWith('@') && !/^@(?:font-face|page)/i.test(prelude)
-          ? behindBlock(text, open)
+          ? endOfBlock(text, open)
           : text.indexOf('}', open) + 1;
       const stop = end <= open ? text.length : end;
       // `@import …;` may precede a selector.
@@ -96,7 +96,7 @@ export class StyleSheet {
     let declarations = this.#inline.get(style);
     if (declarations === undefined) {
       declarations = declarationsOf(style);
-      if (this.#inline.size < DECLARATIONS_KEPT_MAX) this.#inline.set(style, declarations);
+      if (this.#inline.size < CACHED_DECLARATIONS_MAX) this.#inline.set(style, declarations);
     }
     return declarations;
   }
@@ -106,7 +106,7 @@ const classesOf = (element: HtmlElement): string[] =>
   element.attributes.class?.split(/\s+/).slice(0, 20) ?? [];
 
 /** The position after the brace that closes the one at `open`. */
-function behindBlock(text: string, open: number): number {
+function endOfBlock(text: string, open: number): number {
   let depth = 0;
   for (let i = open; i < text.length; i += 1) {
     if (text[i] === '{') depth += 1;
@@ -133,17 +133,17 @@ function selectorOf(text: string): Compound[] | null {
 
 /** Child selectors are treated as descendant selectors, which rarely makes a difference in email. */
 function matches({ selector }: Rule, element: HtmlElement): boolean {
-  if (!fits(selector.at(-1)!, element)) return false;
+  if (!matchesCompound(selector.at(-1)!, element)) return false;
   let at: HtmlElement | null = element.parent;
   for (let i = selector.length - 2; i >= 0; i -= 1) {
-    while (at !== null && !fits(selector[i]!, at)) at = at.parent;
+    while (at !== null && !matchesCompound(selector[i]!, at)) at = at.parent;
     if (at === null) return false;
     at = at.parent;
   }
   return true;
 }
 
-function fits({ tag, id, classes }: Compound, element: HtmlElement): boolean {
+function matchesCompound({ tag, id, classes }: Compound, element: HtmlElement): boolean {
   if (tag !== null && tag !== element.tag) return false;
   if (id !== null && id !== element.attributes.id) return false;
   if (classes.length === 0) return true;

@@ -43,12 +43,12 @@ export function cssColour(value: string): Colour | null {
   if (parts === null) return null;
   const numbers = parts[2]!.split(/[\s,/]+/).filter(Boolean);
   if (numbers.length < 3) return null;
-  const share = (part: string, whole: number) =>
+  const fraction = (part: string, whole: number) =>
     clamp(part.endsWith('%') ? Number.parseFloat(part) / 100 : Number.parseFloat(part) / whole);
-  const opacity = numbers[3] === undefined ? 1 : share(numbers[3], 1);
+  const opacity = numbers[3] === undefined ? 1 : fraction(numbers[3], 1);
   const [a, b, c] = numbers as [string, string, string];
-  if (parts[1] === 'rgb') return mixed([share(a, 255), share(b, 255), share(c, 255)], opacity);
-  return mixed(hslColour(Number.parseFloat(a), share(b, 100), share(c, 100)), opacity);
+  if (parts[1] === 'rgb') return mixed([fraction(a, 255), fraction(b, 255), fraction(c, 255)], opacity);
+  return mixed(hslColour(Number.parseFloat(a), fraction(b, 100), fraction(c, 100)), opacity);
 }
 
 function hexColour(hex: string): Colour | null {
@@ -78,7 +78,7 @@ function mixed(colour: Colour, opacity: number): Colour | null {
   return [r, g, b];
 }
 
-const clamp = (share: number): number => Math.min(1, Math.max(0, share));
+const clamp = (fraction: number): number => Math.min(1, Math.max(0, fraction));
 
 /** The colour, or black or white if it would be unreadable on its background. */
 export function readableOn(colour: Colour, background: Colour): Colour {

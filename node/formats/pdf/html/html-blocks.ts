@@ -63,28 +63,29 @@ function letters(number: number): string {
   return text;
 }
 
-
 interface Size {
   readonly width: number;
   readonly height: number;
 }
 
 /** Smaller images are tracking pixels or spacers. */
-const SEEN_MIN = 2.5;
+const VISIBLE_SIZE_MIN = 2.5;
 
 /** The specified or natural size in points, scaled to fit the page. Null if the image is too small to see. */
 function imageSize(
   attributes: Readonly<Record<string, string>>,
   style: ComputedStyle,
   image: PdfImage | null,
-  room: Size,
+  available: Size,
 ): Size | null {
   const em = style.text.sizePt;
   const given = style.width ?? (attributes.width === undefined ? null : cssWidth(attributes.width, em));
-  const wide = given === null ? null : 'points' in given ? given.points : (given.percent / 100) * room.width;
+  const wide =
+    given === null ? null : 'points' in given ? given.points : (given.percent / 100) * available.width;
   const tall = attributes.height === undefined ? null : cssWidth(attributes.height, em);
   const height = tall !== null && 'points' in tall ? tall.points : null;
-  if ((wide !== null && wide < SEEN_MIN) || (height !== null && height < SEEN_MIN)) return null;
+  if ((wide !== null && wide < VISIBLE_SIZE_MIN) || (height !== null && height < VISIBLE_SIZE_MIN))
+    return null;
   if (image === null) return { width: wide ?? em, height: height ?? em };
   const ratio = image.height / image.width;
   let size: Size;
@@ -92,7 +93,7 @@ function imageSize(
     size = { width: wide, height: height !== null && style.width === null ? height : wide * ratio };
   else if (height !== null) size = { width: height / ratio, height };
   else size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };
-  const scale = Math.min(1, room.width / size.width, room.height / size.height);
+  const scale = Math.min(1, available.width / size.width, available.height / size.height);
   const drawn = { width: size.width * scale, height: size.height * scale };
   return drawn.width < 0.5 || drawn.height < 0.5 ? null : drawn;
 }
@@ -148,8 +149,8 @@ class HtmlWalk {
     const blocks: Block[] = [];
     const line = new InlineCollector();
     const flush = () => {
-      const made = blockOf(line.take(), style, tag);
-      if (made !== null) blocks.push(made);
+      const block = blockOf(line.take(), style, tag);
+      if (block !== null) blocks.push(block);
     };
     const walk = (parent: HtmlElement, parentStyle: ComputedStyle): void => {
       for (const child of parent.children) {
@@ -219,9 +220,9 @@ class HtmlWalk {
   ): void {
     const beside = { ...style, text: { ...style.text, underline: false } };
     const isButton = style.background !== null && (style.padding.left ?? 0) >= BUTTON_PADDING_MIN;
-    if (isButton) line.text(BUTTON_ROOM, beside);
+    if (isButton) line.text(BUTTON_PADDING, beside);
     walk(element, style);
-    if (isButton) line.text(BUTTON_ROOM, beside);
+    if (isButton) line.text(BUTTON_PADDING, beside);
   }
 
   #picture({ attributes }: HtmlElement, style: ComputedStyle, line: InlineCollector): void {
@@ -326,7 +327,7 @@ class HtmlWalk {
 }
 
 /** The horizontal padding of a link that is styled as a button. */
-const BUTTON_ROOM = '\u00a0\u00a0';
+const BUTTON_PADDING = '\u00a0\u00a0';
 const BUTTON_PADDING_MIN = 4;
 
 /** Applies an inline element's background to its text only. */

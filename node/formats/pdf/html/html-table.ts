@@ -37,15 +37,15 @@ export function htmlTable(element: HtmlElement, style: ComputedStyle, walk: Tabl
     }
   };
   collect(element, style);
-  const made = rows.slice(0, ROWS_MAX).map((row) => ({
+  const tableRows = rows.slice(0, ROWS_MAX).map((row) => ({
     cells: cellsOf(row, element, walk),
     background: row.style.background === style.background ? null : row.style.background,
   }));
   const table: Table = {
     kind: 'table',
-    isData: isData(element, made),
+    isData: isData(element, tableRows),
     style: tableStyle(element, style),
-    rows: made.filter(({ cells }) => cells.length > 0),
+    rows: tableRows.filter(({ cells }) => cells.length > 0),
     spacing: spacingOf(element, style),
     direction: style.direction,
   };
@@ -114,15 +114,15 @@ function isData(element: HtmlElement, rows: Table['rows']): boolean {
   if (/^(?:presentation|none)$/i.test(element.attributes.role ?? '')) return false;
   const cells = rows.flatMap((row) => row.cells);
   if (cells.some((cell) => cell.isHead)) return true;
-  const isArranging = cells.some((cell) =>
+  const isLayout = cells.some((cell) =>
     cell.children.some((block) => block.kind === 'table' || block.kind === 'picture'),
   );
-  return !isArranging && rows.length > 1 && rows.some((row) => row.cells.length > 1);
+  return !isLayout && rows.length > 1 && rows.some((row) => row.cells.length > 1);
 }
 
-function verticalAlign(word: string): Cell['align'] {
-  if (/top|baseline/.test(word)) return 'top';
-  return /bottom/.test(word) ? 'bottom' : 'middle';
+function verticalAlign(keyword: string): Cell['align'] {
+  if (/top|baseline/.test(keyword)) return 'top';
+  return /bottom/.test(keyword) ? 'bottom' : 'middle';
 }
 
 function pixels(value: string | undefined): number | null {

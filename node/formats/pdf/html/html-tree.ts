@@ -93,11 +93,11 @@ class TreeBuilder {
       return;
     }
     if (this.#dropped > 0) return;
-    const room = TEXT_CHARS_MAX - this.#chars;
+    const remaining = TEXT_CHARS_MAX - this.#chars;
     this.#chars += text.length;
     this.isCut = this.#chars > TEXT_CHARS_MAX;
     const children = this.#open.at(-1)!.children;
-    const kept = text.slice(0, room).toWellFormed();
+    const kept = text.slice(0, remaining).toWellFormed();
     if (typeof children.at(-1) === 'string') children[children.length - 1] += kept;
     else children.push(kept);
   }

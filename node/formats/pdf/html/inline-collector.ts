@@ -6,7 +6,7 @@ import { readableOn } from './css-values.ts';
 import { withoutSymbolFont } from './symbol-fonts.ts';
 
 /** `nowrap` is ignored for longer texts, since a page is narrower than the screen that they were written for. */
-const TOGETHER_CHARS_MAX = 40;
+const NOWRAP_CHARS_MAX = 40;
 /** A line may break after these (break-text.ts), unless a word joiner follows. */
 const BREAK_INSIDE = /[-\u2010\u2013\u2014/](?=.)/gu;
 
@@ -16,33 +16,33 @@ export class InlineCollector {
   #space: { readonly text: string; readonly style: TextStyle } | null = null;
   #atStart = true;
   /** The length of the current `nowrap` run. */
-  #together = 0;
+  #nowrapChars = 0;
 
   get isEmpty(): boolean {
     return this.#inlines.length === 0;
   }
 
-  text(given: string, style: ComputedStyle): void {
+  text(source: string, style: ComputedStyle): void {
     const drawn = drawnStyle(style);
-    const text = withoutSymbolFont(given, style.symbolFont);
+    const text = withoutSymbolFont(source, style.symbolFont);
     if (style.keepsSpace) {
-      const kept = text
+      const preserved = text
         .replace(/\r\n?/g, '\n')
         .replace(/\t/g, '        ')
         .replace(/ {2,}|(?<=^|\n) /g, (s) => '\u00a0'.repeat(s.length));
-      if (kept !== '') this.#put(kept, drawn);
+      if (preserved !== '') this.#put(preserved, drawn);
       this.#atStart = false;
       return;
     }
     // Lengths accumulate, since many short pieces make a long line.
-    this.#together = style.keepsTogether ? this.#together + text.length : 0;
-    const isTogether = style.keepsTogether && this.#together <= TOGETHER_CHARS_MAX;
-    if (!isTogether) this.#together = 0;
+    this.#nowrapChars = style.keepsTogether ? this.#nowrapChars + text.length : 0;
+    const isNowrap = style.keepsTogether && this.#nowrapChars <= NOWRAP_CHARS_MAX;
+    if (!isNowrap) this.#nowrapChars = 0;
     for (const part of transformed(text, style).split(/([ \t\r\n\f]+)/)) {
       if (part === '') continue;
       if (/^[ \t\r\n\f]/.test(part)) {
-        if (!this.#atStart) this.#space ??= { text: isTogether ? '\u00a0' : ' ', style: drawn };
-      } else this.#put(isTogether ? part.replace(BREAK_INSIDE, '$&\u2060') : part, drawn);
+        if (!this.#atStart) this.#space ??= { text: isNowrap ? '\u00a0' : ' ', style: drawn };
+      } else this.#put(isNowrap ? part.replace(BREAK_INSIDE, '$&\u2060') : part, drawn);
     }
   }
 
@@ -64,7 +64,7 @@ export class InlineCollector {
     this.#inlines = [];
     this.#space = null;
     this.#atStart = true;
-    this.#together = 0;
+    this.#nowrapChars = 0;
     return inlines;
   }
 

@@ -14,9 +14,9 @@ export class LinkNotes {
   readonly #numbers = new Map<string, number>();
 
   /** The note's number, or null if the link text already shows the target or the link is unusable. */
-  noteFor(href: string, words: string): number | null {
+  noteFor(href: string, linkText: string): number | null {
     const target = targetOf(href);
-    if (target === null || bare(words) === bare(target)) return null;
+    if (target === null || normalised(linkText) === normalised(target)) return null;
     const known = this.#numbers.get(target);
     if (known !== undefined) return known;
     if (this.targets.length >= LINKS_MAX) return null;
@@ -35,7 +35,7 @@ function targetOf(href: string): string | null {
   return text.length <= TARGET_CHARS_MAX ? text : `${text.slice(0, TARGET_CHARS_MAX)}…`;
 }
 
-const bare = (text: string): string =>
+const normalised = (text: string): string =>
   text
     .trim()
     .toLowerCase()

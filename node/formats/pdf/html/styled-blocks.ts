@@ -14,9 +14,9 @@ export function mirrored(style: BoxStyle): BoxStyle {
 }
 
 /** Adds the element's vertical margins, or the default. */
-export function spaced({ margin }: ComputedStyle, usual: number, blocks: readonly Block[]): Block[] {
+export function spaced({ margin }: ComputedStyle, defaultMargin: number, blocks: readonly Block[]): Block[] {
   if (blocks.length === 0) return [];
-  return [gap(margin.top ?? usual), ...blocks, gap(margin.bottom ?? usual)];
+  return [gap(margin.top ?? defaultMargin), ...blocks, gap(margin.bottom ?? defaultMargin)];
 }
 
 /** Only a visible box is created. Without one, the margins of children and neighbours collapse. */
@@ -24,14 +24,14 @@ export function boxed(style: ComputedStyle, tag: 'Div' | null, children: Block[]
   const own: BoxStyle = boxStyleOf(style);
   const bodyStyle = { ...own, margin: { ...own.margin, top: 0, bottom: 0 } };
   const { border, padding, margin } = bodyStyle;
-  const isSeen =
+  const isVisible =
     own.background !== null ||
     [border.top, border.right, border.bottom, border.left].some((edge) => edge !== null) ||
     [padding.top, padding.right, padding.bottom, padding.left, margin.left, margin.right].some(
       (space) => space > 0,
     ) ||
     own.width !== null;
-  if (!isSeen || (children.length === 0 && own.background === null)) return children;
+  if (!isVisible || (children.length === 0 && own.background === null)) return children;
   return [{ kind: 'box', tag, style: bodyStyle, children }];
 }
 

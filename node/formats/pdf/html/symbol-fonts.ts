@@ -20,8 +20,8 @@ const WINGDINGS = pairs(
 function pairs(text: string): Map<string, string> {
   return new Map(
     text.split(' ').map((pair) => {
-      const [meant, ...written] = pair;
-      return [written.slice(written.indexOf('-') + 1).join(''), meant!] as const;
+      const [intended, ...written] = pair;
+      return [written.slice(written.indexOf('-') + 1).join(''), intended!] as const;
     }),
   );
 }

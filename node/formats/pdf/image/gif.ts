@@ -32,13 +32,13 @@ function firstPicture(octets: Buffer): PdfImage | null {
     if (block === 0x21) {
       if (octets.readUInt8(at + 1) === 0xf9 && octets.readUInt8(at + 3) & 1)
         transparent = octets.readUInt8(at + 6);
-      at = behindBlocks(octets, at + 2);
+      at = endOfSubBlocks(octets, at + 2);
     } else if (block === 0x2c) return picture(octets, at, colours, transparent);
     else return null;
   }
 }
 
-function behindBlocks(octets: Buffer, start: number): number {
+function endOfSubBlocks(octets: Buffer, start: number): number {
   let at = start;
   while (octets.readUInt8(at) > 0) at += 1 + octets.readUInt8(at);
   return at + 1;
@@ -57,11 +57,11 @@ function picture(octets: Buffer, start: number, shared: Buffer | null, transpare
   }
   if (colours === null || !isDrawable(width, height) || width * height > PIXELS_MAX) return null;
   const codeBits = octets.readUInt8(at);
-  const end = behindBlocks(octets, at + 1);
+  const end = endOfSubBlocks(octets, at + 1);
   const data: Buffer[] = [];
   for (let i = at + 1; i < end - 1; i += 1 + octets[i]!)
     data.push(octets.subarray(i + 1, i + 1 + octets[i]!));
-  const pixels = unpacked(Buffer.concat(data), codeBits, width * height);
+  const pixels = decodeLzw(Buffer.concat(data), codeBits, width * height);
   if (pixels === null) return null;
   const ordered = flags & 0x40 ? deinterlaced(pixels, width, height) : pixels;
   return {
@@ -79,21 +79,21 @@ function picture(octets: Buffer, start: number, shared: Buffer | null, transpare
 }
 
 /** Appendix F: LZW with variable-length codes. Returns null if there are fewer pixels than the header declares. */
-function unpacked(data: Buffer, codeBits: number, count: number): Uint8Array | null {
+function decodeLzw(data: Buffer, codeBits: number, count: number): Uint8Array | null {
   if (codeBits < 1 || codeBits > 8) return null;
   const clear = 1 << codeBits;
   const prefix = new Uint16Array(CODES_MAX);
   const suffix = new Uint8Array(CODES_MAX);
   const stack = new Uint8Array(CODES_MAX);
   const out = new Uint8Array(count);
-  let [bits, next, previous, first, written, hold, held] = [codeBits + 1, clear + 2, -1, 0, 0, 0, 0];
+  let [bits, next, previous, first, written, bitBuffer, bitCount] = [codeBits + 1, clear + 2, -1, 0, 0, 0, 0];
   for (const octet of data) {
-    hold |= octet << held;
-    held += 8;
-    while (held >= bits && written < count) {
-      const code = hold & ((1 << bits) - 1);
-      hold >>>= bits;
-      held -= bits;
+    bitBuffer |= octet << bitCount;
+    bitCount += 8;
+    while (bitCount >= bits && written < count) {
+      const code = bitBuffer & ((1 << bits) - 1);
+      bitBuffer >>>= bits;
+      bitCount -= bits;
       if (code === clear) {
         [bits, next, previous] = [codeBits + 1, clear + 2, -1];
         continue;

@@ -22,14 +22,13 @@ const PIXELS_MAX = 20_000_000;
 export const isDrawable = (width: number, height: number): boolean =>
   width > 0 && height > 0 && width * height <= PIXELS_MAX;
 
-
 /**
  * The Exif orientation (Exif 2.32 §4.6.4, tag 274): 1 is as stored, 2 to 4 are mirrored or upside down, and 5 to 8 swap
  * rows and columns. Mail clients and browsers apply it but PDF readers do not, so the page must.
  */
 export type Orientation = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
 
-export const isOnItsSide = (orientation: Orientation): boolean => orientation >= 5;
+export const isTransposed = (orientation: Orientation): boolean => orientation >= 5;
 
 const HEADER = 'Exif\0\0';
 const ORIENTATION = 0x0112;
@@ -41,9 +40,9 @@ const ENTRIES_MAX = 500;
 export function exifOrientation(segment: Buffer): Orientation {
   if (segment.toString('latin1', 0, HEADER.length) !== HEADER) return 1;
   const tiff = segment.subarray(HEADER.length);
-  const isLittle = tiff.toString('latin1', 0, 2) === 'II';
-  const short = (at: number): number => (isLittle ? tiff.readUInt16LE(at) : tiff.readUInt16BE(at));
-  const long = (at: number): number => (isLittle ? tiff.readUInt32LE(at) : tiff.readUInt32BE(at));
+  const isLittleEndian = tiff.toString('latin1', 0, 2) === 'II';
+  const short = (at: number): number => (isLittleEndian ? tiff.readUInt16LE(at) : tiff.readUInt16BE(at));
+  const long = (at: number): number => (isLittleEndian ? tiff.readUInt32LE(at) : tiff.readUInt32BE(at));
   if (tiff.length < 8) return 1;
   const directory = long(4);
   if (directory + 2 > tiff.length) return 1;

@@ -28,12 +28,12 @@ export function readPng(octets: Buffer): PdfImage | null {
   if (chunks === null) return null;
   const { head, type, palette, transparency } = chunks;
   if (!isDrawable(head.width, head.height) || (type === PALETTE && palette === null)) return null;
-  const isParted = type > PALETTE || head.isInterlaced || (type === PALETTE && transparency !== null);
-  if (isParted && head.width * head.height > UNPACKED_PIXELS_MAX) return null;
+  const needsDecoding = type > PALETTE || head.isInterlaced || (type === PALETTE && transparency !== null);
+  if (needsDecoding && head.width * head.height > UNPACKED_PIXELS_MAX) return null;
   const raw = inflated(chunks);
   if (raw === null) return null;
   const ColorSpace = colourSpace(type, palette);
-  if (!isParted) {
+  if (!needsDecoding) {
     const parameters = {
       Predictor: 15,
       Colors: head.channels,
@@ -55,7 +55,7 @@ export function readPng(octets: Buffer): PdfImage | null {
       mask: null,
     };
   }
-  return parted(chunks, pixelsOf(raw, head), ColorSpace);
+  return splitAlpha(chunks, pixelsOf(raw, head), ColorSpace);
 }
 
 function chunksOf(octets: Buffer): Chunks | null {
@@ -127,28 +127,32 @@ function colourSpace(type: number, palette: Buffer | null): PdfValue {
 }
 
 /** Separates the colour samples from the alpha mask. */
-function parted({ head, type, transparency }: Chunks, samples: Uint8Array, ColorSpace: PdfValue): PdfImage {
+function splitAlpha(
+  { head, type, transparency }: Chunks,
+  samples: Uint8Array,
+  ColorSpace: PdfValue,
+): PdfImage {
   const { width, height, channels } = head;
   const pixels = width * height;
   const hasAlpha = type > PALETTE;
-  const kept = hasAlpha ? channels - 1 : channels;
-  const colours = hasAlpha ? new Uint8Array(pixels * kept) : samples;
+  const colourChannels = hasAlpha ? channels - 1 : channels;
+  const colours = hasAlpha ? new Uint8Array(pixels * colourChannels) : samples;
   const dictionary = { ColorSpace, BitsPerComponent: 8 };
   let mask: Uint8Array | null = null;
   if (hasAlpha) {
     mask = new Uint8Array(pixels);
     for (let i = 0, from = 0, to = 0; i < pixels; i += 1) {
-      for (let c = 0; c < kept; c += 1) colours[to++] = samples[from++]!;
+      for (let c = 0; c < colourChannels; c += 1) colours[to++] = samples[from++]!;
       mask[i] = samples[from++]!;
     }
   } else if (type === 0 && head.bits < 8) {
-    const most = (1 << head.bits) - 1;
+    const maxSample = (1 << head.bits) - 1;
     return {
       width,
       height,
       orientation: 1,
       dictionary,
-      octets: samples.map((grey) => (grey * 255) / most),
+      octets: samples.map((grey) => (grey * 255) / maxSample),
       deflate: true,
       mask,
     };
@@ -157,7 +161,6 @@ function parted({ head, type, transparency }: Chunks, samples: Uint8Array, Color
   }
   return { width, height, orientation: 1, dictionary, octets: colours, deflate: true, mask };
 }
-
 
 export interface PngHeader {
   readonly width: number;

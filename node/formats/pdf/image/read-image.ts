@@ -3,7 +3,7 @@ import type { Buffer } from 'node:buffer';
 import { name } from '#node/formats/pdf/write/values.ts';
 import { readGif } from './gif.ts';
 import type { PdfImage } from './image.ts';
-import { exifOrientation, isDrawable, isOnItsSide, type Orientation } from './image.ts';
+import { exifOrientation, isDrawable, isTransposed, type Orientation } from './image.ts';
 import { readPng } from './png.ts';
 
 const PNG = '\x89PNG\r\n\x1a\n';
@@ -60,10 +60,10 @@ function frame(octets: Buffer, at: number, isInverted: boolean, orientation: Ori
   const colour = COLOURS[octets[at + 5] ?? 0];
   if (octets[at] !== 8 || colour === undefined || !isDrawable(width, height)) return null;
   const isCmyk = colour === 'DeviceCMYK';
-  const [seenWidth, seenHeight] = isOnItsSide(orientation) ? [height, width] : [width, height];
+  const [displayWidth, displayHeight] = isTransposed(orientation) ? [height, width] : [width, height];
   return {
-    width: seenWidth,
-    height: seenHeight,
+    width: displayWidth,
+    height: displayHeight,
     orientation,
     dictionary: {
       ColorSpace: name(colour),

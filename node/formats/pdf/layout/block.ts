@@ -37,12 +37,12 @@ function stripsOf(blocks: readonly Block[], width: number, node: StructureNode, 
       gap = Math.max(gap, block.height);
       continue;
     }
-    const made = blockStrips(block, width, node, context);
-    if (made.length === 0) continue;
+    const laidOut = blockStrips(block, width, node, context);
+    if (laidOut.length === 0) continue;
     if (gap > 0 && strips.length > 0)
       strips.push({ ...gapStrip(gap), keepsWithNext: strips.at(-1)!.keepsWithNext ?? false });
     gap = 0;
-    strips.push(...made);
+    strips.push(...laidOut);
   }
   return strips;
 }
@@ -95,8 +95,8 @@ function paragraphStrips(
   const { align } = paragraph;
   const side = align === 'start' ? (prepared.rightToLeft ? 'right' : 'left') : align;
   return lines.map((line, i): Strip => {
-    const room = width - line.width;
-    const dx = side === 'left' ? 0 : side === 'right' ? room : room / 2;
+    const available = width - line.width;
+    const dx = side === 'left' ? 0 : side === 'right' ? available : available / 2;
     // Avoid widows and orphans.
     const isEmpty = line.parts.length === 0;
     const keepsWithNext = isHeading || (lines.length > 1 && (i === 0 || i === lines.length - 2));
@@ -158,8 +158,8 @@ function pictureStrip(picture: Picture, width: number, parent: StructureNode, co
   const scale = Math.min(1, width / picture.width, context.pageHeight / picture.height);
   const drawnWidth = picture.width * scale;
   const height = picture.height * scale;
-  const room = width - drawnWidth;
-  const dx = picture.place === 'left' ? 0 : picture.place === 'right' ? room : room / 2;
+  const available = width - drawnWidth;
+  const dx = picture.place === 'left' ? 0 : picture.place === 'right' ? available : available / 2;
   const node = parent.add('Figure');
   node.alt = picture.alt;
   return {
@@ -171,9 +171,9 @@ function pictureStrip(picture: Picture, width: number, parent: StructureNode, co
 
 function boxStrips(box: Box, width: number, parent: StructureNode, context: Context): Strip[] {
   const style = fitted(box.style, width);
-  const room = Math.max(20, width - style.margin.left - style.margin.right);
-  const outer = resolvedWidth(style.width, room) ?? room;
-  const free = room - outer;
+  const available = Math.max(20, width - style.margin.left - style.margin.right);
+  const outer = resolvedWidth(style.width, available) ?? available;
+  const free = available - outer;
   const left = style.margin.left + (style.place === 'left' ? 0 : style.place === 'right' ? free : free / 2);
   const node = box.tag === null ? parent : parent.add(box.tag);
   const inner = stripsOf(box.children, Math.max(10, outer - innerMargin(style)), node, context);
@@ -185,7 +185,7 @@ const LIST_WIDTH_MIN = 80;
 
 function listStrips(list: List, width: number, parent: StructureNode, context: Context): Strip[] {
   const listNode = parent.add('L');
-  const isValid = list.direction === 'rtl';
+  const isRightToLeft = list.direction === 'rtl';
   const indent = width - list.indent < LIST_WIDTH_MIN ? 0 : list.indent;
   return list.items.flatMap(({ marker, children }) => {
     const item = listNode.add('LI');
@@ -194,9 +194,9 @@ function listStrips(list: List, width: number, parent: StructureNode, context: C
     const strips = stripsOf(children, width - indent, item.add('LBody'), context);
     if (strips.length === 0) strips.push(gapStrip(markerLine?.height ?? 0));
     return strips.map((strip, i): Strip => {
-      const moved = shifted(strip, isValid ? 0 : indent, null);
+      const moved = shifted(strip, isRightToLeft ? 0 : indent, null);
       if (i > 0 || markerLine === undefined) return moved;
-      const dx = isValid ? width - indent + 5 : indent - 5 - markerLine.width;
+      const dx = isRightToLeft ? width - indent + 5 : indent - 5 - markerLine.width;
       return {
         ...moved,
         isGap: false,

@@ -4,9 +4,11 @@ import type { Painter } from './painter.ts';
 import { gapStrip, type Strip, shifted } from './strip.ts';
 
 /** The outer width, or null for automatic. */
-export function resolvedWidth(wanted: Width, room: number): number | null {
+export function resolvedWidth(wanted: Width, available: number): number | null {
   if (wanted === null) return null;
-  return 'points' in wanted ? Math.min(wanted.points, room) : (Math.min(100, wanted.percent) / 100) * room;
+  return 'points' in wanted
+    ? Math.min(wanted.points, available)
+    : (Math.min(100, wanted.percent) / 100) * available;
 }
 
 /** Any narrower, and text would have one letter per line. */
@@ -16,9 +18,9 @@ const CONTENT_MIN = 40;
  * Drops the horizontal margins, padding and borders if they leave too little room, so nesting never pushes content off
  * the page.
  */
-export function fitted(style: BoxStyle, room: number): BoxStyle {
+export function fitted(style: BoxStyle, available: number): BoxStyle {
   const { margin, padding, border } = style;
-  if (room - innerMargin(style) - margin.left - margin.right >= CONTENT_MIN) return style;
+  if (available - innerMargin(style) - margin.left - margin.right >= CONTENT_MIN) return style;
   return {
     ...style,
     margin: { ...margin, left: 0, right: 0 },

@@ -19,8 +19,8 @@ const PICTURE_SHARE = 0.5;
 /** Shrink an image this far rather than move it to the next page and leave the heading alone. */
 const PICTURE_SCALE_MIN = 0.55;
 
-export const roomWidth = ({ width, margin }: PageFormat): number => width - margin.left - margin.right;
-export const roomHeight = ({ height, margin }: PageFormat): number => height - margin.top - margin.bottom;
+export const contentWidth = ({ width, margin }: PageFormat): number => width - margin.left - margin.right;
+export const contentHeight = ({ height, margin }: PageFormat): number => height - margin.top - margin.bottom;
 
 export class PageFlow {
   readonly painters: Painter[] = [];
@@ -49,24 +49,24 @@ export class PageFlow {
   /** Returns false if `pagesMax` was reached and the rest was omitted. */
   place(strips: readonly Strip[], pagesMax = Number.POSITIVE_INFINITY): boolean {
     const { margin } = this.#format;
-    const full = roomHeight(this.#format);
+    const full = contentHeight(this.#format);
     for (let i = 0; i < strips.length; i += 1) {
       const strip = strips[i]!;
       const limit = margin.top + full + 0.01;
-      const left = limit - this.#y;
-      const fitsSmaller = strip.height > full * PICTURE_SHARE && left > strip.height * PICTURE_SCALE_MIN;
-      if (strip.isGap && !strip.keepsWithNext && strip.height > left) {
+      const remaining = limit - this.#y;
+      const fitsSmaller = strip.height > full * PICTURE_SHARE && remaining > strip.height * PICTURE_SCALE_MIN;
+      if (strip.isGap && !strip.keepsWithNext && strip.height > remaining) {
         this.#y = limit; // A gap at the end of a page does not start a new one.
         continue;
       }
-      if (heightWithKept(strips, i, full) > left && !fitsSmaller) {
+      if (heightWithFollowing(strips, i, full) > remaining && !fitsSmaller) {
         if (this.painters.length >= pagesMax) return false;
         this.startPage();
       }
       if (strip.isGap && this.#y === margin.top) continue;
       const painter = this.painters.at(-1)!;
-      const room = margin.top + full - this.#y;
-      const factor = strip.height <= room + 0.02 ? 1 : room / strip.height;
+      const available = margin.top + full - this.#y;
+      const factor = strip.height <= available + 0.02 ? 1 : available / strip.height;
       if (factor === 1) strip.paint(painter, margin.left, this.#y);
       else painter.scaled(factor, margin.left, this.#y, () => strip.paint(painter, 0, 0));
       this.#y += strip.height * factor;
@@ -76,7 +76,7 @@ export class PageFlow {
 }
 
 /** The height of a strip plus those that must stay with it, as far as they fit on one page. */
-function heightWithKept(strips: readonly Strip[], from: number, full: number): number {
+function heightWithFollowing(strips: readonly Strip[], from: number, full: number): number {
   let height = Math.min(full, strips[from]!.height);
   for (let i = from; strips[i]!.keepsWithNext && i + 1 < strips.length; i += 1) {
     const together = height + strips[i + 1]!.height;

@@ -7,7 +7,7 @@ import type { Colour, Edge, Sides } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
 import type { Typeface } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
-import { writtenNumber as n, type PdfRef } from '#node/formats/pdf/write/values.ts';
+import { formatNumber as n, type PdfRef } from '#node/formats/pdf/write/values.ts';
 
 /** The fonts and images that pages share, with their resource names. */
 export interface Resources {
@@ -20,7 +20,9 @@ const UNDERLINE = 0.1;
 const STRIKE = 0.27;
 
 /** An image is drawn in the unit square (ISO 32000-2 §8.9.5.1). These matrices rotate or mirror that square in place. */
-const TURNS: Readonly<Record<Orientation, readonly [number, number, number, number, number, number]>> = {
+const ORIENTATION_MATRICES: Readonly<
+  Record<Orientation, readonly [number, number, number, number, number, number]>
+> = {
   1: [1, 0, 0, 1, 0, 0],
   2: [-1, 0, 0, 1, 1, 0],
   3: [-1, 0, 0, -1, 1, 1],
@@ -126,7 +128,7 @@ export class Painter {
     const { resource, ref } = this.#resources.imageFor(image);
     this.images.set(resource, ref);
     const bottom = this.#heightPt - y - height;
-    const [a, b, c, d, e, f] = TURNS[image.orientation];
+    const [a, b, c, d, e, f] = ORIENTATION_MATRICES[image.orientation];
     const matrix = [a * width, b * height, c * width, d * height, x + e * width, bottom + f * height];
     this.#out.push(`q ${matrix.map(n).join(' ')} cm /${resource} Do Q`);
   }
@@ -170,14 +172,14 @@ export class Painter {
   }
 }
 
-const written = new WeakMap<Colour, string>();
+const formattedColours = new WeakMap<Colour, string>();
 
 /** Three decimals, since the two used for lengths cannot represent 255 steps. */
 function rgb(colour: Colour): string {
-  let text = written.get(colour);
+  let text = formattedColours.get(colour);
   if (text === undefined) {
     text = colour.map((part) => part.toFixed(3)).join(' ');
-    written.set(colour, text);
+    formattedColours.set(colour, text);
   }
   return text;
 }

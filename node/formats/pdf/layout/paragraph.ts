@@ -67,14 +67,14 @@ export function prepareParagraph(paragraph: Paragraph, typefaces: TypefaceCache)
     at += inline.kind === 'text' ? inline.text.length : 1;
   }
   const { levels, rightToLeft } = levelsOf(text, paragraph);
-  const cutter = new Cutter(inlines, starts, text, levels, rightToLeft ? 1 : 0, typefaces);
+  const splitter = new RunSplitter(inlines, starts, text, levels, rightToLeft ? 1 : 0, typefaces);
   const words: Word[] = [];
   let minWidth = 0;
   let lineWidth = 0;
   let maxWidth = 0;
   for (const { start, textEnd, end, endsLine } of stretchesOf(text)) {
-    const parts = cutter.partsOf(start, textEnd);
-    const spaces = cutter.partsOf(textEnd, endsLine ? end - 1 : end);
+    const parts = splitter.partsOf(start, textEnd);
+    const spaces = splitter.partsOf(textEnd, endsLine ? end - 1 : end);
     const word = { parts, width: widthOf(parts), spaces, spacesWidth: widthOf(spaces), endsLine };
     words.push(word);
     minWidth = Math.max(minWidth, narrowest(parts));
@@ -97,7 +97,7 @@ function levelsOf(
 }
 
 /** Splits ranges of text wherever the inline or the bidirectional level changes. */
-class Cutter {
+class RunSplitter {
   readonly #inlines: readonly Inline[];
   readonly #starts: readonly number[];
   readonly #text: string;
@@ -188,37 +188,37 @@ export function fillLines(prepared: PreparedParagraph, width: number, typefaces:
 /** Splits a long word or scales a wide image to fit. */
 function brokenToFit(parts: readonly Part[], width: number, typefaces: TypefaceCache): Part[][] {
   const pieces: Part[][] = [[]];
-  let room = width;
+  let available = width;
   const put = (part: Part) => {
-    if (part.width > room + 0.01 && pieces.at(-1)!.length > 0) {
+    if (part.width > available + 0.01 && pieces.at(-1)!.length > 0) {
       pieces.push([]);
-      room = width;
+      available = width;
     }
     pieces.at(-1)!.push(part);
-    room -= part.width;
+    available -= part.width;
   };
   for (const part of parts) {
     if (part.kind === 'image') {
       const scale = Math.min(1, width / part.width);
       put({ ...part, width: part.width * scale, height: part.height * scale });
-    } else if (part.width <= room) put(part);
-    else for (const piece of graphemesThatFit(part, room, width, typefaces)) put(piece);
+    } else if (part.width <= available) put(part);
+    else for (const piece of graphemesThatFit(part, available, width, typefaces)) put(piece);
   }
   return pieces;
 }
 
 function* graphemesThatFit(
   run: GlyphRun,
-  room: number,
+  available: number,
   width: number,
   typefaces: TypefaceCache,
 ): Generator<GlyphRun> {
   graphemes ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
-  let left = room;
+  let left = available;
   let text = '';
   let textWidth = 0;
   const shapeAll = (piece: string) => shapeText(typefaces, piece, run.style, run.level);
-  for (const { segment } of graphemes.segment(run.meant)) {
+  for (const { segment } of graphemes.segment(run.original)) {
     const segmentWidth = widthOf(shapeAll(segment));
     if (text !== '' && textWidth + segmentWidth > left) {
       yield* shapeAll(text);

@@ -34,7 +34,7 @@ export function colourOf(hex: string): Colour {
   return [part(1), part(3), part(5)];
 }
 
-export function words(text: string, style: TextStyle): Inline {
+export function textRun(text: string, style: TextStyle): Inline {
   return { kind: 'text', text, style };
 }
 

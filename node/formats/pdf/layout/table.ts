@@ -84,24 +84,26 @@ function spread(columns: { min: number; max: number }[], key: 'min' | 'max', nee
 }
 
 /** Widths that add up to exactly `available`. */
-function columnWidths(columns: readonly Column[], room: number): number[] {
+function columnWidths(columns: readonly Column[], available: number): number[] {
   const floors = columns.map(({ min }) => min);
   const floor = floors.reduce((sum, min) => sum + min, 0);
-  if (floor >= room) return floors.map((min) => (min * room) / floor); // Words will be broken.
+  if (floor >= available) return floors.map((min) => (min * available) / floor); // Words will be broken.
   const wanted = columns.map(({ min, max, points, percent }) => {
-    if (percent !== null) return Math.max(min, (Math.min(100, percent) / 100) * room);
+    if (percent !== null) return Math.max(min, (Math.min(100, percent) / 100) * available);
     return Math.max(min, points ?? max);
   });
   const sum = wanted.reduce((total, width) => total + width, 0);
-  if (sum > room) {
-    const share = (room - floor) / (sum - floor);
+  if (sum > available) {
+    const share = (available - floor) / (sum - floor);
     return wanted.map((width, i) => floors[i]! + (width - floors[i]!) * share);
   }
   // Remaining space goes to the columns without a specified width.
   const isFree = columns.map(({ points, percent }) => points === null && percent === null);
-  const takers = isFree.some(Boolean) ? isFree : columns.map(() => true);
-  const weight = wanted.reduce((total, width, i) => total + (takers[i] ? width + 1 : 0), 0);
-  return wanted.map((width, i) => (takers[i] ? width + ((room - sum) * (width + 1)) / weight : width));
+  const receivesExtra = isFree.some(Boolean) ? isFree : columns.map(() => true);
+  const weight = wanted.reduce((total, width, i) => total + (receivesExtra[i] ? width + 1 : 0), 0);
+  return wanted.map((width, i) =>
+    receivesExtra[i] ? width + ((available - sum) * (width + 1)) / weight : width,
+  );
 }
 
 const TABLE_OWNER = name('Table');
@@ -145,11 +147,11 @@ export function tableStrips(
   const extra = innerMargin(table.style) + table.spacing * (grid.columns + 1);
   const least = columns.reduce((sum, { min }) => sum + min, 0) + extra;
   const factor = table.isData ? Math.max(SCALE_MIN, Math.min(1, width / least)) : 1;
-  const strips = laidTable(table, { grid, columns }, width / factor, parent, context);
-  return factor === 1 ? strips : strips.map((strip) => smaller(strip, factor));
+  const strips = layOutTable(table, { grid, columns }, width / factor, parent, context);
+  return factor === 1 ? strips : strips.map((strip) => scaledStrip(strip, factor));
 }
 
-function smaller(strip: Strip, factor: number): Strip {
+function scaledStrip(strip: Strip, factor: number): Strip {
   return {
     ...strip,
     height: strip.height * factor,
@@ -157,7 +159,7 @@ function smaller(strip: Strip, factor: number): Strip {
   };
 }
 
-function laidTable(
+function layOutTable(
   table: Table,
   { grid, columns }: { readonly grid: Grid; readonly columns: readonly Column[] },
   width: number,
@@ -172,7 +174,7 @@ function laidTable(
   const widths = columnWidths(columns, Math.max(10, outer - extra));
   const node = parent.add(table.isData ? 'Table' : 'Div');
   const isSqueezed = columns.some(({ min }, i) => widths[i]! < min - 0.01);
-  const rows = layRows(table, { grid, widths, isSqueezed }, node, context);
+  const rows = layOutRows(table, { grid, widths, isSqueezed }, node, context);
   const strips: Strip[] = [];
   for (let row = 0; row < rows.length; ) {
     let end = row + 1;
@@ -189,7 +191,7 @@ function laidTable(
   return boxed(strips, { ...table.style, width: null }, outer, left);
 }
 
-function layRows(
+function layOutRows(
   table: Table,
   laid: { readonly grid: Grid; readonly widths: readonly number[]; readonly isSqueezed: boolean },
   node: StructureNode,
@@ -202,7 +204,7 @@ function layRows(
     lefts.push(x);
     x += width + table.spacing;
   }
-  const isValid = table.direction === 'rtl';
+  const isRightToLeft = table.direction === 'rtl';
   return grid.rows.map((cells, row) => {
     const rowNode = table.isData ? node.add('TR') : node;
     return cells.map((placed): LaidCell => {
@@ -217,11 +219,11 @@ function layRows(
       const inner = isSqueezed ? fitted(cell.style, width) : cell.style;
       return {
         placed,
-        x: isValid ? x - left - width : left,
+        x: isRightToLeft ? x - left - width : left,
         width,
         strips: context.layOut(cell.children, Math.max(8, width - innerMargin(inner)), cellNode),
         inner,
-        style: table.spacing === 0 ? withoutDoubledEdges(inner, column, row, isValid) : inner,
+        style: table.spacing === 0 ? withoutDoubledEdges(inner, column, row, isRightToLeft) : inner,
         background: cell.style.background ?? table.rows[row]!.background,
       };
     });
@@ -229,12 +231,15 @@ function layRows(
 }
 
 /** Adjacent cells share one border. */
-function withoutDoubledEdges(style: BoxStyle, column: number, row: number, isValid: boolean): BoxStyle {
+function withoutDoubledEdges(style: BoxStyle, column: number, row: number, isRightToLeft: boolean): BoxStyle {
   const { border } = style;
   const top = row > 0 && border.bottom !== null ? null : border.top;
   const hasNeighbour = column > 0 && border.left !== null && border.right !== null;
   if (!hasNeighbour) return { ...style, border: { ...border, top } };
-  return { ...style, border: isValid ? { ...border, top, right: null } : { ...border, top, left: null } };
+  return {
+    ...style,
+    border: isRightToLeft ? { ...border, top, right: null } : { ...border, top, left: null },
+  };
 }
 
 /** Lays out a group of rows joined by row spans; usually a single row. */
@@ -267,7 +272,7 @@ function groupStrips(
     const height = tops[end]! + heights[end]! - tops[start]!;
     return placeStrips(cell, tops[start]!, height);
   });
-  return parts(cells, total, context).map(([from, to]) => ({
+  return splitRanges(cells, total, context).map(([from, to]) => ({
     height: to - from,
     paint: (painter, x, top) => {
       for (const cell of cells) paintPart(painter, cell, from, to, x, top);
@@ -302,7 +307,11 @@ function placeStrips(cell: LaidCell, top: number, height: number): PlacedCell {
 }
 
 /** The consecutive [from, to) ranges into which the group is split. */
-function parts(cells: readonly PlacedCell[], total: number, context: LayoutContext): [number, number][] {
+function splitRanges(
+  cells: readonly PlacedCell[],
+  total: number,
+  context: LayoutContext,
+): [number, number][] {
   if (total <= context.pageHeight * WHOLE_ROW_SHARE) return [[0, total]];
   const candidates = [...new Set(cells.flatMap(({ lines }) => lines.map(({ y }) => y)))].sort(
     (a, b) => a - b,

@@ -15,16 +15,15 @@ import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { DEFAULT_TEMPLATE, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { layoutContext } from '#node/formats/pdf/layout/block.ts';
-import { PageFlow, roomHeight } from '#node/formats/pdf/layout/page-flow.ts';
+import { contentHeight, PageFlow } from '#node/formats/pdf/layout/page-flow.ts';
 import { Painter, SLANT } from '#node/formats/pdf/layout/painter.ts';
 import { PAGE_FORMATS } from '#node/formats/pdf/page-formats.ts';
-import { coverPage, footPages, lastPage, type OwnPages } from '#node/formats/pdf/template-pages.ts';
+import { coverPage, drawFooters, lastPage, type OwnPages } from '#node/formats/pdf/template-pages.ts';
 import type { Colour } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
 import { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { Bookmark } from '#node/formats/pdf/write/outline.ts';
 import { StructureNode } from '#node/formats/pdf/write/structure.ts';
-
 
 /** The SVG painter never requests PDF fonts or images. */
 const NO_RESOURCES = {
@@ -111,8 +110,8 @@ class SvgPainter extends Painter {
     const slant = face.isSlanted ? SLANT : 0;
     const baseline = y - style.rise * style.sizePt;
     // In outlines the y axis points up.
-    const turned = `matrix(${scale} 0 ${slant * scale} ${-scale} ${n(x)} ${n(baseline)})`;
-    this.#drawn.push(`<g transform="${turned}" fill="${hex(style.colour)}">`);
+    const transform = `matrix(${scale} 0 ${slant * scale} ${-scale} ${n(x)} ${n(baseline)})`;
+    this.#drawn.push(`<g transform="${transform}" fill="${hex(style.colour)}">`);
     let pen = 0;
     for (const { id, advance, dx, dy } of shaped.glyphs) {
       const key = `${face.key} ${id}`;
@@ -209,7 +208,7 @@ function pictureOf(
   });
   const pages: OwnPages = {
     document: { flow, structure: new StructureNode('Document'), bookmarks: [] as Bookmark[], link: () => {} },
-    context: layoutContext(typefaces, roomHeight(format)),
+    context: layoutContext(typefaces, contentHeight(format)),
     format,
     template,
     labels,
@@ -225,6 +224,6 @@ function pictureOf(
   if (sheet === 'cover')
     coverPage(pages, { from: sender, to: PARTNER, cc: '', subject: labels.subject, date });
   else lastPage(pages, { address: 'https://portal.invalid/', untilMs: nowMs });
-  footPages(pages);
+  drawFooters(pages);
   return painters[0]!.svg();
 }

@@ -42,12 +42,12 @@ export class PdfObjects {
 
   /** Follows indirect references. */
   resolved(value: ForeignValue): ForeignValue {
-    let now = value;
-    for (let steps = 0; now !== null && typeof now === 'object' && 'ref' in now; steps += 1) {
+    let current = value;
+    for (let steps = 0; current !== null && typeof current === 'object' && 'ref' in current; steps += 1) {
       if (steps > 5) throw new SyntaxError('references in a circle');
-      now = this.object(now.ref).value;
+      current = this.object(current.ref).value;
     }
-    return now;
+    return current;
   }
 
   entry(value: ForeignValue, key: string): ForeignValue {

@@ -30,11 +30,15 @@ function readStructure(
       : [{ page, mark }];
   };
 
-  const kidsOf = (element: ForeignValue, above: number | undefined, depth: number): ForeignNode['kids'] => {
+  const kidsOf = (
+    element: ForeignValue,
+    parentPage: number | undefined,
+    depth: number,
+  ): ForeignNode['kids'] => {
     if (depth > DEPTH_MAX) return [];
-    const own = pageOf(entryOf(element, 'Pg'), pages) ?? above;
-    return listOf(file.entry(element, 'K')).flatMap((given): (ForeignNode | ForeignMark)[] => {
-      const kid = file.resolved(given);
+    const own = pageOf(entryOf(element, 'Pg'), pages) ?? parentPage;
+    return listOf(file.entry(element, 'K')).flatMap((item): (ForeignNode | ForeignMark)[] => {
+      const kid = file.resolved(item);
       if (kid === null || typeof kid !== 'object') return [];
       if ('numeral' in kid) return markOf(kid, own);
       const type = nameOf(entryOf(kid, 'Type'));
@@ -103,7 +107,7 @@ class PagesReader {
   readonly #pages: ForeignPage[] = [];
   readonly #pageNumbers = new Map<number, number>();
   readonly #objects = new Map<number, ForeignObject>();
-  readonly #waiting: number[] = [];
+  readonly #pending: number[] = [];
   readonly #seen = new Set<number>();
   #contentBytes = 0;
 
@@ -115,7 +119,8 @@ class PagesReader {
   read(): ForeignPages {
     const root = this.#file.entry(this.#file.trailer, 'Root');
     this.#readTree(entryOf(root, 'Pages'), { resources: null, box: null }, 0);
-    for (let next = this.#waiting.pop(); next !== undefined; next = this.#waiting.pop()) this.#take(next);
+    for (let next = this.#pending.pop(); next !== undefined; next = this.#pending.pop())
+      this.#copyObject(next);
     const structure = readStructure(this.#file, entryOf(root, 'StructTreeRoot'), this.#pageNumbers);
     return { pages: this.#pages, objects: [...this.#objects.values()], structure };
   }
@@ -138,7 +143,7 @@ class PagesReader {
     if (left !== 0 || bottom !== 0 || right <= 0 || top <= 0)
       throw new SyntaxError('a page without its size');
     const content = this.#contentOf(entryOf(node, 'Contents'));
-    this.#pages.push({ width: right, height: top, resources: this.#safe(own.resources, false), content });
+    this.#pages.push({ width: right, height: top, resources: this.#sanitise(own.resources, false), content });
   }
 
   #contentOf(contents: ForeignValue): Uint8Array {
@@ -165,27 +170,27 @@ class PagesReader {
     return this.#file.object(number).stream !== null;
   }
 
-  #take(number: number): void {
+  #copyObject(number: number): void {
     if (this.#objects.size >= OBJECTS_MAX) throw new SyntaxError('too many objects');
     const { value, stream } = this.#file.object(number);
-    this.#objects.set(number, { number, value: this.#safe(value, stream !== null), stream });
+    this.#objects.set(number, { number, value: this.#sanitise(value, stream !== null), stream });
   }
 
   /** Removes unsafe entries and queues the referenced objects. */
-  #safe(value: ForeignValue, isStream: boolean): ForeignValue {
+  #sanitise(value: ForeignValue, isStream: boolean): ForeignValue {
     if (value === null || typeof value !== 'object') return value;
     if ('ref' in value) {
       if (!this.#seen.has(value.ref)) {
         this.#seen.add(value.ref);
-        this.#waiting.push(value.ref);
+        this.#pending.push(value.ref);
       }
       return value;
     }
-    if ('list' in value) return { list: value.list.map((item) => this.#safe(item, false)) };
+    if ('list' in value) return { list: value.list.map((item) => this.#sanitise(item, false)) };
     if (!('entries' in value)) return value;
     const entries = value.entries.filter(
       ([key]) => !DROPPED.has(key) && !(isStream && DROPPED_OF_STREAMS.has(key)),
     );
-    return { entries: entries.map(([key, entry]) => [key, this.#safe(entry, false)] as const) };
+    return { entries: entries.map(([key, entry]) => [key, this.#sanitise(entry, false)] as const) };
   }
 }

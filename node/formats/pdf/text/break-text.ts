@@ -24,7 +24,7 @@ const NOT_AT_START =
   /[!%),.:;?\]}¢°·’†‡›℃∶、。〃〆〕〗〞﹚﹜！＂％＇），．：；？！］｝～々〻ぁぃぅぇぉっゃゅょゎゕゖァィゥェォッャュョヮヵヶー」』】〉》]|\u200d|\ufe0f|\p{M}|[\u{1f3fb}-\u{1f3ff}]/u;
 const NOT_AT_END = /[$(£¥[{‘“〈《「『【〔〖〝﹗﹙﹛＄（．［｛￡￥\u200d]/u;
 const NO_SPACES = /[\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff]/;
-let words: Intl.Segmenter | null = null;
+let wordSegmenter: Intl.Segmenter | null = null;
 
 export function* stretchesOf(text: string): Generator<Stretch> {
   const isSimple = SIMPLE.test(text);
@@ -72,9 +72,9 @@ function mayBreak(before: string, after: string): boolean {
 function dictionaryWord(text: string, at: number): number {
   let end = at;
   while (end < text.length && NO_SPACES.test(text[end]!)) end += 1;
-  words ??= new Intl.Segmenter('th', { granularity: 'word' });
+  wordSegmenter ??= new Intl.Segmenter('th', { granularity: 'word' });
   const run = text.slice(at, end);
-  const first = words.segment(run)[Symbol.iterator]().next();
+  const first = wordSegmenter.segment(run)[Symbol.iterator]().next();
   let length = first.done === true ? run.length : first.value.segment.length;
   // Combining and trailing marks stay with their word.
   while (at + length < end && /[\p{M}\u0e2f\u0e46]/u.test(text[at + length]!)) length += 1;

@@ -6,7 +6,7 @@
  */
 import { Buffer } from 'node:buffer';
 import type { PdfFile } from '#node/formats/pdf/write/pdf-file.ts';
-import { writtenNumber as n, name, type PdfRef, written } from '#node/formats/pdf/write/values.ts';
+import { formatNumber as n, name, type PdfRef, serialise } from '#node/formats/pdf/write/values.ts';
 import { subsetFont } from './font-subset.ts';
 import type { GlyphRun } from './shape-text.ts';
 import type { Glyph, Typeface } from './typeface.ts';
@@ -126,9 +126,13 @@ const utf16 = (text: string): string => Buffer.from(text.toWellFormed(), 'utf16l
 // characters through its code; a cluster of glyphs, such as a letter and its dots, is marked with ActualText.
 
 /** Word joiner: invisible, and ignored by searches. */
-const NOTHING = '\u2060';
+const WORD_JOINER = '\u2060';
 
-export function shownGlyphs({ shaped, text, meant }: GlyphRun, font: DocumentFont, size: number): string {
+export function shownGlyphs(
+  { shaped, text, original: meant }: GlyphRun,
+  font: DocumentFont,
+  size: number,
+): string {
   const string = new GlyphString(font, size);
   if (text !== meant && shaped.glyphs.length > 0) {
     string.marked(meant, shaped.glyphs);
@@ -141,9 +145,9 @@ export function shownGlyphs({ shaped, text, meant }: GlyphRun, font: DocumentFon
     const { cluster } = glyphs[i]!;
     let end = i + 1;
     while (end < glyphs.length && glyphs[end]!.cluster === cluster) end += 1;
-    const means = text.slice(cluster, next.get(cluster));
-    if (end === i + 1) string.show(glyphs[i]!, means);
-    else string.together(means, glyphs.slice(i, end));
+    const actualText = text.slice(cluster, next.get(cluster));
+    if (end === i + 1) string.show(glyphs[i]!, actualText);
+    else string.showCluster(actualText, glyphs.slice(i, end));
     i = end;
   }
   return string.end();
@@ -155,50 +159,50 @@ class GlyphString {
   #out = '[<';
   #rise = 0;
   /** The pending horizontal adjustment for the next glyph, in thousandths of an em. */
-  #owed = 0;
+  #pendingShift = 0;
 
   constructor(font: DocumentFont, size: number) {
     this.#font = font;
     this.#size = size;
   }
 
-  show({ id, advance, dx, dy }: Glyph, means: string): void {
+  show({ id, advance, dx, dy }: Glyph, actualText: string): void {
     if (dy !== this.#rise) {
       this.#out += `>] TJ ${n(dy * this.#size)} Ts [<`;
       this.#rise = dy;
     }
-    let before = this.#owed + dx * 1000;
+    let before = this.#pendingShift + dx * 1000;
     if (Math.abs(before) >= 1) {
       this.#out += `>${n(-Math.round(before))}<`;
       before -= Math.round(before);
     }
-    this.#out += this.#font.codeFor(id, means);
-    this.#owed = before + (advance - dx - this.#font.face.advanceOf(id)) * 1000;
+    this.#out += this.#font.codeFor(id, actualText);
+    this.#pendingShift = before + (advance - dx - this.#font.face.advanceOf(id)) * 1000;
   }
 
   /** The widest glyph represents the text, and the others (dots, marks) are marked as having none. */
-  together(means: string, glyphs: readonly Glyph[]): void {
+  showCluster(actualText: string, glyphs: readonly Glyph[]): void {
     const widest = glyphs.reduce((a, b) => (b.advance > a.advance ? b : a));
     if (glyphs.some((glyph) => glyph !== widest && glyph.advance !== 0)) {
-      this.marked(means, glyphs);
+      this.marked(actualText, glyphs);
       return;
     }
     for (const glyph of glyphs) {
-      if (glyph === widest) this.show(glyph, means);
-      else this.#mark('', [glyph], NOTHING);
+      if (glyph === widest) this.show(glyph, actualText);
+      else this.#mark('', [glyph], WORD_JOINER);
     }
   }
 
   /** Marks the glyphs with their actual text. */
-  marked(means: string, glyphs: readonly Glyph[]): void {
-    this.#mark(means, glyphs.slice(0, 1), means, glyphs.slice(1));
+  marked(actualText: string, glyphs: readonly Glyph[]): void {
+    this.#mark(actualText, glyphs.slice(0, 1), actualText, glyphs.slice(1));
   }
 
   /** Readers that ignore ActualText fall back to the codes. */
   #mark(actual: string, first: readonly Glyph[], code: string, others: readonly Glyph[] = []): void {
-    this.#out += `>] TJ /Span<</ActualText ${written(actual)}>>BDC [<`;
+    this.#out += `>] TJ /Span<</ActualText ${serialise(actual)}>>BDC [<`;
     for (const glyph of first) this.show(glyph, code);
-    for (const glyph of others) this.show(glyph, NOTHING);
+    for (const glyph of others) this.show(glyph, WORD_JOINER);
     this.#out += '>] TJ EMC [<';
   }
 

@@ -10,9 +10,9 @@ import { writeTables } from './woff.ts';
 const TABLES = ['cvt ', 'fpgm', 'glyf', 'head', 'hhea', 'hmtx', 'loca', 'maxp', 'prep'];
 const LONG_OFFSETS = 1;
 /** OpenType `glyf`, composite glyph flags. */
-const WORDS = 0x0001;
+const ARGS_ARE_WORDS = 0x0001;
 const SCALE = 0x0008;
-const MORE = 0x0020;
+const MORE_COMPONENTS = 0x0020;
 const TWO_SCALES = 0x0040;
 const TWO_BY_TWO = 0x0080;
 
@@ -89,9 +89,9 @@ function withComponents(outlines: (glyph: number) => Buffer, used: Iterable<numb
     do {
       flags = outline.readUInt16BE(at);
       kept.add(outline.readUInt16BE(at + 2)); // Iterating a Set also visits the entries added meanwhile.
-      at += 4 + (flags & WORDS ? 4 : 2);
+      at += 4 + (flags & ARGS_ARE_WORDS ? 4 : 2);
       at += flags & SCALE ? 2 : flags & TWO_SCALES ? 4 : flags & TWO_BY_TWO ? 8 : 0;
-    } while (flags & MORE);
+    } while (flags & MORE_COMPONENTS);
   }
   return kept;
 }

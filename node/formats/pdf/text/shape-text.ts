@@ -9,7 +9,7 @@ export interface GlyphRun {
   readonly shaped: Shaped;
   /** The text that was shaped, and the original text from the message. */
   readonly text: string;
-  readonly meant: string;
+  readonly original: string;
   /** The bidirectional level; odd means right to left. */
   readonly level: number;
   /** In points. */
@@ -17,10 +17,10 @@ export interface GlyphRun {
 }
 
 /** Invisible control and formatting characters. */
-const UNSEEN =
+const INVISIBLE =
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069\ufeff\ufff9-\ufffb\u{e0000}-\u{e0fff}]|[\ufe00-\ufe0f]/u;
 /** Characters that attach to the preceding one and use its typeface. */
-const FOLLOWS = /\p{M}|\u200c|\u200d|[\u{1f3fb}-\u{1f3ff}]/u;
+const COMBINING = /\p{M}|\u200c|\u200d|[\u{1f3fb}-\u{1f3ff}]/u;
 const EMOJI = /\p{Emoji_Presentation}/u;
 const EMOJI_STYLE = '\ufe0f';
 const UNKNOWN = 0xfffd;
@@ -35,21 +35,21 @@ export function shapeText(
   const runs: GlyphRun[] = [];
   let face: Typeface | null = null;
   let drawn = '';
-  let meant = '';
+  let original = '';
   const end = () => {
-    if (face !== null && drawn !== '') runs.push(runOf(face, drawn, meant, style, level));
+    if (face !== null && drawn !== '') runs.push(runOf(face, drawn, original, style, level));
     drawn = '';
-    meant = '';
+    original = '';
   };
   for (let i = 0; i < text.length; ) {
     const codePoint = text.codePointAt(i)!;
     const c = codePoint < 0x10000 ? text[i]! : text.slice(i, i + 2);
     i += c.length;
     if (codePoint > 0x7e || codePoint < 0x20) {
-      if (UNSEEN.test(c)) continue;
-      if (face !== null && FOLLOWS.test(c) && (codePoint < 0x300 || face.has(codePoint))) {
+      if (INVISIBLE.test(c)) continue;
+      if (face !== null && COMBINING.test(c) && (codePoint < 0x300 || face.has(codePoint))) {
         drawn += c;
-        meant += c;
+        original += c;
         continue;
       }
     }
@@ -61,16 +61,16 @@ export function shapeText(
     if (next !== face) end();
     face = next;
     drawn += isKnown ? plain : String.fromCodePoint(UNKNOWN);
-    meant += plain;
+    original += plain;
   }
   end();
   return runs;
 }
 
-function runOf(face: Typeface, text: string, meant: string, style: TextStyle, level: number): GlyphRun {
+function runOf(face: Typeface, text: string, original: string, style: TextStyle, level: number): GlyphRun {
   const shaped = face.shape(text, level % 2 === 1);
   const size = sizeOnPage(style);
-  return { kind: 'glyphs', face, style, shaped, text, meant, level, width: shaped.width * size };
+  return { kind: 'glyphs', face, style, shaped, text, original, level, width: shaped.width * size };
 }
 
 /** Superscripts and subscripts are smaller. */

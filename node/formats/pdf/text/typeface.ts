@@ -117,7 +117,7 @@ export interface Shaped {
 /** The size of the cache of shaped words; enough for about a hundred messages. */
 const SHAPED_MAX = 20_000;
 /** Longer words are not worth caching. */
-const KEPT_CHARS_MAX = 40;
+const CACHED_CHARS_MAX = 40;
 
 export class Typeface {
   readonly key: string;
@@ -169,10 +169,10 @@ export class Typeface {
   /** Glyphs in the order they are drawn from left to right. */
   shape(text: string, rightToLeft: boolean): Shaped {
     const key = rightToLeft ? `\u0000${text}` : text;
-    const kept = this.#shaped.get(key);
-    if (kept !== undefined) return kept;
+    const cached = this.#shaped.get(key);
+    if (cached !== undefined) return cached;
     const shaped = this.#shapeNew(text, rightToLeft);
-    if (text.length <= KEPT_CHARS_MAX) {
+    if (text.length <= CACHED_CHARS_MAX) {
       if (this.#shaped.size >= SHAPED_MAX) this.#shaped = new Map();
       this.#shaped.set(key, shaped);
     }

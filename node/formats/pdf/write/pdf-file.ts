@@ -8,24 +8,24 @@
 import { Buffer } from 'node:buffer';
 import { deflateSync } from 'node:zlib';
 import type { PdfSecurity } from '#node/formats/crypto/pdf/security.ts';
-import { name, type PdfDictionary, PdfRef, type PdfValue, written } from './values.ts';
+import { name, type PdfDictionary, PdfRef, type PdfValue, serialise } from './values.ts';
 
 /** Readers decode a whole object stream to reach any of its objects. */
-const OBJECTS_A_STREAM = 200;
+const OBJECTS_PER_STREAM = 200;
 /** ISO 32000-2 §7.5.2; the octets above 127 tell transfer programs that the file is binary. */
 const MARK = '%âãÏÓ\n';
 /** Five-octet offsets cover a terabyte. */
 const OFFSET_BYTES = 5;
 const INDEX_BYTES = 2;
 
-type Place = { readonly offset: number } | { readonly stream: number; readonly index: number };
+type XrefEntry = { readonly offset: number } | { readonly stream: number; readonly index: number };
 
 export class PdfFile {
   readonly #security: PdfSecurity;
-  readonly #places: (Place | undefined)[] = [undefined];
+  readonly #xrefEntries: (XrefEntry | undefined)[] = [undefined];
   #ready: Uint8Array[] = [];
   #sizeBytes = 0;
-  #waiting: { readonly number: number; readonly text: string }[] = [];
+  #pending: { readonly number: number; readonly text: string }[] = [];
 
   constructor(security: PdfSecurity) {
     this.#security = security;
@@ -35,14 +35,14 @@ export class PdfFile {
 
   /** Reserves a number for an object that is written later. */
   reserve(): PdfRef {
-    this.#places.push(undefined);
-    return new PdfRef(this.#places.length - 1);
+    this.#xrefEntries.push(undefined);
+    return new PdfRef(this.#xrefEntries.length - 1);
   }
 
   /** Writes a non-stream object. */
   put(ref: PdfRef, value: PdfValue): void {
-    this.#waiting.push({ number: ref.number, text: written(value) });
-    if (this.#waiting.length >= OBJECTS_A_STREAM) this.#writeObjectStream();
+    this.#pending.push({ number: ref.number, text: serialise(value) });
+    if (this.#pending.length >= OBJECTS_PER_STREAM) this.#writeObjectStream();
   }
 
   add(value: PdfValue): PdfRef {
@@ -103,15 +103,15 @@ export class PdfFile {
     const info = this.add(metadata);
     this.#writeObjectStream();
     const encrypt = this.reserve();
-    this.#plain(encrypt, written(this.#encryptDictionary()));
+    this.#plain(encrypt, serialise(this.#encryptDictionary()));
     const xref = this.reserve();
     const start = this.#sizeBytes;
-    this.#places[xref.number] = { offset: start };
+    this.#xrefEntries[xref.number] = { offset: start };
     const table = deflateSync(this.#table());
     const id = this.#security.fileId;
-    const dictionary = written({
+    const dictionary = serialise({
       Type: name('XRef'),
-      Size: this.#places.length,
+      Size: this.#xrefEntries.length,
       W: [1, OFFSET_BYTES, INDEX_BYTES],
       Root: root,
       Info: info,
@@ -126,17 +126,17 @@ export class PdfFile {
   }
 
   #encryptDictionary(): PdfDictionary {
-    const isNew = this.#security.algorithm === 'aes-256';
+    const isAes256 = this.#security.algorithm === 'aes-256';
     return {
       Filter: name('Standard'),
-      V: isNew ? 5 : 4,
-      R: isNew ? 6 : 4,
-      Length: isNew ? 256 : 128,
+      V: isAes256 ? 5 : 4,
+      R: isAes256 ? 6 : 4,
+      Length: isAes256 ? 256 : 128,
       CF: {
         StdCF: {
           AuthEvent: name('DocOpen'),
-          CFM: name(isNew ? 'AESV3' : 'AESV2'),
-          Length: isNew ? 32 : 16,
+          CFM: name(isAes256 ? 'AESV3' : 'AESV2'),
+          Length: isAes256 ? 32 : 16,
         },
       },
       StmF: name('StdCF'),
@@ -149,42 +149,42 @@ export class PdfFile {
   /** §7.5.8.3: one row per object. */
   #table(): Buffer {
     const row = 1 + OFFSET_BYTES + INDEX_BYTES;
-    const table = Buffer.alloc(this.#places.length * row);
-    this.#places.forEach((place, number) => {
+    const table = Buffer.alloc(this.#xrefEntries.length * row);
+    this.#xrefEntries.forEach((entry, number) => {
       const at = number * row;
-      if (place === undefined) {
+      if (entry === undefined) {
         if (number > 0) throw new Error(`object ${number} was reserved and never written`);
         table.writeUIntBE(0xffff, at + 1 + OFFSET_BYTES, INDEX_BYTES);
-      } else if ('offset' in place) {
+      } else if ('offset' in entry) {
         table[at] = 1;
-        table.writeUIntBE(place.offset, at + 1, OFFSET_BYTES);
+        table.writeUIntBE(entry.offset, at + 1, OFFSET_BYTES);
       } else {
         table[at] = 2;
-        table.writeUIntBE(place.stream, at + 1, OFFSET_BYTES);
-        table.writeUIntBE(place.index, at + 1 + OFFSET_BYTES, INDEX_BYTES);
+        table.writeUIntBE(entry.stream, at + 1, OFFSET_BYTES);
+        table.writeUIntBE(entry.index, at + 1 + OFFSET_BYTES, INDEX_BYTES);
       }
     });
     return table;
   }
 
   #writeObjectStream(): void {
-    if (this.#waiting.length === 0) return;
-    const objects = this.#waiting;
-    this.#waiting = [];
+    if (this.#pending.length === 0) return;
+    const objects = this.#pending;
+    this.#pending = [];
     const ref = this.reserve();
     let heads = '';
     let bodies = '';
     objects.forEach(({ number, text }, index) => {
       heads += `${number} ${bodies.length} `;
       bodies += `${text}\n`;
-      this.#places[number] = { stream: ref.number, index };
+      this.#xrefEntries[number] = { stream: ref.number, index };
     });
     const dictionary = { Type: name('ObjStm'), N: objects.length, First: heads.length };
     this.stream(ref, dictionary, Buffer.from(heads + bodies, 'latin1'), true);
   }
 
   #begin(ref: PdfRef, dictionary: Uint8Array): void {
-    this.#places[ref.number] = { offset: this.#sizeBytes };
+    this.#xrefEntries[ref.number] = { offset: this.#sizeBytes };
     this.#push(Buffer.from(`${ref.number} 0 obj\n`));
     this.#push(dictionary);
     this.#push(Buffer.from('\nstream\n'));
@@ -198,7 +198,7 @@ export class PdfFile {
 
   /** An object outside of object streams: a length, or the encryption dictionary. */
   #plain(ref: PdfRef, text: string): void {
-    this.#places[ref.number] = { offset: this.#sizeBytes };
+    this.#xrefEntries[ref.number] = { offset: this.#sizeBytes };
     this.#push(Buffer.from(`${ref.number} 0 obj\n${text}\nendobj\n`, 'latin1'));
   }
 
@@ -210,7 +210,7 @@ export class PdfFile {
 
 /** A stream's dictionary is not encrypted. A string in it would need separate encryption, so none is allowed. */
 function readableDictionary(dictionary: PdfDictionary): Buffer {
-  const text = written(dictionary);
+  const text = serialise(dictionary);
   if (/[(]|<(?!<)/.test(text.replaceAll('<<', ''))) throw new Error('text in the dictionary of a stream');
   return Buffer.from(text, 'latin1');
 }

@@ -50,19 +50,19 @@ export class PdfRef {
 export const name = (text: string): PdfName => new PdfName(text);
 
 /** Serialises a value as a Latin-1 string. */
-export function written(value: PdfValue): string {
+export function serialise(value: PdfValue): string {
   if (value === null) return 'null';
-  if (typeof value === 'number') return writtenNumber(value);
+  if (typeof value === 'number') return formatNumber(value);
   if (typeof value === 'boolean') return String(value);
-  if (typeof value === 'string') return writtenText(value);
-  if (value instanceof PdfName) return writtenName(value.text);
+  if (typeof value === 'string') return formatText(value);
+  if (value instanceof PdfName) return formatName(value.text);
   if (value instanceof PdfNumeral) return value.digits;
   if (value instanceof PdfRef) return `${value.number} 0 R`;
   if (value instanceof Uint8Array) return `<${Buffer.from(value).toString('hex')}>`;
-  if (isList(value)) return `[${value.map(written).join(' ')}]`;
+  if (isList(value)) return `[${value.map(serialise).join(' ')}]`;
   let out = '<<';
   for (const [key, entry] of Object.entries(value)) {
-    if (entry !== undefined) out += `${writtenName(key)} ${written(entry)}`;
+    if (entry !== undefined) out += `${formatName(key)} ${serialise(entry)}`;
   }
   return `${out}>>`;
 }
@@ -70,7 +70,7 @@ export function written(value: PdfValue): string {
 const isList = (value: PdfValue): value is readonly PdfValue[] => Array.isArray(value);
 
 /** A hundredth of a point is finer than any printer; exponents are not allowed. */
-export function writtenNumber(value: number): string {
+export function formatNumber(value: number): string {
   if (Number.isInteger(value)) return String(value);
   if (!Number.isFinite(value)) throw new RangeError('a number of a PDF is finite');
   const hundredths = Math.round(value * 100);
@@ -82,13 +82,13 @@ export function writtenNumber(value: number): string {
 }
 
 /** §7.9.2.2: ASCII is written literally, and everything else as UTF-16. */
-function writtenText(text: string): string {
+function formatText(text: string): string {
   if (/^[\x20-\x7e]*$/.test(text)) return `(${text.replace(/[\\()]/g, '\\$&')})`;
   return `<feff${Buffer.from(text.toWellFormed(), 'utf16le').swap16().toString('hex')}>`;
 }
 
 /** §7.3.5: irregular characters are hex-escaped. */
-function writtenName(text: string): string {
+function formatName(text: string): string {
   const octets = Buffer.from(text, 'utf8').toString('latin1');
   return `/${octets.replace(/[^\w.+*:@$!?=;,&|~^'"-]/g, (c) => `#${c.charCodeAt(0).toString(16).padStart(2, '0')}`)}`;
 }

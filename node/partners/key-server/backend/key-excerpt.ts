@@ -16,7 +16,7 @@ const SIZED = new Set([1, 2, 3, 16, 17]);
 export function excerptOf(
   publicKey: Uint8Array,
   expiresAtMs: number | null,
-  shows: (address: string) => boolean,
+  isPublic: (address: string) => boolean,
 ): PublishedKey | null {
   const kept: Uint8Array[] = [];
   const userIds: string[] = [];
@@ -32,7 +32,7 @@ export function excerptOf(
     if (tag === TAG.userId) {
       const userId = Buffer.from(content).toString('utf8');
       const address = addressOfUserId(userId);
-      isKept = address !== null && shows(addressKey(address));
+      isKept = address !== null && isPublic(addressKey(address));
       if (isKept) userIds.push(userId);
     }
     // In version 3, a length octet precedes the signature type.

@@ -25,7 +25,7 @@ import { excerptOf } from './key-excerpt.ts';
 import { publishedAuthorities } from './published-authorities.ts';
 
 /** The number of items to index before yielding to the event loop. */
-const SLICE = 500; // A few milliseconds.
+const BATCH_SIZE = 500; // A few milliseconds.
 
 /**
  * Indexes an append-only collection by computed ids, such as hashes or fingerprints. New items are indexed on demand and
@@ -72,7 +72,7 @@ class GrowingIndex<T> {
         else this.#found.set(id, [item]);
       }
       indexed += 1;
-      if (indexed % SLICE === 0) await breath();
+      if (indexed % BATCH_SIZE === 0) await breath();
     }
     this.#position = position;
   }
@@ -111,11 +111,11 @@ export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysP
       return found.map(({ address }) => byAddress(address)).find((one) => one !== null) ?? null;
     },
     async ofKey({ id }) {
-      const isWhole = id.length > 16;
-      const found = await keyIds.find(isWhole ? keyIdOf(id) : id, models.position);
+      const isFingerprint = id.length > 16;
+      const found = await keyIds.find(isFingerprint ? keyIdOf(id) : id, models.position);
       // Reread each record, since it may have changed after it was indexed.
       const keys = found.flatMap(({ facts }) => models.ownKeys.get(facts.keyId) ?? []);
-      for (const key of keys.filter(({ facts }) => !isWhole || partsOf(facts).includes(id))) {
+      for (const key of keys.filter(({ facts }) => !isFingerprint || partsOf(facts).includes(id))) {
         const published = inUse(models, key, nowMs()) ?? revoked(models, key);
         if (published) return published;
       }
@@ -175,11 +175,11 @@ function openPgpOf(models: ReadModels, person: EnrolledPerson, atMs: number): Pu
   const key = openPgpInUse(models, person, atMs);
   if (key === null) return null;
   // One key may serve several users, each with their own record.
-  const shows = (address: string): boolean => {
+  const isPublic = (address: string): boolean => {
     const other = publishedPerson(models, address);
     return other !== null && openPgpInUse(models, other, atMs)?.facts.publicKey === key.facts.publicKey;
   };
-  return excerptOf(fromBase64Url(key.facts.publicKey), person.openPgp?.notAfter ?? null, shows);
+  return excerptOf(fromBase64Url(key.facts.publicKey), person.openPgp?.notAfter ?? null, isPublic);
 }
 
 function inUse(models: ReadModels, { facts }: OwnKey, atMs: number): PublishedKey | null {
@@ -191,9 +191,9 @@ function inUse(models: ReadModels, { facts }: OwnKey, atMs: number): PublishedKe
 /** Published only if it includes the revocation signature; otherwise it would look valid. */
 function revoked(models: ReadModels, { status, facts }: OwnKey): PublishedKey | null {
   if (status !== 'revoked') return null;
-  const shows = (address: string): boolean =>
+  const isPublic = (address: string): boolean =>
     isPublished(models, address) &&
     models.ownKeys.ofAddress(address).some((key) => key.facts.publicKey === facts.publicKey);
-  const excerpt = excerptOf(fromBase64Url(facts.publicKey), null, shows);
+  const excerpt = excerptOf(fromBase64Url(facts.publicKey), null, isPublic);
   return excerpt?.revoked ? excerpt : null;
 }

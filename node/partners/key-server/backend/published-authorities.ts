@@ -11,14 +11,14 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 /** Rebuilt only after a change, since a CRL may have thousands of entries. */
 export function publishedAuthorities(models: ReadModels, nowMs: () => number): () => PublishedAuthorities {
-  let created: PublishedAuthorities | null = null;
+  let cached: PublishedAuthorities | null = null;
   return () => {
     const { revision } = models.authorities;
-    if (created?.revision !== revision) {
+    if (cached?.revision !== revision) {
       const all = [...models.authorities.authorities()];
-      created = { revision, authorities: all.map((authority) => published(models, authority, nowMs())) };
+      cached = { revision, authorities: all.map((authority) => published(models, authority, nowMs())) };
     }
-    return created;
+    return cached;
   };
 }
 

@@ -45,13 +45,13 @@ export async function serveConnection(
   deps: ConnectionDeps,
   encrypted: boolean,
 ): Promise<void> {
-  const conversation = new LdapConnection(plain, deps);
+  const connection = new LdapConnection(plain, deps);
   try {
-    await (encrypted ? conversation.encrypted() : conversation.serve(plain));
+    await (encrypted ? connection.encrypted() : connection.serve(plain));
   } catch (error) {
     if (!plain.destroyed) throw error; // Otherwise the client just disconnected.
   } finally {
-    conversation.close();
+    connection.close();
   }
 }
 
@@ -138,8 +138,8 @@ class LdapConnection {
           return end(RESULT.unwillingToPerform, 'unauthenticated binds are not allowed'); // RFC 4513 §5.1.2
         return end(RESULT.success);
       case 'extended': {
-        const possible = !(socket instanceof TLSSocket) && this.#deps.secureContext() !== null;
-        if (request.name !== START_TLS || !possible)
+        const canStartTls = !(socket instanceof TLSSocket) && this.#deps.secureContext() !== null;
+        if (request.name !== START_TLS || !canStartTls)
           return end(RESULT.protocolError, 'unsupported extended operation');
         await end(RESULT.success);
         return 'start-tls';

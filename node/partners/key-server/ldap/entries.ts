@@ -19,13 +19,13 @@ export function entryOfPerson(
   parent: string,
 ): Entry {
   const classes = ['top', 'person', 'organizationalPerson', 'inetOrgPerson'];
-  const called = name === '' ? address : name;
+  const displayName = name === '' ? address : name;
   return {
     dn: childDn('mail', address, parent),
     attributes: [
       ['objectClass', openPgp === null ? classes : [...classes, 'pgpKeyInfo']],
-      ['cn', [called]],
-      ['sn', [called.split(' ').at(-1) as string]],
+      ['cn', [displayName]],
+      ['sn', [displayName.split(' ').at(-1) as string]],
       ['mail', [address]],
       ...(certificates.length === 0
         ? []
@@ -48,13 +48,13 @@ const KEY_TYPES: Readonly<Record<number, string>> = { 1: 'RSA', 17: 'DSS/DH' };
 
 function attributesOfKey(key: PublishedKey): Attributes {
   const { fingerprints, userIds, algorithm, bits, createdAtMs, expiresAtMs, revoked, publicKey } = key;
-  const [own = '', ...subkeys] = fingerprints.map((fingerprint) => fingerprint.toUpperCase());
+  const [primary = '', ...subkeys] = fingerprints.map((fingerprint) => fingerprint.toUpperCase());
   const type = KEY_TYPES[algorithm];
   return [
     ['pgpKey', [writeArmour('PUBLIC KEY BLOCK', publicKey, true)]],
-    ['pgpCertID', [keyIdOf(own)]],
-    ['pgpKeyID', [keyIdOf(own).slice(-8)]],
-    ['gpgFingerprint', [own]],
+    ['pgpCertID', [keyIdOf(primary)]],
+    ['pgpKeyID', [keyIdOf(primary).slice(-8)]],
+    ['gpgFingerprint', [primary]],
     ...(subkeys.length === 0 ? [] : ([['gpgSubFingerprint', subkeys]] as const)),
     ['pgpUserID', userIds],
     ['gpgMailbox', userIds.flatMap((userId) => addressOfUserId(userId) ?? [])],

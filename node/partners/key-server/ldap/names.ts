@@ -16,15 +16,15 @@ export interface Rdn {
 
 /** Null for the root. */
 export function parseFirstRdn(name: string): Rdn | null {
-  const [whole, type = '', written = ''] = /^\s*([\w.-]+)\s*=\s*((?:\\.|[^\\,])*)/su.exec(name) ?? [];
+  const [whole, type = '', raw = ''] = /^\s*([\w.-]+)\s*=\s*((?:\\.|[^\\,])*)/su.exec(name) ?? [];
   if (whole === undefined) return null;
   const parent = name.slice(whole.length).replace(/^,\s*/, '');
-  return { type: type.toLowerCase(), value: unescaped(written.trim()), parent };
+  return { type: type.toLowerCase(), value: unescaped(raw.trim()), parent };
 }
 
 /** §3: an escaped character, or the hexadecimal digits of an octet of UTF-8. */
-const unescaped = (written: string): string =>
-  written.replace(/(?:\\[0-9a-f]{2})+|\\(.)/gisu, (whole, character: string | undefined) =>
+const unescaped = (raw: string): string =>
+  raw.replace(/(?:\\[0-9a-f]{2})+|\\(.)/gisu, (whole, character: string | undefined) =>
     character === undefined ? Buffer.from(whole.replaceAll('\\', ''), 'hex').toString('utf8') : character,
   );
 

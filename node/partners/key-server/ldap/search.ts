@@ -39,20 +39,20 @@ export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Sear
     });
 
   return async ({ base, scope, sizeLimit, typesOnly, filter, attributes }, client) => {
-    const place = parseFirstRdn(base);
-    const named = place && parseQuery(place.type, place.value); // The base is the entry of a user or key.
-    if (scope === 'base' && !named) {
-      const entry = place === null ? rootEntry(tls) : serverEntry(base, place);
-      return ended(matchesFilter(entry, filter) ? [selectAttributes(entry, attributes, typesOnly)] : []);
+    const rdn = parseFirstRdn(base);
+    const baseQuery = rdn && parseQuery(rdn.type, rdn.value); // The base is the entry of a user or key.
+    if (scope === 'base' && !baseQuery) {
+      const entry = rdn === null ? rootEntry(tls) : serverEntry(base, rdn);
+      return succeeded(matchesFilter(entry, filter) ? [selectAttributes(entry, attributes, typesOnly)] : []);
     }
     // An entry has no children.
-    const queries = named ? [named] : queriesOf(filter);
+    const queries = baseQuery ? [baseQuery] : queriesOf(filter);
     if (queries.length > QUERIES_MAX)
       return failed(
         RESULT.adminLimitExceeded,
         `search for at most ${QUERIES_MAX} addresses or keys at a time`,
       );
-    const parent = named ? (place?.parent ?? '') : base;
+    const parent = baseQuery ? (rdn?.parent ?? '') : base;
     const results = await Promise.all(queries.map((query) => find(client, query, parent)));
     if (results.some(({ kind }) => kind === 'unavailable'))
       return failed(RESULT.unavailable, 'temporarily unavailable');
@@ -62,11 +62,17 @@ export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Sear
     const matching = found.filter((entry) => matchesFilter(entry, filter));
     const limit = sizeLimit > 0 && matching.length > sizeLimit ? sizeLimit : matching.length;
     const entries = matching.slice(0, limit).map((entry) => selectAttributes(entry, attributes, typesOnly));
-    return limit < matching.length ? { ...ended(entries), code: RESULT.sizeLimitExceeded } : ended(entries);
+    return limit < matching.length
+      ? { ...succeeded(entries), code: RESULT.sizeLimitExceeded }
+      : succeeded(entries);
   };
 }
 
-const ended = (entries: readonly Entry[]): SearchResult => ({ code: RESULT.success, detail: '', entries });
+const succeeded = (entries: readonly Entry[]): SearchResult => ({
+  code: RESULT.success,
+  detail: '',
+  entries,
+});
 const failed = (code: ResultCode, detail: string): SearchResult => ({ code, detail, entries: [] });
 
 type Query = { readonly address: string } | { readonly id: string };
@@ -106,6 +112,6 @@ function matchesFilter({ attributes }: Entry, filter: Filter): boolean {
 function selectAttributes({ dn, attributes }: Entry, wanted: readonly string[], typesOnly: boolean): Entry {
   const names = new Set(wanted.map(attributeName));
   const all = wanted.length === 0 || names.has('*') || names.has('+');
-  const kept = all ? attributes : attributes.filter(([name]) => names.has(attributeName(name)));
-  return { dn, attributes: typesOnly ? kept.map(([name]) => [name, []] as const) : kept };
+  const selected = all ? attributes : attributes.filter(([name]) => names.has(attributeName(name)));
+  return { dn, attributes: typesOnly ? selected.map(([name]) => [name, []] as const) : selected };
 }

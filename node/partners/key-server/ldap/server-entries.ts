@@ -23,9 +23,9 @@ export function rootEntry(tls: boolean): Entry {
 
 /** An entry that is neither a user nor a key. Any unknown name is treated as a container of users. */
 export function serverEntry(name: string, { type, value, parent }: Rdn): Entry {
-  const called = `${type}=${value}`.toLowerCase();
-  if (called === SCHEMA.toLowerCase()) return schemaEntry();
-  if (called !== 'cn=pgpserverinfo')
+  const rdn = `${type}=${value}`.toLowerCase();
+  if (rdn === SCHEMA.toLowerCase()) return schemaEntry();
+  if (rdn !== 'cn=pgpserverinfo')
     return {
       dn: name,
       attributes: [
@@ -33,13 +33,13 @@ export function serverEntry(name: string, { type, value, parent }: Rdn): Entry {
         [type, [value]],
       ],
     };
-  const below = parent === '' ? SUFFIX : parent;
+  const base = parent === '' ? SUFFIX : parent;
   return {
     dn: childDn('cn', 'PGPServerInfo', parent),
     attributes: [
       ['objectClass', ['top', 'pgpServerInfo']],
       ['cn', ['PGPServerInfo']],
-      ['pgpBaseKeySpaceDN', [below]],
+      ['pgpBaseKeySpaceDN', [base]],
       // With these two values, GnuPG searches by address and fingerprint rather than by pattern.
       ['pgpSoftware', ['GnuPG']],
       ['pgpVersion', ['2']],

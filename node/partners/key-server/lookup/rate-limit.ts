@@ -105,9 +105,9 @@ export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock 
     const startMs = clock.nowMs();
     const { questions: queries, guesses } = clientOf(address);
     const buckets = [queries, guesses, all];
-    const waitMs = Math.max(...buckets.map((one) => one.waitMs(startMs)));
+    const waitMs = Math.max(...buckets.map((bucket) => bucket.waitMs(startMs)));
     if (waitMs > 0) return { kind: 'too-many', waitMs };
-    for (const one of buckets) one.take(startMs);
+    for (const bucket of buckets) bucket.take(startMs);
     let known: P | null;
     try {
       known = await query();

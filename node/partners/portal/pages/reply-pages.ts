@@ -90,10 +90,10 @@ const messageBase = ({ root }: Frame, { messageKey }: ValidView): string => `${r
 
 function accountNav(frame: Frame, view: ValidView): Html {
   const t = portalTexts(frame.language);
-  const own = messageBase(frame, view);
+  const base = messageBase(frame, view);
   return html`<nav class="ways">
-<a href="${own}earlier">${t('earlierTitle')}</a>
-<a href="${own}password">${t('common.changePasswordTitle')}</a>
-<form method="post" action="${own}sign-out">${signOutButton(frame, view.formToken)}</form>
+<a href="${base}earlier">${t('earlierTitle')}</a>
+<a href="${base}password">${t('common.changePasswordTitle')}</a>
+<form method="post" action="${base}sign-out">${signOutButton(frame, view.formToken)}</form>
 </nav>`;
 }

@@ -32,7 +32,7 @@ export const EMPTY_FORM: ComposeForm = { kind: 'new', about: '', to: [], cc: [],
 /** Returns null for input that no browser would send. */
 export function readForm(fields: URLSearchParams): ComposeForm | null {
   const text = (name: string): string => fields.get(name) ?? '';
-  const read = formSchema.safeParse({
+  const parsed = formSchema.safeParse({
     kind: text('kind') || 'new',
     about: text('about'),
     to: fields.getAll('to'),
@@ -41,7 +41,7 @@ export function readForm(fields: URLSearchParams): ComposeForm | null {
     subject: text('subject'),
     message: text('message'),
   });
-  return read.success ? read.data : null;
+  return parsed.success ? parsed.data : null;
 }
 
 export const serialiseDraft = (form: ComposeForm): Buffer => Buffer.from(JSON.stringify({ v: 1, ...form }));
@@ -60,8 +60,8 @@ export function initialForm(
 ): ComposeForm {
   const subject = kind === 'forward' ? forwardSubject(header.subject) : replySubject(header.subject);
   const to = kind === 'forward' ? [] : [...replyRecipients(header, replyTo, own.domains)];
-  const isFirst = (one: string): boolean => to.some((first) => addressKey(first) === addressKey(one));
-  const cc = kind === 'all' ? otherRecipients(header, own).filter((one) => !isFirst(one)) : [];
+  const isInTo = (one: string): boolean => to.some((first) => addressKey(first) === addressKey(one));
+  const cc = kind === 'all' ? otherRecipients(header, own).filter((one) => !isInTo(one)) : [];
   return { kind, about, to, cc, subject, message: '' };
 }
 
@@ -72,6 +72,6 @@ export function sentHeader(
   sizeBytes: number,
   files: number,
 ): MessageHeader {
-  const people = { from: writer, to: to.join(', '), cc: cc.join(', '), writer };
-  return { v: 1, ...people, subject, atMs: Date.now(), sizeBytes, files, messageId: '' };
+  const addressFields = { from: writer, to: to.join(', '), cc: cc.join(', '), writer };
+  return { v: 1, ...addressFields, subject, atMs: Date.now(), sizeBytes, files, messageId: '' };
 }

@@ -28,12 +28,12 @@ interface Writer {
   readonly privateKey: () => Buffer;
 }
 
-const known = new WeakMap<Writer, Composer>();
+const composers = new WeakMap<Writer, Composer>();
 
 /** One per session. */
 export function composerOf(session: Writer): Composer {
-  const composer = known.get(session) ?? createComposer(session);
-  known.set(session, composer);
+  const composer = composers.get(session) ?? createComposer(session);
+  composers.set(session, composer);
   return composer;
 }
 
@@ -41,11 +41,11 @@ function createComposer({ start, parent, privateKey }: Writer): Composer {
   const keys = { gateways: fromBase64Url(start.shared.spoolKey), mailbox: fromBase64Url(start.publicKey) };
   let opening: Promise<SealedUploads> | null = null;
   const files = (): Promise<SealedUploads> => {
-    const again = (): void => {
+    const reset = (): void => {
       opening = null; // Start over after a failed sync or a full disk.
     };
-    opening ??= sealedUploads(start.written, keys, again);
-    opening.catch(again);
+    opening ??= sealedUploads(start.written, keys, reset);
+    opening.catch(reset);
     return opening;
   };
   const drafts = draftsOf(start.folder, boxPrivateKey(privateKey()), files, parent);

@@ -7,22 +7,22 @@ export interface Contact {
   readonly name: string;
 }
 
-const PEOPLE_MAX = 100;
+const CONTACTS_MAX = 100;
 
 export const isOfDomains = (address: string, domains: readonly string[]): boolean =>
   domains.includes(address.slice(address.lastIndexOf('@') + 1).toLowerCase());
 
 /** Without duplicates, most recent sender first. `headers` must be newest first. */
 export function knownContacts(headers: Iterable<MessageHeader>, domains: readonly string[]): Contact[] {
-  const people = new Map<string, Contact>();
+  const contacts = new Map<string, Contact>();
   for (const { from, writer } of headers) {
     const key = writer.toLowerCase();
-    if (people.size >= PEOPLE_MAX) break;
+    if (contacts.size >= CONTACTS_MAX) break;
     if (!isOfDomains(writer, domains)) continue;
-    if (people.get(key)?.name) continue;
-    people.set(key, { address: writer, name: nameIn(from, writer) });
+    if (contacts.get(key)?.name) continue;
+    contacts.set(key, { address: writer, name: nameIn(from, writer) });
   }
-  return [...people.values()];
+  return [...contacts.values()];
 }
 
 /** The recipients of a reply: the Reply-To addresses (RFC 5322 §3.6.2) within the organisation, or else the sender. */
@@ -31,7 +31,7 @@ export function replyRecipients(
   replyTo: readonly string[],
   domains: readonly string[],
 ): readonly string[] {
-  const named = replyTo.filter((address) => isOfDomains(address, domains)).slice(0, PEOPLE_MAX);
+  const named = replyTo.filter((address) => isOfDomains(address, domains)).slice(0, CONTACTS_MAX);
   return named.length > 0 ? named : [writer];
 }
 
@@ -40,13 +40,14 @@ export function otherRecipients(
   { to, cc, writer }: MessageHeader,
   own: { readonly address: string; readonly domains: readonly string[] },
 ): string[] {
-  const left = [writer, own.address].map((one) => one.toLowerCase());
+  const excluded = [writer, own.address].map((one) => one.toLowerCase());
   const found = new Map<string, string>();
   for (const [address] of `${to}, ${cc}`.matchAll(/[^\s<>,"]+@[^\s<>,"]+/g)) {
     const key = address.toLowerCase();
-    if (!left.includes(key) && isOfDomains(address, own.domains) && !found.has(key)) found.set(key, address);
+    if (!excluded.includes(key) && isOfDomains(address, own.domains) && !found.has(key))
+      found.set(key, address);
   }
-  return [...found.values()].slice(0, PEOPLE_MAX);
+  return [...found.values()].slice(0, CONTACTS_MAX);
 }
 
 /** The From field may name someone other than the sender. */

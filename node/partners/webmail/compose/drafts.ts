@@ -58,8 +58,8 @@ export function draftsOf(
     const upload = newUploadId();
     const content = serialiseDraft(form);
     await (await files()).draft(upload, headerOf(form, content.length), content);
-    const kept = await parent.call<number | null>('keepDraft', { name, base: version, upload });
-    return kept === null ? null : { name, version: kept };
+    const saved = await parent.call<number | null>('keepDraft', { name, base: version, upload });
+    return saved === null ? null : { name, version: saved };
   }
 
   return {
@@ -82,11 +82,11 @@ export function draftsOf(
     },
     async save(place, form) {
       const fresh = { name: `d.${newUploadId()}`, version: 0 };
-      const kept = await saveAs(place.name === '' ? fresh : place, form);
-      if (kept) return { place: kept, isApart: false };
-      const apart = await saveAs(fresh, form);
-      if (!apart) throw new Error('the new draft already exists');
-      return { place: apart, isApart: true };
+      const saved = await saveAs(place.name === '' ? fresh : place, form);
+      if (saved) return { place: saved, isApart: false };
+      const copy = await saveAs(fresh, form);
+      if (!copy) throw new Error('the new draft already exists');
+      return { place: copy, isApart: true };
     },
     async remove(name) {
       if (name.startsWith('d.')) await parent.call('mark', { name, what: 'gone' });
@@ -95,8 +95,8 @@ export function draftsOf(
 }
 
 function headerOf({ to, cc, subject }: ComposeForm, sizeBytes: number): MessageHeader {
-  const people = { from: '', to: to.join(', '), cc: cc.join(', '), writer: '' };
-  return { v: 1, ...people, subject, atMs: Date.now(), sizeBytes, files: 0, messageId: '' };
+  const addressFields = { from: '', to: to.join(', '), cc: cc.join(', '), writer: '' };
+  return { v: 1, ...addressFields, subject, atMs: Date.now(), sizeBytes, files: 0, messageId: '' };
 }
 
 /** Reads the draft reference from the form. */

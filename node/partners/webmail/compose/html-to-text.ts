@@ -47,7 +47,7 @@ class TextWriter {
   /** The quote depth of the pending blank line, or null if there is none. */
   #emptyLine: number | null = null;
   #depth = 0;
-  #linkWords = '';
+  #linkText = '';
 
   constructor(sheet: StyleSheet) {
     this.#sheet = sheet;
@@ -79,7 +79,7 @@ class TextWriter {
     // An empty cell keeps its column.
     else if (isCell(tag)) this.#gap = this.#gap.includes('|') ? `${this.#gap}| ` : ' | ';
     else if (tag === 'img') this.#image(attributes);
-    else if (tag === 'a') this.#linkWords = '';
+    else if (tag === 'a') this.#linkText = '';
     // Without a caret, ten to the ninth would read as 109.
     const isRaised = tag === 'sup' || style('vertical-align') === 'super';
     if (isRaised && /^[-−–+]?\d/.test(textIn(element))) this.#word('^');
@@ -125,7 +125,7 @@ class TextWriter {
 
   #word(word: string): void {
     this.#line += `${this.#line === '' ? '' : this.#gap}${this.#marker}${word}`;
-    if (this.#linkWords.length < 2_000) this.#linkWords += word;
+    if (this.#linkText.length < 2_000) this.#linkText += word;
     this.#gap = '';
     this.#marker = '';
   }
@@ -140,7 +140,7 @@ class TextWriter {
   #link(href: string): void {
     const target = linkTarget(href);
     const bare = (address: string): string => address.replace(/^(?:https?:\/\/|mailto:|tel:)|\/$/g, '');
-    if (target === null || target.startsWith('#') || bare(target) === bare(this.#linkWords)) return;
+    if (target === null || target.startsWith('#') || bare(target) === bare(this.#linkText)) return;
     const gap = this.#gap;
     this.#gap = ' ';
     this.#word(`<${target}>`);

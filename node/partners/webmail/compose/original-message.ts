@@ -10,7 +10,7 @@ import { textLines } from '#domain/kernel/text/text-lines.ts';
 import { textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
-import { endingOf } from '#node/formats/pdf/attach.ts';
+import { extensionOf } from '#node/formats/pdf/attach.ts';
 import type { ForwardedFile } from '#node/partners/page-kit/message-upload.ts';
 import { formatTimestamp } from '#node/partners/page-kit/texts.ts';
 import {
@@ -23,7 +23,7 @@ import { webmailTexts } from '../mailbox/texts.ts';
 import type { ComposeKind } from './compose-form.ts';
 import { type HtmlText, htmlToText } from './html-to-text.ts';
 
-interface QuotedLetter {
+interface QuotedMessage {
   readonly from: string;
   readonly to: string;
   readonly subject: string;
@@ -34,7 +34,7 @@ interface QuotedLetter {
 /** Longer quotes are truncated. The recipient of a reply has the original. */
 const QUOTE_CHARS_MAX = 100_000;
 
-export function quotedText(language: Language, isForward: boolean, message: QuotedLetter): string {
+export function quotedText(language: Language, isForward: boolean, message: QuotedMessage): string {
   const t = webmailTexts(language);
   const { from, date } = message;
   const isCut = message.text.length > QUOTE_CHARS_MAX;
@@ -70,20 +70,20 @@ export async function loadOriginal(
   if (!message) return null;
   try {
     const { header, close } = message;
-    const read = parseMessage(message.octets);
+    const parsed = parseMessage(message.octets);
     const isForward = kind === 'forward';
     const date = formatTimestamp(language, header.atMs);
-    const texts = read?.content.texts.map((part) => readableText(read.octets, part)) ?? [];
+    const texts = parsed?.content.texts.map((part) => readableText(parsed.octets, part)) ?? [];
     const text = texts.map((one) => (one.isCut ? `${one.text}\n[…]` : one.text)).join('\n\n');
-    const replyTo = parseAddressList(read ? (firstValue(read.entity.header, 'reply-to') ?? '') : '');
-    const references = read ? fieldsNamed(read.entity.header, 'references') : [];
+    const replyTo = parseAddressList(parsed ? (firstValue(parsed.entity.header, 'reply-to') ?? '') : '');
+    const references = parsed ? fieldsNamed(parsed.entity.header, 'references') : [];
     return {
       header,
       replyTo: replyTo.ok ? replyTo.mailboxes.map(({ address }) => address.text) : [],
       references: references.map(({ value }) => cleanLine(value)).join(' '),
       quoted: quotedText(language, isForward, { ...header, date, text }),
       forwarded: isForward
-        ? filesOf(read, message.octets, texts, text.length > QUOTE_CHARS_MAX, language)
+        ? filesOf(parsed, message.octets, texts, text.length > QUOTE_CHARS_MAX, language)
         : [],
       close,
     };
@@ -98,8 +98,8 @@ function readableText(octets: Octets, part: MimeEntity): HtmlText {
   const { text, isCut } = textOf(octets, part);
   const { value: type, parameters } = part.contentType;
   if (type === 'text/html') {
-    const created = htmlToText(text);
-    return { ...created, isCut: isCut || created.isCut };
+    const converted = htmlToText(text);
+    return { ...converted, isCut: isCut || converted.isCut };
   }
   if (parameters.get('format')?.toLowerCase() !== 'flowed') return { text, isCut, images: [] };
   const lines = textLines(text, true, parameters.get('delsp')?.toLowerCase() === 'yes');
@@ -111,15 +111,15 @@ function readableText(octets: Octets, part: MimeEntity): HtmlText {
 
 /** The attachments, the inline images, and the text parts if the quote is truncated. An unparsable message is attached whole. */
 function filesOf(
-  read: ParsedMessage | null,
+  parsed: ParsedMessage | null,
   octets: Octets,
   texts: readonly HtmlText[],
   isQuoteCut: boolean,
   language: Language,
 ): ForwardedFile[] {
-  if (!read) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: octets.chunks() }];
-  const cutTexts = read.content.texts.filter((_, i) => isQuoteCut || texts[i]?.isCut);
-  const files = messageFiles(read, { cutTexts }, language).map(({ name, type, content }) => ({
+  if (!parsed) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: octets.chunks() }];
+  const cutTexts = parsed.content.texts.filter((_, i) => isQuoteCut || texts[i]?.isCut);
+  const files = messageFiles(parsed, { cutTexts }, language).map(({ name, type, content }) => ({
     name,
     type,
     pieces: { [Symbol.iterator]: () => content()[Symbol.iterator]() },
@@ -127,7 +127,7 @@ function filesOf(
   const images = texts
     .flatMap((text) => text.images)
     .map(({ type, base64 }, i) => ({
-      name: `${PDF_LABELS[language].picture} ${i + 1}${endingOf(type)}`,
+      name: `${PDF_LABELS[language].picture} ${i + 1}${extensionOf(type)}`,
       type,
       pieces: [Buffer.from(base64, 'base64')],
     }));

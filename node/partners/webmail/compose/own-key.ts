@@ -17,11 +17,13 @@ export async function ownKeyProblem(
   if (parts.some(({ kind }) => kind === 'openpgp')) return readOpenPgp(bytes, address, nowMs);
   const own = certificatesInFile(bytes).filter((certificate) => !isCa(certificate));
   if (own.length === 0) return 'unknown';
-  const matching = own.filter((certificate) => names(addressesOf(certificate), address));
+  const matching = own.filter((certificate) => includesAddress(addressesOf(certificate), address));
   if (matching.length === 0) return 'otherAddress';
-  const now = matching.filter(({ notBeforeMs, notAfterMs }) => notBeforeMs <= nowMs && nowMs < notAfterMs);
-  if (now.length === 0) return 'expired';
-  return now.some((certificate) => allowsMailUsage(certificate, 'encrypt')) ? null : 'notForMail';
+  const current = matching.filter(
+    ({ notBeforeMs, notAfterMs }) => notBeforeMs <= nowMs && nowMs < notAfterMs,
+  );
+  if (current.length === 0) return 'expired';
+  return current.some((certificate) => allowsMailUsage(certificate, 'encrypt')) ? null : 'notForMail';
 }
 
 /** An OpenPGP private key starts with a secret-key packet (RFC 9580 §4.2, §5.5.1.3). */
@@ -38,12 +40,12 @@ async function readOpenPgp(bytes: Uint8Array, address: string, atMs: number): Pr
   const { keys, refused } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: false });
   if (refused.some(({ reason }) => reason === 'secret-key')) return 'private';
   if (keys.length === 0) return 'unknown';
-  const matching = keys.filter((key) => names(key.addresses, address));
+  const matching = keys.filter((key) => includesAddress(key.addresses, address));
   if (matching.length === 0) return 'otherAddress';
   const valid = matching.filter(({ status }) => status === 'valid');
   if (valid.length === 0) return 'expired';
   return valid.some(({ usages }) => usages.includes('encrypt')) ? null : 'notForMail';
 }
 
-const names = (addresses: readonly string[], address: string): boolean =>
+const includesAddress = (addresses: readonly string[], address: string): boolean =>
   addresses.some((one) => addressKey(one) === addressKey(address));

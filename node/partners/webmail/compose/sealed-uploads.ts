@@ -55,8 +55,8 @@ export async function sealedUploads(
           return waits.length === 0 ? undefined : Promise.all(waits);
         },
         async commit(files) {
-          const ends = await Promise.allSettled(both.map((file) => file.commit(files)));
-          for (const end of ends) if (end.status === 'rejected') throw end.reason;
+          const results = await Promise.allSettled(both.map((file) => file.commit(files)));
+          for (const result of results) if (result.status === 'rejected') throw result.reason;
         },
         abort() {
           for (const file of both) file.abort();
@@ -64,19 +64,19 @@ export async function sealedUploads(
       };
     },
     key: (upload, header, content) =>
-      whole(
+      writeWhole(
         spoolFile(posts, upload, () => header),
         content,
       ),
     draft: (upload, header, content) =>
-      whole(
+      writeWhole(
         spoolFile(own, upload, () => header),
         content,
       ),
   };
 }
 
-async function whole(file: UploadFile, content: Uint8Array): Promise<void> {
+async function writeWhole(file: UploadFile, content: Uint8Array): Promise<void> {
   await file.push(content);
   await file.commit(0);
 }

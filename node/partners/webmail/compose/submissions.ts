@@ -19,7 +19,7 @@ import { sealedFileAt } from './compose-calls.ts';
 
 const COPIES = 4; // One copy for the gateways and one for the mailbox, both in base64; the latter briefly exists twice.
 const READ_BYTES = 1024 * 1024; // Each chunk is one write to the store.
-const TAKEN_MS = 8_000; // Gateways poll every second, and a longer wait would look like a hang in the browser.
+const PICKUP_TIMEOUT_MS = 8_000; // Gateways poll every second, and a longer wait would look like a hang in the browser.
 
 interface Ports {
   readonly store: MailboxStore;
@@ -44,29 +44,29 @@ export function submissionReceiver({
   freeBytesMin,
   log,
 }: Ports): (writer: Writer) => ComposeCalls {
-  const turns = new Map<string, Promise<unknown>>();
+  const queues = new Map<string, Promise<unknown>>();
   /** Serialises work across all sessions of a mailbox, since two of them may submit the same form or draft. */
   function serialise<T>(mailbox: string, run: () => Promise<T>): Promise<T> {
-    const done = (turns.get(mailbox) ?? Promise.resolve()).then(run);
-    const ended = done
+    const done = (queues.get(mailbox) ?? Promise.resolve()).then(run);
+    const settled = done
       .catch(() => {})
       .then(() => {
-        if (turns.get(mailbox) === ended) turns.delete(mailbox);
+        if (queues.get(mailbox) === settled) queues.delete(mailbox);
       });
-    turns.set(mailbox, ended);
+    queues.set(mailbox, settled);
     return done;
   }
 
   /** Moves a file out of the session's reach, since the session may exit or keep writing. Rejects anything but a regular file. */
   function claimFile(path: string): string {
     if (!lstatSync(path).isFile()) throw new Error('not a file');
-    const own = join(scratch, randomBytes(16).toString('hex'));
-    renameSync(path, own);
-    return own;
+    const claimed = join(scratch, randomBytes(16).toString('hex'));
+    renameSync(path, claimed);
+    return claimed;
   }
 
   return ({ mailbox, folder, keepDays }) => {
-    async function keep(name: string, version: number, path: string): Promise<void> {
+    async function storeItem(name: string, version: number, path: string): Promise<void> {
       const atMs = Date.now();
       const expiresAtMs = atMs + keepDays * DAY_MS;
       try {
@@ -98,24 +98,24 @@ export function submissionReceiver({
             return;
           }
           posts.put(post, toGateways);
-          await keep(`s.${id}`, 1, toMailbox).catch((error: Error) =>
+          await storeItem(`s.${id}`, 1, toMailbox).catch((error: Error) =>
             log.warn(
               { error: error.message },
               'message submitted, but could not be saved in the Sent folder',
             ),
           );
         });
-        return posts.whenTaken(post, TAKEN_MS);
+        return posts.whenTaken(post, PICKUP_TIMEOUT_MS);
       },
       async sendKey({ upload }) {
         const post = formatSubmissionName({ kind: 'k', id: upload, mailbox });
         posts.put(post, claimFile(sealedFileAt(folder, 'post', upload)));
-        return posts.whenTaken(post, TAKEN_MS);
+        return posts.whenTaken(post, PICKUP_TIMEOUT_MS);
       },
       waiting: () =>
         posts.list().flatMap(({ name }) => {
-          const written = parseSubmissionName(name);
-          return written?.kind === 'a' && written.mailbox === mailbox ? [written.id] : [];
+          const submission = parseSubmissionName(name);
+          return submission?.kind === 'a' && submission.mailbox === mailbox ? [submission.id] : [];
         }),
       keepDraft: ({ name, base, upload }) =>
         serialise(mailbox, async () => {
@@ -127,7 +127,7 @@ export function submissionReceiver({
             rmSync(path, { force: true });
             return null;
           }
-          await keep(name, base + 1, path);
+          await storeItem(name, base + 1, path);
           return base + 1;
         }),
     };

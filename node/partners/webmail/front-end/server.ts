@@ -40,7 +40,7 @@ import { openSession, proxyRequest } from './session-proxy.ts';
 import { canonicalAddress, mailboxOf, networkDigest, visitors } from './visitor.ts';
 
 /** Limits concurrent reads of anonymous forms, each of which may take a few MB. */
-const READ_MAX = 10;
+const CONCURRENT_READS_MAX = 10;
 let reading = 0;
 
 /** Detects a plain form post. The script keeps its own copy of the text and needs an immediate response. */
@@ -48,7 +48,11 @@ function isComposePost({ method, url, headers }: FastifyRequest): boolean {
   const isPage = headers.accept?.includes('text/html') === true;
   const isForm = headers['content-type']?.startsWith('multipart/form-data') === true;
   return (
-    method === 'POST' && isPage && isForm && /^\/(?:write|draft)(?:\?|$)/.test(url) && reading < READ_MAX
+    method === 'POST' &&
+    isPage &&
+    isForm &&
+    /^\/(?:write|draft)(?:\?|$)/.test(url) &&
+    reading < CONCURRENT_READS_MAX
   );
 }
 
@@ -70,13 +74,13 @@ const FORM_BYTES_MAX = 64 * 1024;
 const PASSWORD_CHARS_MAX = 1000;
 const ASSET_MAX_AGE_SECONDS = 3600;
 /** The page that asks for a PDF's password. */
-const OF_PDF = /^pdf\/[0-9a-f]{32}\/[A-Za-z0-9._-]{1,250}$/;
+const PDF_SIGN_IN_PATH = /^pdf\/[0-9a-f]{32}\/[A-Za-z0-9._-]{1,250}$/;
 /** Only paths on this server, never another host. */
-const NEXT = /^(?:inbox|sent|letters\/[A-Za-z0-9._-]{1,250})$/;
-const ACCOUNT = /^(?:password|account(?:\/[a-z-]{1,20})?|second)$/;
+const NEXT_PATH = /^(?:inbox|sent|letters\/[A-Za-z0-9._-]{1,250})$/;
+const ACCOUNT_PATH = /^(?:password|account(?:\/[a-z-]{1,20})?|second)$/;
 
 /** The pages that a session redirects to when it ends itself. */
-const ENDS = [
+const SESSION_END_PAGES = [
   ['/signed-out', 'signedOut'],
   ['/too-many-codes', 'tooManyCodes'],
 ] as const;
@@ -129,10 +133,10 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     status: number,
     problem: SignInError | null,
   ): Promise<FastifyReply> {
-    const isOfPdf = MAILBOX_NAME.test(form.address);
-    const returnPath = isOfPdf ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
+    const isPdfMailbox = MAILBOX_NAME.test(form.address);
+    const returnPath = isPdfMailbox ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
     const frame = await frameOf(request, returnPath);
-    return sendPage(reply, status, (isOfPdf ? pdfSignInPage : signInPage)(frame, form, problem));
+    return sendPage(reply, status, (isPdfMailbox ? pdfSignInPage : signInPage)(frame, form, problem));
   }
 
   async function signIn(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
@@ -141,7 +145,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     const address = canonicalAddress(typed);
     const password = (fields.get('password') ?? '').slice(0, PASSWORD_CHARS_MAX);
     const wanted = fields.get('next') ?? '';
-    const form = { address: typed, next: NEXT.test(wanted) ? wanted : 'inbox' };
+    const form = { address: typed, next: NEXT_PATH.test(wanted) ? wanted : 'inbox' };
     const shared = await parent.call<Shared>('shared', {});
     if (!shared) return showSignIn(request, reply, form, 503, { kind: 'notReady' });
     const begun = await parent.call<Begun>('begin', {
@@ -171,19 +175,19 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
 
   /** Handles a request without a session. */
   async function serveAnonymous(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
-    const place = pathOf(request).slice(1);
-    const next = NEXT.test(place) ? place : 'inbox';
+    const path = pathOf(request).slice(1);
+    const next = NEXT_PATH.test(path) ? path : 'inbox';
     if (isCrossSiteNavigation(request))
       return sendPage(reply, 200, redirectPage(await frameOf(request, null), next));
-    const isOld = browserOf(request) !== '';
+    const hasStaleCookie = browserOf(request) !== '';
     return showSignIn(
       request,
       reply,
       { address: mailboxOfPdf(request), next },
       // On 401 the script tells the author what to do, and keeps the text and files
       // (node/partners/page-kit/assets/portal.js).
-      isOld || request.method === 'POST' ? 401 : 200,
-      isOld ? { kind: 'ended' } : null,
+      hasStaleCookie || request.method === 'POST' ? 401 : 200,
+      hasStaleCookie ? { kind: 'ended' } : null,
     );
   }
 
@@ -200,8 +204,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     forms.get<{ Params: { mailbox: string; letter: string } }>('/pdf/:mailbox/:letter', (request, reply) => {
       const { mailbox, letter: message } = request.params;
       const next = `letters/${message}`;
-      const isOne = MAILBOX_NAME.test(mailbox) && NEXT.test(next);
-      return isOne
+      const isValid = MAILBOX_NAME.test(mailbox) && NEXT_PATH.test(next);
+      return isValid
         ? showSignIn(request, reply, { address: mailbox, next }, 200, null)
         : reply.redirect('../../', 303);
     });
@@ -211,8 +215,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
       if (!invited) return reply.redirect('../', 303);
       return sendPage(reply, 200, welcomePage(await frameOf(request, null), invited));
     });
-    for (const [place, kind] of ENDS)
-      forms.get(place, async (request, reply) => {
+    for (const [path, kind] of SESSION_END_PAGES)
+      forms.get(path, async (request, reply) => {
         forget(reply);
         return showSignIn(request, reply, { address: '', next: 'inbox' }, 200, { kind });
       });
@@ -226,16 +230,16 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
       const session = await sessionOf(request);
       if (session) await parent.call('language', { id: session.id, language });
       return reply.redirect(
-        `./${[NEXT, ACCOUNT, OF_PDF].some((form) => form.test(returnPath)) ? returnPath : ''}`,
+        `./${[NEXT_PATH, ACCOUNT_PATH, PDF_SIGN_IN_PATH].some((form) => form.test(returnPath)) ? returnPath : ''}`,
         303,
       );
     });
   });
 
-  app.register(async (passed) => {
-    passed.removeAllContentTypeParsers();
-    passed.addContentTypeParser('*', (_request, payload, done) => done(null, payload));
-    passed.route({
+  app.register(async (proxied) => {
+    proxied.removeAllContentTypeParsers();
+    proxied.addContentTypeParser('*', (_request, payload, done) => done(null, payload));
+    proxied.route({
       method: ['GET', 'POST'],
       url: '/*',
       async handler(request, reply) {

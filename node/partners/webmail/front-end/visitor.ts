@@ -52,19 +52,19 @@ export function visitors(isTls: boolean): Visitors {
   };
 }
 
-const hidden = (nameKey: string, text: string): string =>
+const keyedDigest = (nameKey: string, text: string): string =>
   createHmac('sha256', Buffer.from(nameKey, 'base64url')).update(text).digest('hex').slice(0, NAME_DIGITS);
 
 /** Accounts use the canonical form: users type `müller.example`, while messages have `xn--mller-kva.example` (RFC 5890). */
 export function canonicalAddress(typed: string): string {
-  const read = parseMailbox(typed);
-  return read.ok ? read.address.text : typed;
+  const parsed = parseMailbox(typed);
+  return parsed.ok ? parsed.address.text : typed;
 }
 
 /** Derives the mailbox name from an address. The address cannot be recovered from the name. */
 export const mailboxOf = (address: string, nameKey: string): string =>
   // A PDF's link contains the mailbox name itself.
-  MAILBOX_NAME.test(address) ? address : hidden(nameKey, addressKey(address));
+  MAILBOX_NAME.test(address) ? address : keyedDigest(nameKey, addressKey(address));
 
 export const networkDigest = (address: string, nameKey: string): string =>
-  hidden(nameKey, `network ${networkOf(address)}`);
+  keyedDigest(nameKey, `network ${networkOf(address)}`);

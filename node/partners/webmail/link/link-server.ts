@@ -45,24 +45,24 @@ export async function readDelivery(
   body: Readable,
 ): Promise<{ readonly delivery: Delivery; readonly rest: AsyncIterable<Uint8Array> }> {
   const pieces = body[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
-  let held: Buffer = Buffer.alloc(0);
+  let buffered: Buffer = Buffer.alloc(0);
   const atLeast = async (bytes: number): Promise<void> => {
-    while (held.length < bytes) {
+    while (buffered.length < bytes) {
       const next = await pieces.next();
       if (next.done) throw new DeliveryError('truncated delivery');
-      held = Buffer.concat([held, next.value]);
+      buffered = Buffer.concat([buffered, next.value]);
     }
   };
   await atLeast(4);
-  const jsonBytes = held.readUInt32BE(0);
+  const jsonBytes = buffered.readUInt32BE(0);
   if (jsonBytes > JSON_HEADER_BYTES_MAX) throw new DeliveryError('malformed delivery');
   await atLeast(4 + jsonBytes);
-  const read = deliverySchema.safeParse(jsonOf(held.subarray(4, 4 + jsonBytes)));
-  if (!read.success) throw new DeliveryError('malformed delivery');
-  return { delivery: read.data, rest: following(held.subarray(4 + jsonBytes), pieces) };
+  const parsed = deliverySchema.safeParse(jsonOf(buffered.subarray(4, 4 + jsonBytes)));
+  if (!parsed.success) throw new DeliveryError('malformed delivery');
+  return { delivery: parsed.data, rest: remainingChunks(buffered.subarray(4 + jsonBytes), pieces) };
 }
 
-async function* following(first: Buffer, pieces: AsyncIterator<Buffer>): AsyncGenerator<Uint8Array> {
+async function* remainingChunks(first: Buffer, pieces: AsyncIterator<Buffer>): AsyncGenerator<Uint8Array> {
   if (first.length > 0) yield first;
   for (let next = await pieces.next(); !next.done; next = await pieces.next()) yield next.value;
 }
@@ -79,7 +79,7 @@ const JSON_BYTES_MAX = 16 * 1024 * 1024; // Enough for four logos.
 const PAIR_BYTES_MAX = 4096; // This route is unauthenticated.
 const SEALED = 'application/octet-stream';
 
-const PAIRED: Readonly<Record<PairingResult, readonly [number, string]>> = {
+const PAIRING_RESPONSES: Readonly<Record<PairingResult, readonly [number, string]>> = {
   known: [204, ''],
   paired: [204, ''],
   'no-token': [403, 'this token is invalid, has already been used, or is more than a day old'],
@@ -129,8 +129,8 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
       return reply.code(403).send('this gateway is not paired with this webmail server\n');
   });
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
-    const wrong = error instanceof z.ZodError || error instanceof SyntaxError ? 400 : 500;
-    const status = error instanceof StoreFull ? 507 : (error.statusCode ?? wrong);
+    const defaultStatus = error instanceof z.ZodError || error instanceof SyntaxError ? 400 : 500;
+    const status = error instanceof StoreFull ? 507 : (error.statusCode ?? defaultStatus);
     if (status >= 500)
       log.error({ error: error.message, route: request.routeOptions.url }, 'gateway request failed');
     return reply.code(status).type('text/plain').send(`${error.message}\n`);
@@ -141,9 +141,9 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
       .strictObject({ secret: z.string().max(100), owner: z.string().min(1).max(100) })
       .parse(request.body);
     const certificate = certificateOf(request);
-    const end = certificate === '' ? 'no-token' : pairing.pair(certificate, secret, owner);
-    if (end === 'paired') log.info({ certificate: certificate.slice(0, 12) }, 'paired with the gateways');
-    const [status, text] = PAIRED[end];
+    const result = certificate === '' ? 'no-token' : pairing.pair(certificate, secret, owner);
+    if (result === 'paired') log.info({ certificate: certificate.slice(0, 12) }, 'paired with the gateways');
+    const [status, text] = PAIRING_RESPONSES[result];
     return reply.code(status).send(text);
   });
 
@@ -185,6 +185,6 @@ async function storeMessage(
 ): Promise<void> {
   await store.putItem(mailbox, { ...item, version: 1, sealedTo: keyMark(publicKey) }, content);
   const owner = await store.mailbox(mailbox);
-  const kept = await store.item(mailbox, item.name);
-  if (owner && kept && !isReadableBy(owner, kept)) await store.dropUnreadable(mailbox, kept);
+  const stored = await store.item(mailbox, item.name);
+  if (owner && stored && !isReadableBy(owner, stored)) await store.dropUnreadable(mailbox, stored);
 }

@@ -15,7 +15,7 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const SECRET_BYTES = 32;
-const TOKEN_MS = 86_400_000;
+const TOKEN_LIFETIME_MS = 86_400_000;
 
 const tokenSchema = z.object({
   v: z.literal(1),
@@ -49,15 +49,15 @@ const tokenFile = (folder: string): string => join(folder, 'token.json');
 /** Issues a new token, invalidating any earlier one. */
 export function newToken(
   folder: string,
-  place: { readonly host: string; readonly port: number; readonly fingerprint: string },
+  endpoint: { readonly host: string; readonly port: number; readonly fingerprint: string },
   { nowMs, forNewOwner = false }: { readonly nowMs: number; readonly forNewOwner?: boolean },
 ): string {
   const secret = randomBytes(SECRET_BYTES).toString('base64url');
-  const token = { v: 1, secretSha256: digestOf(secret), untilMs: nowMs + TOKEN_MS, forNewOwner };
+  const token = { v: 1, secretSha256: digestOf(secret), untilMs: nowMs + TOKEN_LIFETIME_MS, forNewOwner };
   // Group-readable, since it holds only a digest and the CLI cannot tell whether a backup reads this folder through an
   // ACL.
   writeDurable(tokenFile(folder), JSON.stringify(token), 0o640);
-  return formatPairingToken({ ...place, secret });
+  return formatPairingToken({ ...endpoint, secret });
 }
 
 export function openPairing(folder: string, nowMs: () => number): Pairing {
@@ -65,21 +65,21 @@ export function openPairing(folder: string, nowMs: () => number): Pairing {
   const text = readTextIfExists(path);
   let known: Owner | null = text === null ? null : ownerSchema.parse(JSON.parse(text));
 
-  function opened(secret: string): z.infer<typeof tokenSchema> | null {
+  function matchingToken(secret: string): z.infer<typeof tokenSchema> | null {
     const open = readTextIfExists(tokenFile(folder));
     const token = open === null ? null : tokenSchema.parse(JSON.parse(open));
     if (!token || nowMs() > token.untilMs) return null;
-    const [given, wanted] = [digestOf(secret), token.secretSha256].map((one) => Buffer.from(one)) as [
+    const [actual, expected] = [digestOf(secret), token.secretSha256].map((one) => Buffer.from(one)) as [
       Buffer,
       Buffer,
     ];
-    return given.length === wanted.length && timingSafeEqual(given, wanted) ? token : null;
+    return actual.length === expected.length && timingSafeEqual(actual, expected) ? token : null;
   }
 
   return {
     pair(certificate, secret, owner) {
       if (known?.certificate === certificate) return 'known';
-      const token = opened(secret);
+      const token = matchingToken(secret);
       if (!token) return 'no-token';
       if (known && known.owner !== owner && !token.forNewOwner) return 'other-owner';
       const next: Owner = { v: 1, owner, certificate };

@@ -17,7 +17,7 @@ import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
 const POLL_MS = 1000; // Batches changes to mailboxes.
 const POSTS_MAX = 500;
 
-const questionSchema = z.object({
+const pollQuerySchema = z.object({
   gateway: z.string().min(1).max(100),
   mark: z.string().max(100).default(''),
 });
@@ -41,10 +41,10 @@ export function servePosts(
   posts.onPut(() => {
     puts += 1;
   });
-  const began = Date.now();
-  const markNow = (): string => `${store.id} ${began} ${store.last} ${puts}`;
+  const startedAtMs = Date.now();
+  const markNow = (): string => `${store.id} ${startedAtMs} ${store.last} ${puts}`;
 
-  function news(): PollResponse {
+  function pollResponse(): PollResponse {
     const all = posts.list();
     const { freeBytes } = store.files;
     const endsAtMs = pageEndsAtMs();
@@ -62,12 +62,12 @@ export function servePosts(
   function waitForChange(mark: string, reply: FastifyReply): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
-        clearTimeout(over);
+        clearTimeout(timeout);
         clearInterval(poller);
         stopListening();
         resolve();
       };
-      const over = setTimeout(end, POLL_TIMEOUT_MS);
+      const timeout = setTimeout(end, POLL_TIMEOUT_MS);
       const poller = setInterval(() => {
         if (markNow() !== mark) end();
       }, POLL_MS);
@@ -77,10 +77,10 @@ export function servePosts(
   }
 
   app.get('/news', async ({ query }, reply) => {
-    const { gateway, mark } = questionSchema.parse(query);
+    const { gateway, mark } = pollQuerySchema.parse(query);
     posts.heard(gateway);
     if (mark === markNow()) await waitForChange(mark, reply);
-    return news();
+    return pollResponse();
   });
 
   app.get<Named>('/posts/:name', async ({ params, query }, reply) => {

@@ -3,10 +3,11 @@ import { lookup } from 'mrmime';
 
 const TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,80}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,80}$/;
 /** Generic types, for which the file extension is a better guide. */
-const VAGUE = /^(?:application\/(?:octet-stream|x-download|download|force-download|binary)|text\/plain)$/;
+const GENERIC_TYPE =
+  /^(?:application\/(?:octet-stream|x-download|download|force-download|binary)|text\/plain)$/;
 const PICTURE = /^image\/(?:jpeg|png|gif|webp|avif|bmp)$/;
 const PDF = 'application/pdf';
-const NO_POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src 'self'";
+const FILE_POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src 'self'";
 
 interface NamedFile {
   readonly name: string;
@@ -15,7 +16,7 @@ interface NamedFile {
 
 function typeOf({ name, type }: NamedFile): string {
   const declared = type.toLowerCase().replace(/^image\/p?jpg$|^image\/pjpeg$/, 'image/jpeg');
-  if (TYPE.test(declared) && !VAGUE.test(declared)) return declared;
+  if (TYPE.test(declared) && !GENERIC_TYPE.test(declared)) return declared;
   return lookup(name) ?? (TYPE.test(declared) ? declared : 'application/octet-stream');
 }
 
@@ -32,7 +33,7 @@ export function fileHeaders(file: NamedFile, isViewed: boolean): Record<string, 
     'content-type': type,
     'content-disposition': disposition(file.name, isShown ? 'inline' : 'attachment'),
     // Browsers do not show PDFs in a sandbox, but their viewers are isolated anyway.
-    'content-security-policy': type === PDF && isShown ? NO_POLICY : `${NO_POLICY}; sandbox`,
+    'content-security-policy': type === PDF && isShown ? FILE_POLICY : `${FILE_POLICY}; sandbox`,
     'x-content-type-options': 'nosniff',
   };
 }

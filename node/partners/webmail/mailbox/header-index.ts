@@ -23,7 +23,7 @@ export class HeaderIndex {
   readonly #headers: Map<string, MessageHeader>;
   readonly #open: (row: ItemRow) => Promise<OpenedFile<MessageHeader>>;
   /** The keys in the stored index, or null until it has been loaded. */
-  #kept: ReadonlySet<string> | null = null;
+  #storedKeys: ReadonlySet<string> | null = null;
 
   constructor(
     headers: Map<string, MessageHeader>,
@@ -33,9 +33,9 @@ export class HeaderIndex {
     this.#open = open;
   }
 
-  async recall(items: () => Promise<readonly ItemRow[]>): Promise<void> {
-    if (this.#kept !== null) return;
-    this.#kept = new Set();
+  async load(items: () => Promise<readonly ItemRow[]>): Promise<void> {
+    if (this.#storedKeys !== null) return;
+    this.#storedKeys = new Set();
     const [newest] = (await items()).filter(isIndex).sort((a, b) => b.atMs - a.atMs);
     if (!newest) return;
     try {
@@ -44,7 +44,7 @@ export class HeaderIndex {
       close();
       const entries = JSON.parse(text) as readonly (readonly [string, MessageHeader])[];
       for (const [key, header] of entries) this.#headers.set(key, header);
-      this.#kept = new Set(entries.map(([key]) => key));
+      this.#storedKeys = new Set(entries.map(([key]) => key));
     } catch (error) {
       const isGone = (error as NodeJS.ErrnoException).code === 'ENOENT';
       if (!isGone && !(error instanceof SealedFileError)) throw error;
@@ -53,14 +53,14 @@ export class HeaderIndex {
 
   /** Returns a new index, or null if the stored one is good enough. An index that lists a deleted message is always replaced. */
   renewed(items: readonly ItemRow[]): NewIndex | null {
-    const kept = this.#kept ?? new Set();
+    const storedKeys = this.#storedKeys ?? new Set();
     const entries = items.flatMap((row) => {
       const header = this.#headers.get(headerKey(row));
       return header ? [[headerKey(row), header] as const] : [];
     });
-    const known = entries.filter(([key]) => kept.has(key)).length;
-    if (known === kept.size && entries.length - known < INDEXED_MIN) return null;
-    this.#kept = new Set(entries.map(([key]) => key));
+    const known = entries.filter(([key]) => storedKeys.has(key)).length;
+    if (known === storedKeys.size && entries.length - known < INDEXED_MIN) return null;
+    this.#storedKeys = new Set(entries.map(([key]) => key));
     const replaced = items.filter(isIndex).map(({ name }) => name);
     return { content: Buffer.from(JSON.stringify(entries)), replaced };
   }

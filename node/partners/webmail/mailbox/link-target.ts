@@ -11,16 +11,16 @@ export function linkTarget(href: string): string | null {
 }
 
 /** The target's host or email address, or null if the link text already shows it. */
-export function targetNote(target: string, words: string): string | null {
-  const declared = words.toLowerCase().replace(/\s+/g, '');
+export function targetNote(target: string, linkText: string): string | null {
+  const declared = linkText.toLowerCase().replace(/\s+/g, '');
   if (declared === '') return null; // An image link, whose title shows the target.
   const { protocol, hostname, pathname } = new URL(target);
   if (protocol === 'tel:') return null;
-  const place = protocol === 'mailto:' ? decoded(pathname) : hostname.replace(/^www\./, '');
+  const destination = protocol === 'mailto:' ? decoded(pathname) : hostname.replace(/^www\./, '');
   const isNamed = new RegExp(
-    `(?:^|[^\\w.@-])(?:www\\.)?${escapedPattern(place.toLowerCase())}(?![\\w-]|\\.\\w)`,
+    `(?:^|[^\\w.@-])(?:www\\.)?${escapedPattern(destination.toLowerCase())}(?![\\w-]|\\.\\w)`,
   );
-  return place === '' || isNamed.test(declared) ? null : place;
+  return destination === '' || isNamed.test(declared) ? null : destination;
 }
 
 const escapedPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');

@@ -66,7 +66,7 @@ const IMAGES_BYTES_MAX = 40_000_000;
 /** Cached, since a text may reference the same image thousands of times. */
 const showable = new WeakMap<MimeEntity, boolean>();
 
-function browsersShow(octets: Octets, entity: MimeEntity): boolean {
+function isDisplayable(octets: Octets, entity: MimeEntity): boolean {
   if (!PICTURE.test(entity.contentType.value)) return false;
   if (!showable.has(entity)) {
     const [front = new Uint8Array(0)] = decodedPrefix(octets, entity);
@@ -88,7 +88,7 @@ export async function messageParts(
     (pictures: MailContent['pictures']) =>
     (source: string): MimeEntity | undefined => {
       const entity = namedPart(source, pictures);
-      if (!entity || !browsersShow(octets, entity)) return undefined;
+      if (!entity || !isDisplayable(octets, entity)) return undefined;
       imageBytes += entity.end - entity.bodyStart;
       return imageBytes <= IMAGES_BYTES_MAX ? entity : undefined;
     };
@@ -117,7 +117,7 @@ export async function messageParts(
         await add(part.content);
       } else if (part.kind === 'text') addText(part.entity, mail.pictures);
       else if (part.kind === 'picture') {
-        if (browsersShow(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
+        if (isDisplayable(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
       } else {
         // Loaded on demand, because the parser is large and rarely needed.
         const { invitationRows } = await import('#node/formats/pdf/invitation.ts');
@@ -141,17 +141,17 @@ export interface ParsedMessage {
 
 /** Returns null if the message exceeds the parser's limits, in which case it can only be downloaded. */
 export function parseMessage(octets: Octets): ParsedMessage | null {
-  const read = treeOf(octets);
-  if (!read) return null;
+  const tree = treeOf(octets);
+  if (!tree) return null;
   const mediaTypeOf = (name: string): string => lookup(name) ?? '';
   // Webmail readers do not verify signatures, so signed parts can be unpacked too.
-  const unpacked = isUnpackedBefore(read)
+  const unpacked = isUnpackedBefore(tree)
     ? null
-    : unpackMail(octets, read, { newBoundary, mediaTypeOf, insideSignatures: true });
+    : unpackMail(octets, tree, { newBoundary, mediaTypeOf, insideSignatures: true });
   const inner = unpacked?.octets ? treeOf(unpacked.octets) : null;
   return inner && unpacked?.octets
     ? { octets: unpacked.octets, entity: inner, content: mailContent(inner) }
-    : { octets, entity: read, content: mailContent(read) };
+    : { octets, entity: tree, content: mailContent(tree) };
 }
 
 function treeOf(octets: Octets): MimeEntity | null {

@@ -73,7 +73,7 @@ export function openMailbox(folder: string, privateKey: KeyObject, parent: Paren
   return {
     rows: async (box) => listOf(await all(), KINDS[box]),
     async listed(rows) {
-      if (rows.length >= INDEXED_MIN) await index.recall(all);
+      if (rows.length >= INDEXED_MIN) await index.load(all);
       const listed: ListedMessage[] = [];
       for (const [i, row] of rows.entries()) {
         const header = await headerOf(row);
@@ -86,10 +86,10 @@ export function openMailbox(folder: string, privateKey: KeyObject, parent: Paren
     async message(name) {
       if (!/^[ms]\./.test(name)) return null;
       const rows = listOf(await all(), name.slice(0, 2));
-      const place = rows.findIndex((one) => one.name === name);
-      const row = rows[place];
+      const position = rows.findIndex((one) => one.name === name);
+      const row = rows[position];
       if (!row) return null;
-      const neighbours = { newer: rows[place - 1]?.name ?? null, older: rows[place + 1]?.name ?? null };
+      const neighbours = { newer: rows[position - 1]?.name ?? null, older: rows[position + 1]?.name ?? null };
       const file = await open(row).catch((error: NodeJS.ErrnoException) => {
         if (error.code === 'ENOENT') return null; // Deleted meanwhile.
         throw error;

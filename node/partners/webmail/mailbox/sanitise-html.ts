@@ -38,7 +38,7 @@ const ELEMENTS_MAX = 40_000;
 const TEXT_CHARS_MAX = 600_000;
 const PIECE_CHARS = 65_536;
 const DEPTH_MAX = 250; // Browsers give up at 512.
-const WORDS_CHARS_MAX = 2_000;
+const LINK_TEXT_CHARS_MAX = 2_000;
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
 const ALLOWED = words(
@@ -63,8 +63,8 @@ const isPixel = ({ width = '', height = '' }: Attributes): boolean =>
 
 type Attributes = Readonly<Record<string, string>>;
 
-export function sanitiseHtml(html: string, ports: SanitiserOptions): SanitisedHtml {
-  const sanitiser = new Sanitiser(ports);
+export function sanitiseHtml(html: string, options: SanitiserOptions): SanitisedHtml {
+  const sanitiser = new Sanitiser(options);
   const parser = new Parser(
     {
       onopentag: (tag, attributes) => sanitiser.open(tag, attributes),
@@ -86,7 +86,7 @@ class Sanitiser implements SanitisedHtml {
   blocksImages = false;
   hasColours = false;
   heightPx = 0;
-  readonly #ports: SanitiserOptions;
+  readonly #options: SanitiserOptions;
   /** The open elements: whether each tag was written, and its symbol font. */
   readonly #open: { readonly isWritten: boolean; readonly font: ReturnType<typeof symbolFontOf> }[] = [];
   #dropped = 0;
@@ -95,8 +95,8 @@ class Sanitiser implements SanitisedHtml {
   #chars = 0;
   #link: { readonly target: string; words: string } | null = null;
 
-  constructor(ports: SanitiserOptions) {
-    this.#ports = ports;
+  constructor(options: SanitiserOptions) {
+    this.#options = options;
   }
 
   open(tag: string, attributes: Attributes): void {
@@ -135,7 +135,7 @@ class Sanitiser implements SanitisedHtml {
       this.pieces.push(kept.replace(/<!--|-->/g, ' ').replaceAll('<', ' '));
       return;
     }
-    if (this.#link && this.#link.words.length < WORDS_CHARS_MAX) this.#link.words += kept;
+    if (this.#link && this.#link.words.length < LINK_TEXT_CHARS_MAX) this.#link.words += kept;
     this.heightPx += (kept.trim().length / 40) * 24;
     this.pieces.push(escaped(withoutSymbolFont(kept, this.#open.at(-1)?.font ?? null)));
   }
@@ -175,14 +175,14 @@ class Sanitiser implements SanitisedHtml {
 
   #inspectStyle(style: string): void {
     if (COLOURED.test(style)) this.hasColours = true;
-    if (REMOTE_CSS_URL.test(style) && !this.#ports.showsRemoteImages) this.blocksImages = true;
+    if (REMOTE_CSS_URL.test(style) && !this.#options.showsRemoteImages) this.blocksImages = true;
   }
 
   #picture(attributes: Attributes): void {
     const { src = '', alt = '' } = attributes;
-    const isInternet = isRemote(src);
-    if (isInternet && isPixel(attributes)) return;
-    const place = this.pieces.length;
+    const isRemoteImage = isRemote(src);
+    if (isRemoteImage && isPixel(attributes)) return;
+    const start = this.pieces.length;
     this.pieces.push('<img');
     if (this.#source('src', src)) {
       this.#attributes({ alt: '', ...attributes, ...proportionalStyle(attributes) });
@@ -190,24 +190,24 @@ class Sanitiser implements SanitisedHtml {
       this.heightPx += Math.min(Number.parseInt(attributes.height ?? '', 10) || 200, 600);
       return;
     }
-    this.pieces.length = place;
+    this.pieces.length = start;
     const declared = alt.replace(/\s+/g, ' ').trim();
     if (declared !== '') this.pieces.push(`<i>[<bdi>${escaped(declared)}</bdi>]</i>`);
   }
 
   /** Returns false if there is no image to show. */
-  #source(key: string, given: string): boolean {
-    const source = given.trim();
+  #source(key: string, rawSource: string): boolean {
+    const source = rawSource.trim();
     if (/^data:image\//i.test(source)) {
       this.pieces.push(` ${key}="${escaped(source)}"`);
       return true;
     }
     if (isRemote(source)) {
-      if (!this.#ports.showsRemoteImages) this.blocksImages = true;
+      if (!this.#options.showsRemoteImages) this.blocksImages = true;
       else this.pieces.push(` ${key}="${escaped(source.replace(/^(?:http:)?\/\//i, 'https://'))}"`);
-      return this.#ports.showsRemoteImages;
+      return this.#options.showsRemoteImages;
     }
-    const entity = this.#ports.picture(source);
+    const entity = this.#options.picture(source);
     if (!entity) return false;
     this.pictures.add(entity);
     this.pieces.push(` ${key}="`, entity, '"');

@@ -5,19 +5,19 @@ const WORDS_MAX = 20;
 
 /** Returns null for an empty query. */
 export function messageFilter(query: string): ((header: MessageHeader) => boolean) | null {
-  const words = plain(query)
+  const words = normalise(query)
     .split(/\s+/)
     .filter((word) => word !== '')
     .slice(0, WORDS_MAX);
   if (words.length === 0) return null;
   return ({ from, to, cc, subject, fileNames = [] }) => {
-    const text = plain([from, to, cc, subject, ...fileNames].join('\n'));
+    const text = normalise([from, to, cc, subject, ...fileNames].join('\n'));
     return words.every((word) => text.includes(word));
   };
 }
 
 /** Ignores accents and case, so `Müller`, `muller` and `MÜLLER` match. */
-const plain = (text: string): string =>
+const normalise = (text: string): string =>
   text
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')

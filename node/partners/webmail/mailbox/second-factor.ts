@@ -42,6 +42,6 @@ export function consumeCode(factor: SecondFactor, typed: string, nowMs: number):
   const step = app && totpStepOf(app.secret, typed, app.usedStep, nowMs);
   if (app && step !== null) return { ...factor, app: { ...app, usedStep: step } };
   const digest = Buffer.from(recoveryDigest(typed));
-  const left = recovery.filter((one) => !timingSafeEqual(Buffer.from(one), digest));
-  return left.length < recovery.length ? { ...factor, recovery: left } : null;
+  const remaining = recovery.filter((one) => !timingSafeEqual(Buffer.from(one), digest));
+  return remaining.length < recovery.length ? { ...factor, recovery: remaining } : null;
 }

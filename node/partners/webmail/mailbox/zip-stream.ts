@@ -16,8 +16,8 @@ export function zipStream(files: readonly PackedFile[], atMs: number): Readable 
   const out = zip.outputStream as Readable;
   zip.on('error', (error: Error) => out.destroy(error));
   for (const { name, content } of files)
-    zip.addReadStreamLazy(name, { ...options, mtime: new Date(atMs) }, (take) =>
-      take(null, Readable.from(copied(content()), { objectMode: false })),
+    zip.addReadStreamLazy(name, { ...options, mtime: new Date(atMs) }, (callback) =>
+      callback(null, Readable.from(copied(content()), { objectMode: false })),
     );
   zip.end();
   return out;

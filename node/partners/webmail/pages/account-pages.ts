@@ -109,7 +109,7 @@ export function passwordPage(frame: Frame, form: AccountPasswordForm): string {
   const before = html`${isWrong ? alertBox(t('account.wrongCurrentPassword')) : null}
 <input type="text" name="username" autocomplete="username" value="${address}" hidden>
 ${isFirst ? null : passwordField(frame, 'current', 'current')}`;
-  const words = isFirst
+  const labels = isFirst
     ? {
         title: t('common.choosePasswordTitle'),
         lead: t('account.firstLead'),
@@ -120,7 +120,7 @@ ${isFirst ? null : passwordField(frame, 'current', 'current')}`;
         lead: t('account.passwordLead'),
         button: t('common.changePassword'),
       };
-  return choosePasswordPage(frame, { ...words, before }, form);
+  return choosePasswordPage(frame, { ...labels, before }, form);
 }
 
 /** The page on which a partner uploads their own certificate or OpenPGP key. */

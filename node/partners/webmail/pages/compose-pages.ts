@@ -34,7 +34,7 @@ export interface ComposePage {
   readonly sessionToken: string;
 }
 
-const SHOWN_PEOPLE = 5;
+const EXPANDED_CONTACTS_MAX = 5;
 
 const TITLES = { new: 'newMessage', answer: 'reply', all: 'replyAll', forward: 'forward' } as const;
 
@@ -44,8 +44,8 @@ export function composePage(
 ): string {
   const t = webmailTexts(frame.language);
   const title = t(`compose.${TITLES[form.kind]}`);
-  const isNobody = people.length === 0 && form.to.length === 0;
-  if (isNobody)
+  const hasNoRecipients = people.length === 0 && form.to.length === 0;
+  if (hasNoRecipients)
     return page(frame, title, html`<p>${t('compose.noContacts')}</p>${accountNav(frame, rest.sessionToken)}`);
   const [only] = people;
   const to = form.to.length === 0 && people.length === 1 && only ? [only.address] : form.to;
@@ -60,7 +60,7 @@ ${recipientChoice({ name: 'cc', legend: t('compose.cc'), people: others, chosen:
 <input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
   const below = html`<button type="submit" class="quiet" formaction="./draft">${t('compose.saveDraft')}</button>
 <p class="hint" id="draft-state" role="status">${t('compose.draftNote')}</p>`;
-  const facts: ComposeFormProps = {
+  const props: ComposeFormProps = {
     action: `./write?kind=${form.kind}&about=${form.about}`,
     ...{
       formToken: rest.formToken,
@@ -75,7 +75,7 @@ ${recipientChoice({ name: 'cc', legend: t('compose.cc'), people: others, chosen:
     frame,
     title,
     html`${error === null ? null : alertBox(error)}${notice === null ? null : html`<p role="status">${notice}</p>`}
-${composeForm(frame, rest.limits, facts)}
+${composeForm(frame, rest.limits, props)}
 ${about === null ? null : originalHtml(frame, about)}
 ${accountNav(frame, rest.sessionToken)}`,
   );
@@ -99,16 +99,16 @@ interface Choice {
 /** Selected contacts come first. If none is selected, a short list is shown expanded, except for Cc. */
 function recipientChoice({ name, legend, people, chosen, more }: Choice): Html {
   const isChosen = ({ address }: Contact): boolean => chosen.some(isSame(address));
-  const strangers = chosen.filter((address) => !people.some((person) => isSame(address)(person.address)));
-  const first = [...people.filter(isChosen), ...strangers.map((address) => ({ address, name: '' }))];
+  const unlisted = chosen.filter((address) => !people.some((person) => isSame(address)(person.address)));
+  const first = [...people.filter(isChosen), ...unlisted.map((address) => ({ address, name: '' }))];
   const others = people.filter((person) => !isChosen(person));
-  const row = (isOn: boolean) => (person: Contact) =>
-    html`<label class="person"><input type="checkbox" name="${name}" value="${person.address}"${isOn ? html` checked` : null}> <span><bdi>${person.name || person.address}</bdi>${person.name === '' ? null : html` <span class="hint">${person.address}</span>`}</span></label>`;
+  const row = (isChecked: boolean) => (person: Contact) =>
+    html`<label class="person"><input type="checkbox" name="${name}" value="${person.address}"${isChecked ? html` checked` : null}> <span><bdi>${person.name || person.address}</bdi>${person.name === '' ? null : html` <span class="hint">${person.address}</span>`}</span></label>`;
   const rows = others.map(row(false));
   if (first.length === 0 && others.length === 0) return html``;
   if (first.length === 0 && name === 'cc')
     return html`<details class="people"><summary>${legend}</summary><div role="group" aria-label="${legend}">${rows}</div></details>`;
-  const isShort = first.length === 0 && others.length <= SHOWN_PEOPLE;
+  const isShort = first.length === 0 && others.length <= EXPANDED_CONTACTS_MAX;
   const rest =
     rows.length === 0 || isShort ? rows : html`<details><summary>${more}</summary>${rows}</details>`;
   return html`<fieldset class="people"><legend>${legend}</legend>${first.map(row(true))}${rest}</fieldset>`;

@@ -13,8 +13,8 @@ import type { MessagePart } from '#node/partners/webmail/mailbox/message-parts.t
 import { webmailTexts } from '../mailbox/texts.ts';
 
 /** Trailing punctuation belongs to the sentence, not to the URL. */
-const ADDRESS = /\bhttps?:\/\/[^\s<>"'`\u2066-\u2069]{1,2000}/gi;
-const BEHIND = /[.,;:!?)\]}»”’*_]+$/;
+const URL_PATTERN = /\bhttps?:\/\/[^\s<>"'`\u2066-\u2069]{1,2000}/gi;
+const TRAILING_PUNCTUATION = /[.,;:!?)\]}»”’*_]+$/;
 
 export function textHtml(lines: readonly TextLine[], depth = 0): Html {
   const blocks: Html[] = [];
@@ -39,8 +39,8 @@ const joined = (pieces: readonly Html[]): Html => new Html(pieces.map(({ text })
 function linked(text: string): Html {
   const pieces: Html[] = [];
   let at = 0;
-  for (const { 0: found, index } of text.matchAll(ADDRESS)) {
-    const address = found.replace(BEHIND, '');
+  for (const { 0: found, index } of text.matchAll(URL_PATTERN)) {
+    const address = found.replace(TRAILING_PUNCTUATION, '');
     if (!URL.canParse(address)) continue;
     pieces.push(
       html`${text.slice(at, index)}<a href="${address}" target="_blank" rel="noopener noreferrer">${address}</a>`,
@@ -55,11 +55,11 @@ const FRAME_HEIGHT_MIN = 160;
 const FRAME_HEIGHT_MAX = 8_000;
 
 /** Overestimate, since a text that is cut off by its frame could be mistaken for the whole. */
-const SPARE = 1.3;
+const HEIGHT_MARGIN = 1.3;
 const frameHeight = (heightPx: number): number =>
-  Math.round(Math.min(FRAME_HEIGHT_MAX, Math.max(FRAME_HEIGHT_MIN, heightPx * SPARE)));
+  Math.round(Math.min(FRAME_HEIGHT_MAX, Math.max(FRAME_HEIGHT_MIN, heightPx * HEIGHT_MARGIN)));
 
-interface Places {
+interface PartUrls {
   /** The URL of the message's nth HTML part. */
   frame(number: number): string;
   picture(entity: MimeEntity): string | null;
@@ -68,17 +68,17 @@ interface Places {
 export function partsInPage(
   parts: readonly MessagePart[],
   language: Language,
-  places: Places,
+  urls: PartUrls,
 ): readonly Html[] {
   let number = -1;
   return parts.map((part) => {
     if (part.kind === 'html') {
       number += 1;
       const height = frameHeight(part.clean.heightPx);
-      return html`<iframe class="foreign${part.clean.hasColours ? ' coloured' : ''}" src="${places.frame(number)}" height="${height}" title="${webmailTexts(language)('mailbox.textOfMessage')}" sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"></iframe>`;
+      return html`<iframe class="foreign${part.clean.hasColours ? ' coloured' : ''}" src="${urls.frame(number)}" height="${height}" title="${webmailTexts(language)('mailbox.textOfMessage')}" sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"></iframe>`;
     }
     if (part.kind !== 'picture') return ownHtml(part, language);
-    const source = places.picture(part.entity);
+    const source = urls.picture(part.entity);
     return source === null
       ? html``
       : html`<p><img class="shown" src="${source}" alt="${fileNameOf(part.entity)}" loading="lazy"></p>`;
@@ -86,7 +86,7 @@ export function partsInPage(
 }
 
 /** MIME parts are placeholders for image URLs in attributes. */
-export function partsInOne(
+export function partsForPrinting(
   parts: readonly MessagePart[],
   language: Language,
 ): readonly (string | MimeEntity)[] {

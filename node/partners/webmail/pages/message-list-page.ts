@@ -30,7 +30,7 @@ export interface MessageList {
 export function messageListPage(frame: Frame, list: MessageList): string {
   const t = webmailTexts(frame.language);
   const { box, messages, search, isEmpty, formToken } = list;
-  const nothing =
+  const emptyText =
     search === null
       ? box === 'inbox'
         ? t('mailbox.empty')
@@ -43,7 +43,7 @@ export function messageListPage(frame: Frame, list: MessageList): string {
 ${search === null ? null : html`<p role="status">${t('mailbox.found', { count: search.found })} · <a href="./${box}">${t('mailbox.showAll')}</a></p>`}
 ${
   messages.length === 0
-    ? html`<p class="nothing">${nothing}</p>`
+    ? html`<p class="nothing">${emptyText}</p>`
     : html`<form method="post" action="./delete">
 ${tokenField(formToken)}
 <ul class="letters">${messages.map((message) => messageRow(frame, list, message))}</ul>
@@ -72,12 +72,14 @@ function messageRow(
   const t = webmailTexts(language);
   const subject = header.subject || t('mailbox.noSubject');
   const isUnread = box === 'inbox' && isNew(row);
-  const ends =
+  const expiresAtMs =
     row.expiresAtMs !== null && row.expiresAtMs - nowMs < EXPIRY_WARNING_MS ? row.expiresAtMs : null;
   const state = [
     row.answeredAtMs === undefined ? '' : t('mailbox.replied'),
     waiting.includes(row.name) ? t('compose.pending') : '',
-    ends === null ? '' : t('mailbox.expires', { day: formatRelativeDay(language, ends, nowMs) }),
+    expiresAtMs === null
+      ? ''
+      : t('mailbox.expires', { day: formatRelativeDay(language, expiresAtMs, nowMs) }),
   ]
     .filter((one) => one !== '')
     .join(' · ');

@@ -44,7 +44,7 @@ export function messagePage(frame: Frame, message: MessageView): string {
     [labels.to, header.to],
     [labels.cc, header.cc],
   ];
-  const places = {
+  const urls = {
     frame: (number: number) => `./${name}/text/${number}${showsRemoteImages ? '?pictures=1' : ''}`,
     picture: (entity: MimeEntity) => {
       const number = message.fileOf(entity);
@@ -59,7 +59,7 @@ export function messagePage(frame: Frame, message: MessageView): string {
     html`${rowsHtml(people)}
 <p class="hint">${timeOf(frame.language, header.atMs)}</p>
 ${blocksImages ? html`<div class="held"><p>${t('mailbox.imagesBlocked')}</p><a class="button" href="./${name}?pictures=1">${t('mailbox.showImages')}</a></div>` : null}
-<article>${text === null ? html`<p>${t('mailbox.unreadable')}</p>` : partsInPage(text.parts, frame.language, places)}
+<article>${text === null ? html`<p>${t('mailbox.unreadable')}</p>` : partsInPage(text.parts, frame.language, urls)}
 ${text?.parts.length === 0 ? html`<p class="hint">${labels.emptyMessage}</p>` : null}
 ${text && text.cutTexts.length > 0 ? html`<p class="hint">${t('mailbox.truncated')}</p>` : null}</article>
 ${filesHtml(frame, message)}
@@ -77,12 +77,12 @@ function filesHtml({ language }: Frame, { name, files }: MessageView): Html {
     language,
   );
   const rows = files.map((file, number) => {
-    const place = `./${name}/files/${number}`;
+    const path = `./${name}/files/${number}`;
     const viewLink = isViewable(file)
-      ? html`<a href="${place}?look=1" target="_blank" rel="noopener" aria-label="${t('mailbox.view')}: ${file.name}">${t('mailbox.view')}</a>`
+      ? html`<a href="${path}?look=1" target="_blank" rel="noopener" aria-label="${t('mailbox.view')}: ${file.name}">${t('mailbox.view')}</a>`
       : null;
     return html`<li><span><bdi>${file.name}</bdi> <span class="hint">${formatSize(file.sizeBytes, language)}</span></span>
-<span class="ways-of-file">${viewLink}<a href="${place}" download aria-label="${t('mailbox.save')}: ${file.name}">${t('mailbox.save')}</a></span></li>`;
+<span class="ways-of-file">${viewLink}<a href="${path}" download aria-label="${t('mailbox.save')}: ${file.name}">${t('mailbox.save')}</a></span></li>`;
   });
   return html`<section aria-labelledby="files"><h2 id="files">${t('mailbox.files')}</h2><ul class="attached">${rows}</ul>
 ${files.length > 1 ? html`<p><a class="button" href="./${name}/files.zip" download>${t('mailbox.saveAll', { size })}</a></p>` : null}</section>`;
@@ -90,8 +90,8 @@ ${files.length > 1 ? html`<p><a class="button" href="./${name}/files.zip" downlo
 
 function actions({ language }: Frame, { name, formToken, text, ofPdf, header }: MessageView): Html {
   const t = webmailTexts(language);
-  const post = (place: string, words: string): Html =>
-    html`<li><form method="post" action="./${name}/${place}">${tokenField(formToken)}<button type="submit" class="link">${words}</button></form></li>`;
+  const post = (path: string, label: string): Html =>
+    html`<li><form method="post" action="./${name}/${path}">${tokenField(formToken)}<button type="submit" class="link">${label}</button></form></li>`;
   return html`<section class="actions" aria-label="${t('mailbox.actions')}">
 ${
   ofPdf

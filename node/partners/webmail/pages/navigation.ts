@@ -26,7 +26,7 @@ export function mailboxNav({
   returnPath,
 }: Pick<Frame, 'language' | 'root' | 'returnPath'>): Html {
   const t = webmailTexts(language);
-  const link = (place: 'inbox' | 'sent' | 'drafts' | 'write', words: string): Html =>
-    html`<a href="${root}${place}"${returnPath === place ? html` aria-current="page"` : null}>${words}</a>`;
+  const link = (path: 'inbox' | 'sent' | 'drafts' | 'write', label: string): Html =>
+    html`<a href="${root}${path}"${returnPath === path ? html` aria-current="page"` : null}>${label}</a>`;
   return html`<nav class="lists inner" aria-label="${t('mailbox.lists')}">${link('inbox', t('mailbox.inbox'))}${link('sent', t('mailbox.sent'))}${link('drafts', t('compose.drafts'))}${link('write', t('compose.newMessage'))}</nav>`;
 }

@@ -37,9 +37,9 @@ export function signInPage(
 }
 
 /** Redirects without a script. The query string prevents a loop. */
-export function redirectPage(frame: Frame, place: string): string {
+export function redirectPage(frame: Frame, path: string): string {
   const t = webmailTexts(frame.language);
-  const target = `${frame.root}${place}?again`;
+  const target = `${frame.root}${path}?again`;
   const shown = page(
     frame,
     t('account.redirectTitle'),

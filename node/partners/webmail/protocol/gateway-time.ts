@@ -4,7 +4,7 @@
  */
 export const TIME_HEADER = 'x-sealgate-time';
 
-const KNOWN_MS = 600_000; // Gateways normally call every second.
+const VALID_MS = 600_000; // Gateways normally call every second.
 
 export interface GatewayTime {
   heard(field: string | readonly string[] | undefined): void;
@@ -20,8 +20,8 @@ export function gatewayTime(): GatewayTime {
       if (Number.isSafeInteger(atMs) && atMs > 0) last = { atMs, since: performance.now() };
     },
     now() {
-      const passedMs = last === null ? Number.POSITIVE_INFINITY : performance.now() - last.since;
-      return last === null || passedMs > KNOWN_MS ? null : Math.round(last.atMs + passedMs);
+      const elapsedMs = last === null ? Number.POSITIVE_INFINITY : performance.now() - last.since;
+      return last === null || elapsedMs > VALID_MS ? null : Math.round(last.atMs + elapsedMs);
     },
   };
 }

@@ -2,15 +2,15 @@
  * The link with which an invited partner chooses their first password. It contains the address and a temporary password
  * for the mailbox. The mailbox is empty, since messages wait on the gateway until a password is chosen.
  */
-const PLACE = 'welcome';
+const PATH = 'welcome';
 const TOKEN = /^([\w-]{4,430})\.([\w-]{8,200})$/;
 
-export const INVITATION_ROUTE = `/${PLACE}/:token`;
+export const INVITATION_ROUTE = `/${PATH}/:token`;
 export const INVITATION_TOKEN_CHARS_MAX = 430 + 1 + 200;
 
 export function invitationLink(url: string, address: string, password: string): string {
   const [name, secret] = [address, password].map((text) => Buffer.from(text, 'utf8').toString('base64url'));
-  return `${url.replace(/\/+$/, '')}/${PLACE}/${name}.${secret}`;
+  return `${url.replace(/\/+$/, '')}/${PATH}/${name}.${secret}`;
 }
 
 /** Returns null for an incomplete token. */

@@ -42,6 +42,6 @@ export async function openMetadata(
 ): Promise<MessageMetadata | null> {
   if (about === undefined) return null;
   const opened = await openBox(Buffer.from(about, 'base64url'));
-  const read = metadataSchema.safeParse(JSON.parse(Buffer.from(opened).toString('utf8')));
-  return read.success && read.data.item === item ? read.data : null;
+  const parsed = metadataSchema.safeParse(JSON.parse(Buffer.from(opened).toString('utf8')));
+  return parsed.success && parsed.data.item === item ? parsed.data : null;
 }

@@ -14,16 +14,16 @@ const tokenSchema = z.strictObject({
 
 export type PairingToken = z.infer<typeof tokenSchema>;
 
-const FORM = /^SGW1\.([\w-]{100,800})$/;
+const TOKEN_PATTERN = /^SGW1\.([\w-]{100,800})$/;
 
 export const formatPairingToken = (token: PairingToken): string =>
   `SGW1.${Buffer.from(JSON.stringify(token)).toString('base64url')}`;
 
 /** Returns null for an invalid or incomplete token. */
 export function parsePairingToken(text: string): PairingToken | null {
-  const [, inside = ''] = FORM.exec(text.replace(/\s+/g, '')) ?? [];
+  const [, payload = ''] = TOKEN_PATTERN.exec(text.replace(/\s+/g, '')) ?? [];
   try {
-    return tokenSchema.parse(JSON.parse(Buffer.from(inside, 'base64url').toString('utf8')));
+    return tokenSchema.parse(JSON.parse(Buffer.from(payload, 'base64url').toString('utf8')));
   } catch {
     return null;
   }

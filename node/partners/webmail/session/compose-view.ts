@@ -21,7 +21,7 @@ const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
 /** Senders of older messages are offered only when replying to one of them. */
 const MESSAGES_MAX = 500;
 
-interface Shown {
+interface ComposeState {
   readonly form: ComposeForm;
   readonly draft: DraftRef;
   readonly about: OriginalMessage | null;
@@ -37,7 +37,12 @@ export interface ComposeView {
   /** The message being replied to or forwarded, which the caller must close. Null if there is none or it is gone. */
   about(request: FastifyRequest, form: Pick<ComposeForm, 'kind' | 'about'>): Promise<OriginalMessage | null>;
   problem(request: FastifyRequest, problem: FormProblem): string;
-  show(request: FastifyRequest, reply: FastifyReply, status: number, shown: Shown): Promise<FastifyReply>;
+  show(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    status: number,
+    shown: ComposeState,
+  ): Promise<FastifyReply>;
 }
 
 export const languageOf = (request: FastifyRequest): Language => request.headers[LANGUAGE_HEADER] as Language;

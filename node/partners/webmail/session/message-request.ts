@@ -14,13 +14,13 @@ export interface MessageRoute {
 }
 
 /** Streams a response body. The message stays open until the stream ends or the browser disconnects. */
-type Streamed = (bytes: Iterable<Uint8Array> | Readable) => Readable;
+type StreamBody = (bytes: Iterable<Uint8Array> | Readable) => Readable;
 
 export async function withMessage(
   session: Session,
   request: FastifyRequest<MessageRoute>,
   reply: FastifyReply,
-  respond: (message: OpenMessage, stream: Streamed) => Promise<FastifyReply>,
+  respond: (message: OpenMessage, stream: StreamBody) => Promise<FastifyReply>,
 ): Promise<FastifyReply> {
   // Reject prefetches, since a page shown later from the cache would not be marked as read.
   if (request.headers['sec-purpose'] !== undefined) return reply.code(503).send();
@@ -30,9 +30,9 @@ export async function withMessage(
   try {
     const { name, readAtMs } = message.row;
     // Mark it as read before showing anything, so that it can no longer be recalled.
-    const isFirst = readAtMs === undefined && name.startsWith('m.') && isOpenedByReader(request);
-    if (isFirst) for (const _ of message.octets.chunks()); // Throws for a damaged message, which must not count as read.
-    if (isFirst && !(await session.parent.call<boolean>('mark', { name, what: 'read' })))
+    const isFirstRead = readAtMs === undefined && name.startsWith('m.') && isOpenedByReader(request);
+    if (isFirstRead) for (const _ of message.octets.chunks()); // Throws for a damaged message, which must not count as read.
+    if (isFirstRead && !(await session.parent.call<boolean>('mark', { name, what: 'read' })))
       return sendNotFound(session, request, reply);
     return await respond(message, (bytes) => {
       isStreamed = true;

@@ -48,7 +48,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     }
   }
 
-  async function take(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+  async function handleSubmission(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const query = readForm(new URL(request.url, 'http://webmail').searchParams) ?? EMPTY_FORM;
     const original = await pages.about(request, query);
     try {
@@ -108,7 +108,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     });
     const { fields, message } = uploaded;
     const draft = draftRefOf(fields);
-    const again = (problem: FormProblem, status: number, submission?: string): Promise<FastifyReply> => {
+    const showAgain = (problem: FormProblem, status: number, submission?: string): Promise<FastifyReply> => {
       const form = { ...(readForm(fields) ?? EMPTY_FORM), message };
       const error = pages.problem(request, problem);
       return pages.show(request, reply, status, {
@@ -118,17 +118,17 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     };
     if (uploaded.kind === 'refused') {
       const { problem } = uploaded;
-      if (problem !== 'otherLetter') return again(problem, problem === 'unavailableText' ? 503 : 422);
+      if (problem !== 'otherLetter') return showAgain(problem, problem === 'unavailableText' ? 503 : 422);
       const page = otherAccountPage(session.frame(request, null), message);
       return sendPage(reply, 422, page);
     }
     const { submission, content } = uploaded;
-    const { message: _, ...facts } = sent;
-    const id = derivedId(submission, JSON.stringify([address.toLowerCase(), submission, content, facts]));
+    const { message: _, ...envelope } = sent;
+    const id = derivedId(submission, JSON.stringify([address.toLowerCase(), submission, content, envelope]));
     try {
       if (await parent.call<boolean>('send', { id, upload })) taken.add(id);
     } catch {
-      return again('unavailableText', 503, submission);
+      return showAgain('unavailableText', 503, submission);
     }
     // The message has been submitted, so a failed cleanup is not an error.
     if (kind === 'answer' || kind === 'all')
@@ -158,8 +158,9 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const form = found?.form ?? readForm(query) ?? EMPTY_FORM;
       const original = await pages.about(request, form);
       try {
-        const isBegun = found !== null || form.kind === 'new';
-        if (!original && !isBegun) return sendPage(reply, 404, notFoundPage(session.frame(request, null)));
+        const needsNoOriginal = found !== null || form.kind === 'new';
+        if (!original && !needsNoOriginal)
+          return sendPage(reply, 404, notFoundPage(session.frame(request, null)));
         const shown =
           original && !found && form.kind !== 'new'
             ? initialForm(form.kind, form.about, original.header, own(), original.replyTo)
@@ -176,8 +177,8 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
 
     app.post('/write', async (request, reply) => {
       const sizeBytes = Number(request.headers['content-length'] ?? 0);
-      const isPossible = uploads < UPLOADS_MAX && (await isReady(sizeBytes));
-      if (!isPossible) {
+      const canAccept = uploads < UPLOADS_MAX && (await isReady(sizeBytes));
+      if (!canAccept) {
         const fields = await readFields(request.raw, request.headers);
         const error = pages.problem(request, 'unavailableText');
         const form = readForm(fields) ?? EMPTY_FORM;
@@ -185,7 +186,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       }
       uploads += 1;
       try {
-        return await take(request, reply);
+        return await handleSubmission(request, reply);
       } finally {
         uploads -= 1;
       }

@@ -51,7 +51,7 @@ interface ListQuery {
   readonly q?: string | string[];
 }
 
-const one = (value: string | string[] | undefined): string =>
+const firstValue = (value: string | string[] | undefined): string =>
   (Array.isArray(value) ? value[0] : value)?.slice(0, QUERY_CHARS_MAX) ?? '';
 
 export function serveFolders(app: FastifyInstance, session: Session): void {
@@ -64,14 +64,14 @@ export function serveFolders(app: FastifyInstance, session: Session): void {
   async function listPage(box: Folder, request: FastifyRequest, query: ListQuery): Promise<string> {
     const mailbox = session.mailbox();
     const rows = await mailbox.rows(box);
-    const words = one(query.q).trim();
-    const fits = messageFilter(words);
-    const found = fits && (await mailbox.listed(rows)).filter(({ header }) => fits(header));
+    const words = firstValue(query.q).trim();
+    const matches = messageFilter(words);
+    const found = matches && (await mailbox.listed(rows)).filter(({ header }) => matches(header));
     // The index is only a cache, so a failure can be ignored.
     if (found) saveIndex(session).catch(() => {});
     const count = found?.length ?? rows.length;
     const pages = Math.max(1, Math.ceil(count / PAGE_SIZE));
-    const page = Math.min(pages, Math.max(1, Number.parseInt(one(query.page), 10) || 1));
+    const page = Math.min(pages, Math.max(1, Number.parseInt(firstValue(query.page), 10) || 1));
     const [from, to] = [(page - 1) * PAGE_SIZE, page * PAGE_SIZE];
     return messageListPage(session.frame(request, box), {
       ...{ box, page, pages, isEmpty: rows.length === 0 },
@@ -96,7 +96,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
   const { parent, formToken } = session;
 
   /** Names that are not in this mailbox are ignored. */
-  async function named(names: readonly string[]): Promise<readonly ListedMessage[]> {
+  async function findMessages(names: readonly string[]): Promise<readonly ListedMessage[]> {
     const mailbox = session.mailbox();
     const rows = [...(await mailbox.rows('inbox')), ...(await mailbox.rows('sent'))];
     return mailbox.listed(rows.filter(({ name }) => names.includes(name)));
@@ -113,7 +113,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
   }
 
   app.get<MessageRoute>('/letters/:name/delete', async (request, reply) => {
-    const messages = await named([request.params.name]);
+    const messages = await findMessages([request.params.name]);
     return messages.length === 0
       ? sendNotFound(session, request, reply)
       : confirmPage(request, reply, messages);
@@ -122,7 +122,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
   app.post('/delete', async (request, reply) => {
     const fields = formOf(request, session);
     if (!fields) return reply.code(403).send();
-    const messages = await named(fields.getAll('letter'));
+    const messages = await findMessages(fields.getAll('letter'));
     const isSent = messages[0]?.row.name.startsWith('s.') ?? false;
     if (messages.length > 0 && fields.get('sure') !== '1') return confirmPage(request, reply, messages);
     for (const { row } of messages) await parent.call('mark', { name: row.name, what: 'gone' });
@@ -132,7 +132,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
 
   app.post<MessageRoute>('/letters/:name/unread', async (request, reply) => {
     if (!formOf(request, session)) return reply.code(403).send();
-    const [message] = await named([request.params.name]);
+    const [message] = await findMessages([request.params.name]);
     if (!message) return sendNotFound(session, request, reply);
     await parent.call('setNew', { name: message.row.name, is: true });
     return reply.redirect('../../inbox', 303);

@@ -14,7 +14,7 @@ import { documentBytes, documentHeaders } from '#node/partners/webmail/mailbox/m
 import { messageFiles, messageParts, parseMessage } from '#node/partners/webmail/mailbox/message-parts.ts';
 import { formatRelativeDay } from '#node/partners/webmail/mailbox/texts.ts';
 import { zipStream } from '#node/partners/webmail/mailbox/zip-stream.ts';
-import { partsInOne, rowsHtml } from '#node/partners/webmail/pages/message-body.ts';
+import { partsForPrinting, rowsHtml } from '#node/partners/webmail/pages/message-body.ts';
 import { messagePage } from '#node/partners/webmail/pages/message-pages.ts';
 import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
@@ -34,7 +34,7 @@ const PAGE_POLICY = [
   "frame-ancestors 'none'",
 ].join('; ');
 
-const PRINTED = new Html(
+const PRINT_STYLE = new Html(
   '<style>body{margin:1rem auto;max-width:50rem;padding:0 1rem}h1{font-size:1.4rem;line-height:1.3}</style>',
 );
 
@@ -47,14 +47,14 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
       const { name } = row;
       const frame = session.frame(request, `letters/${name}`);
       const showsRemoteImages = request.query.pictures === '1';
-      const read = parseMessage(message.octets);
-      const text = read && (await messageParts(read, { language: frame.language, showsRemoteImages }));
-      const isAgain = isOpenedByReader(request) && name.startsWith('m.') && row.readAtMs !== undefined;
-      if (isAgain && isNew(row)) await parent.call('setNew', { name, is: false });
+      const parsed = parseMessage(message.octets);
+      const text = parsed && (await messageParts(parsed, { language: frame.language, showsRemoteImages }));
+      const isReread = isOpenedByReader(request) && name.startsWith('m.') && row.readAtMs !== undefined;
+      if (isReread && isNew(row)) await parent.call('setNew', { name, is: false });
       const page = messagePage(frame, {
         ...{ name, header, text, showsRemoteImages, newer, older, formToken, ofPdf: session.start.ofPdf },
-        files: read && text ? messageFiles(read, text, frame.language) : [],
-        fileOf: (picture) => read?.content.attachments.findIndex(({ entity }) => entity === picture) ?? -1,
+        files: parsed && text ? messageFiles(parsed, text, frame.language) : [],
+        fileOf: (picture) => parsed?.content.attachments.findIndex(({ entity }) => entity === picture) ?? -1,
       });
       return sendPage(reply.header('content-security-policy', PAGE_POLICY), 200, page);
     }),
@@ -65,38 +65,38 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
     withMessage(session, request, reply, async (message, stream) => {
       const { language } = session.frame(request, null);
       const showsRemoteImages = request.query.pictures === '1';
-      const read = parseMessage(message.octets);
-      const { parts } = read ? await messageParts(read, { language, showsRemoteImages }) : { parts: [] };
+      const parsed = parseMessage(message.octets);
+      const { parts } = parsed ? await messageParts(parsed, { language, showsRemoteImages }) : { parts: [] };
       const part = parts.filter(({ kind }) => kind === 'html')[Number(request.params.number)];
-      if (!read || part?.kind !== 'html') return sendNotFound(session, request, reply);
+      if (!parsed || part?.kind !== 'html') return sendNotFound(session, request, reply);
       const { pieces, hasColours } = part.clean;
       const document = { title: '', language, pieces, canBeDark: !hasColours };
       return reply
         .headers(documentHeaders(showsRemoteImages))
-        .send(stream(documentBytes(read.octets, document)));
+        .send(stream(documentBytes(parsed.octets, document)));
     }),
   );
 
   app.get<MessageRoute>('/letters/:name/print', (request, reply) =>
     withMessage(session, request, reply, async (message, stream): Promise<FastifyReply> => {
       const { language } = session.frame(request, null);
-      const read = parseMessage(message.octets);
-      if (!read) return sendNotFound(session, request, reply);
-      const text = await messageParts(read, { language, showsRemoteImages: false });
+      const parsed = parseMessage(message.octets);
+      if (!parsed) return sendNotFound(session, request, reply);
+      const text = await messageParts(parsed, { language, showsRemoteImages: false });
       const { from, to, cc, subject, atMs } = message.header;
       const labels = PDF_LABELS[language];
-      const names = messageFiles(read, text, language).map(({ name }) => name);
+      const names = messageFiles(parsed, text, language).map(({ name }) => name);
       const title = html`${subject || labels.noSubject}`;
-      const heading = html`${PRINTED}<h1>${title}</h1>${rowsHtml([
+      const heading = html`${PRINT_STYLE}<h1>${title}</h1>${rowsHtml([
         [labels.from, from],
         [labels.to, to],
         [labels.cc, cc],
         [labels.date, formatRelativeDay(language, atMs, 0)],
         [labels.attachments, names.join('\n')],
       ])}<hr>`;
-      const pieces = [heading.text, ...partsInOne(text.parts, language)];
+      const pieces = [heading.text, ...partsForPrinting(text.parts, language)];
       const document = { title: title.text, language, pieces, canBeDark: false };
-      return reply.headers(documentHeaders(false)).send(stream(documentBytes(read.octets, document)));
+      return reply.headers(documentHeaders(false)).send(stream(documentBytes(parsed.octets, document)));
     }),
   );
 }
@@ -106,9 +106,9 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
   app.get<MessageRoute>('/letters/:name/files/:number', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
       const { language } = session.frame(request, null);
-      const read = parseMessage(message.octets);
-      const files = read
-        ? messageFiles(read, await messageParts(read, { language, showsRemoteImages: false }), language)
+      const parsed = parseMessage(message.octets);
+      const files = parsed
+        ? messageFiles(parsed, await messageParts(parsed, { language, showsRemoteImages: false }), language)
         : [];
       const file = files[Number(request.params.number)];
       if (!file) return sendNotFound(session, request, reply);
@@ -119,11 +119,11 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
   app.get<MessageRoute>('/letters/:name/files.zip', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
       const { language } = session.frame(request, null);
-      const read = parseMessage(message.octets);
-      if (!read) return sendNotFound(session, request, reply);
-      const text = await messageParts(read, { language, showsRemoteImages: false });
+      const parsed = parseMessage(message.octets);
+      if (!parsed) return sendNotFound(session, request, reply);
+      const text = await messageParts(parsed, { language, showsRemoteImages: false });
       const name = `${webmailTexts(language)('mailbox.zipName')}.zip`;
-      const files = messageFiles(read, text, language);
+      const files = messageFiles(parsed, text, language);
       return reply
         .headers(fileHeaders({ name, type: 'application/zip' }, false))
         .send(stream(zipStream(files, message.header.atMs)));
@@ -175,12 +175,12 @@ export function servePdf(app: FastifyInstance, session: Session): void {
       const problem =
         fields.get('token') === formToken ? problemOf(password, fields.get('again') ?? '') : 'differ';
       if (problem !== null) return sendPage(reply, 422, form(frame, problem));
-      const read = parseMessage(octets);
-      if (!read) return sendNotFound(session, request, reply);
+      const parsed = parseMessage(octets);
+      if (!parsed) return sendNotFound(session, request, reply);
       // Loaded on demand, since it is the largest module and few sessions need it.
       const { makePdf } = await import('#node/formats/pdf/make-pdf.ts');
-      const created = makePdf({
-        ...{ octets: read.octets, entity: read.entity, language, password },
+      const pdf = makePdf({
+        ...{ octets: parsed.octets, entity: parsed.entity, language, password },
         template: templateOf(branding, language),
         algorithm: 'aes-256',
         recipient: session.start.address,
@@ -188,14 +188,12 @@ export function servePdf(app: FastifyInstance, session: Session): void {
         attachOriginal: false,
         nowMs: Date.now(),
       });
-      if ('refused' in created) return sendPage(reply, 422, form(frame, 'odd-character'));
+      if ('refused' in pdf) return sendPage(reply, 422, form(frame, 'odd-character'));
       const name = safeName(
         `${header.subject || webmailTexts(language)('mailbox.noSubject')}.pdf`,
         'message.pdf',
       );
-      return reply
-        .headers(fileHeaders({ name, type: 'application/pdf' }, false))
-        .send(stream(created.pieces));
+      return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(pdf.pieces));
     }),
   );
 }

@@ -27,7 +27,7 @@ import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
 import { formOf, type Session } from './session.ts';
 
-const TRIES_MAX = 4; // After that the password is required again, and its lockout applies.
+const ATTEMPTS_MAX = 4; // After that the password is required again, and its lockout applies.
 const MAIL_CODE_DIGITS = 8;
 
 export interface Step {
@@ -40,7 +40,7 @@ export interface Step {
 export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, step: Step): void {
   const { parent, formToken, start } = session;
   const challenge = randomBytes(32).toString('base64url');
-  let tries = 0;
+  let attempts = 0;
   let isEntered = false;
   let mailed: { readonly code: string; readonly atMs: number; readonly isAway: boolean } | null = null;
 
@@ -70,20 +70,20 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
   }
 
   /** Returns the updated factor, or null if verification fails. */
-  function proven(form: URLSearchParams): SecondFactor | null {
+  function verifyFactor(form: URLSearchParams): SecondFactor | null {
     const factor = session.secondFactor();
     const code = form.get('code') ?? '';
     const passkey = form.get('passkey') ?? '';
-    if (!hasSecondFactor(factor)) return isMailed(code) ? factor : null;
+    if (!hasSecondFactor(factor)) return matchesEmailedCode(code) ? factor : null;
     if (passkey === '') return consumeCode(factor, code, Date.now() + start.clockLateMs);
     return signingPasskey(passkey, factor.passkeys, challenge, relyingPartyOf(start.shared.url)) && factor;
   }
 
-  function isMailed(typed: string): boolean {
-    const given = Buffer.from(typed.replace(/[\s-]/g, ''));
-    if (!mailed || Date.now() - mailed.atMs > CODE_MINUTES * 60_000 || given.length !== MAIL_CODE_DIGITS)
+  function matchesEmailedCode(typed: string): boolean {
+    const digits = Buffer.from(typed.replace(/[\s-]/g, ''));
+    if (!mailed || Date.now() - mailed.atMs > CODE_MINUTES * 60_000 || digits.length !== MAIL_CODE_DIGITS)
       return false;
-    return timingSafeEqual(given, Buffer.from(mailed.code));
+    return timingSafeEqual(digits, Buffer.from(mailed.code));
   }
 
   app.get('/second', (request, reply) =>
@@ -95,9 +95,9 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
     if (!form) return reply.code(403).send();
     if (isEntered) return reply.redirect(`./${step.next()}`, 303);
     // Count the attempt before checking it, so that concurrent attempts gain nothing.
-    tries += 1;
-    if (tries > TRIES_MAX) return reply.code(403).send();
-    const factor = proven(form);
+    attempts += 1;
+    if (attempts > ATTEMPTS_MAX) return reply.code(403).send();
+    const factor = verifyFactor(form);
     if (factor !== null) {
       isEntered = true;
       if (factor !== session.secondFactor()) await session.setSecondFactor(factor);
@@ -105,7 +105,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
       return reply.redirect(`./${step.next()}`, 303);
     }
     await parent.call('wrongCode', {});
-    if (tries < TRIES_MAX) return show(request, reply, true);
+    if (attempts < ATTEMPTS_MAX) return show(request, reply, true);
     session.endAfter(reply);
     return reply.redirect('./too-many-codes', 303);
   });
@@ -146,7 +146,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
   }
 
   /** Saves a factor. The first one also gets recovery codes. */
-  async function keep(
+  async function saveFactor(
     request: FastifyRequest,
     reply: FastifyReply,
     factor: SecondFactor,
@@ -182,7 +182,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     const atMs = Date.now() + start.clockLateMs;
     const usedStep = totpStepOf(secret, form.get('code') ?? '', 0, atMs);
     if (usedStep === null) return showApp(request, reply, true);
-    return keep(request, reply, { ...factor, app: { secret, atMs, usedStep } });
+    return saveFactor(request, reply, { ...factor, app: { secret, atMs, usedStep } });
   });
 
   app.post('/account/passkey', async (request, reply) => {
@@ -201,7 +201,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
       factor.passkeys.length < PASSKEYS_MAX &&
       !factor.passkeys.some(({ id }) => id === created.id);
     if (!isNew) return show(request, reply, 'passkey');
-    return keep(request, reply, { ...factor, passkeys: [...factor.passkeys, created] });
+    return saveFactor(request, reply, { ...factor, passkeys: [...factor.passkeys, created] });
   });
 
   app.post('/account/recovery', async (request, reply) => {
@@ -217,12 +217,12 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
       return show(request, reply, 'password');
     const what = form.get('what');
     const before = session.secondFactor();
-    const left: SecondFactor = {
+    const remaining: SecondFactor = {
       ...before,
       app: what === 'app' ? null : before.app,
       passkeys: before.passkeys.filter((_, i) => String(i) !== what),
     };
-    await session.setSecondFactor(hasSecondFactor(left) ? left : NO_SECOND_FACTOR);
+    await session.setSecondFactor(hasSecondFactor(remaining) ? remaining : NO_SECOND_FACTOR);
     return reply.redirect('./second', 303);
   });
 }

@@ -44,61 +44,61 @@ const FORM_BYTES_MAX = 1024 * 1024;
 /** Used for a nonexistent account, so that it takes as long as a wrong password. */
 const DUMMY_LOCK = lockWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
 
-const moreOf = (frame: Frame): Frame['more'] => ({
+const mailboxExtras = (frame: Frame): Frame['more'] => ({
   nav: mailboxNav(frame),
   sheets: ['mailbox.css'],
   scripts: ['mailbox.js'],
 });
 
-export async function serveSession(given: SessionStart, parent: ParentCalls, log: Log): Promise<void> {
+export async function serveSession(config: SessionStart, parent: ParentCalls, log: Log): Promise<void> {
   const app: FastifyInstance = fastify({ bodyLimit: FORM_BYTES_MAX });
-  const start = { ...given, address: '', peer: '' };
+  const start = { ...config, address: '', peer: '' };
   let signIn: SignInForm | null = null;
   let privateKey: Buffer | null = null;
   let boxKey: KeyObject | null = null;
   let mailbox: OpenMailbox | null = null;
   let lock: PasswordLock | null = start.lock;
-  let second: SecondFactor = NO_SECOND_FACTOR;
+  let secondFactor: SecondFactor = NO_SECOND_FACTOR;
   let guesses = 0;
-  const opened = <T>(value: T | null): T => {
+  const required = <T>(value: T | null): T => {
     if (value === null) throw new Error('the mailbox is closed');
     return value;
   };
   const session: Session = {
     start,
     parent,
-    mailbox: () => opened(mailbox),
+    mailbox: () => required(mailbox),
     formToken: randomBytes(16).toString('base64url'),
     mustChange: start.mustChange,
     nextPath: '/inbox',
-    privateKey: () => opened(privateKey),
-    boxKey: () => opened(boxKey),
+    privateKey: () => required(privateKey),
+    boxKey: () => required(boxKey),
     async isPassword(password) {
       guesses += 1; // Count the attempt before checking it, so that concurrent attempts gain nothing.
       if (guesses > GUESSES_MAX || lock === null) return false;
-      const isRight = (await openWithPassword(password, lock)) !== null;
-      if (isRight) guesses = 0;
+      const isCorrect = (await openWithPassword(password, lock)) !== null;
+      if (isCorrect) guesses = 0;
       else if (guesses >= GUESSES_MAX) setTimeout(() => process.exit(0), EXIT_DELAY_MS);
-      return isRight;
+      return isCorrect;
     },
     async setPassword(password) {
-      const next = await lockWithPassword(password, opened(privateKey), false);
+      const next = await lockWithPassword(password, required(privateKey), false);
       await parent.call('choose', { lock: next });
       lock = next;
       guesses = 0;
       session.mustChange = false;
     },
-    secondFactor: () => second,
+    secondFactor: () => secondFactor,
     async setSecondFactor(factor) {
       await parent.call('keepSecond', { sealed: sealSecondFactor(factor, start.publicKey) });
-      second = factor;
+      secondFactor = factor;
     },
     frame(request, returnPath) {
       const language = request.headers[LANGUAGE_HEADER] as Language;
       const root = rootOf(request);
       const frame = { language, branding: start.shared.looks[language], root, returnPath };
       if (session.mustChange || mailbox === null) return frame;
-      const more = moreOf(frame);
+      const more = mailboxExtras(frame);
       return { ...frame, more: start.ofPdf && more ? { ...more, nav: html`` } : more };
     },
     endAfter: (reply) => void reply.raw.once('close', () => process.exit(0)),
@@ -106,7 +106,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
 
   /** Called when both factors have been verified. */
   async function enter(): Promise<void> {
-    const { browser, peer } = opened(signIn);
+    const { browser, peer } = required(signIn);
     mailbox = openMailbox(start.folder, session.boxKey(), parent);
     await parent.call('opened', { about: sealSignIn({ browser, peer }, start.publicKey) });
   }
@@ -125,8 +125,8 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     clearTimeout(idle);
     idle = setTimeout(() => process.exit(0), IDLE_MS);
     if (!session.mustChange || route === '/password') return;
-    const place = pathOf(request);
-    if (/^\/letters\/[\w.-]+$/.test(place)) session.nextPath = place;
+    const path = pathOf(request);
+    if (/^\/letters\/[\w.-]+$/.test(path)) session.nextPath = path;
     return reply.redirect(`${root}password`, 303);
   });
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
@@ -146,22 +146,23 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     Object.assign(start, { address: form.address, peer: form.peer });
     const found = await openWithPassword(form.password, lock ?? (await DUMMY_LOCK));
     // A PDF's mailbox is opened by the name in its link, and an account by its address.
-    const isNamed = MAILBOX_NAME.test(form.address) === start.ofPdf;
-    if (found === null || lock === null || !isNamed) {
+    const isExpectedKind = MAILBOX_NAME.test(form.address) === start.ofPdf;
+    if (found === null || lock === null || !isExpectedKind) {
       session.endAfter(reply);
       return reply.code(403).send();
     }
     privateKey = found;
     boxKey = boxPrivateKey(found);
-    second = openSecondFactor(start.second, boxKey);
-    const isComplete = start.ofPdf || (!hasSecondFactor(second) && start.shared.secondFactor === 'none');
+    secondFactor = openSecondFactor(start.second, boxKey);
+    const isComplete =
+      start.ofPdf || (!hasSecondFactor(secondFactor) && start.shared.secondFactor === 'none');
     if (isComplete) await enter();
     return reply.code(isComplete ? 204 : 202).send();
   });
   serveTwoFactorPrompt(app, session, {
     enter,
-    next: () => opened(signIn).next,
-    language: () => opened(signIn).language,
+    next: () => required(signIn).next,
+    language: () => required(signIn).language,
   });
   app.post('/sign-out', async (request, reply) => {
     if (!formOf(request, session)) return reply.code(403).send();

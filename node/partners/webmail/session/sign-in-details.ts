@@ -7,8 +7,8 @@ const schema = z.object({ browser: z.string(), peer: z.string() });
 
 type SignInDetails = z.infer<typeof schema>;
 
-export function sealSignIn(facts: SignInDetails, publicKey: string): string {
-  const text = Buffer.from(JSON.stringify(facts));
+export function sealSignIn(details: SignInDetails, publicKey: string): string {
+  const text = Buffer.from(JSON.stringify(details));
   return sealToPublicKey(Buffer.from(publicKey, 'base64url'), text).toString('base64url');
 }
 
@@ -44,6 +44,6 @@ const SYSTEMS = [
 /** The familiar browser and system names for a User-Agent; empty if unknown. */
 export function browserNames(userAgent: string): { readonly browser: string; readonly system: string } {
   const nameIn = (names: readonly (readonly [RegExp, string])[]): string =>
-    names.find(([form]) => form.test(userAgent))?.[1] ?? '';
+    names.find(([pattern]) => pattern.test(userAgent))?.[1] ?? '';
   return { browser: nameIn(BROWSERS), system: nameIn(SYSTEMS) };
 }

@@ -17,9 +17,9 @@ const FAILURES_MAX = 20_000; // About 3 MB; the oldest are dropped first.
 const WRITE_AFTER_MS = 500;
 
 /** Allows for typing errors. A delay over five minutes would let anyone lock the owner out. */
-const OF_ACCOUNT = { free: 5, delayMsMax: 5 * 60_000 };
+const ACCOUNT_LIMITS = { free: 5, delayMsMax: 5 * 60_000 };
 /** A whole office or mobile network may share one address. */
-const OF_NETWORK = { free: 20, delayMsMax: 30 * 60_000 };
+const NETWORK_LIMITS = { free: 20, delayMsMax: 30 * 60_000 };
 
 const atMs = z.number().nonnegative();
 const digest = z.string().regex(/^[\w-]{1,64}$/);
@@ -55,7 +55,7 @@ export interface FailedSignIns {
 export function failedSignIns(path: string): FailedSignIns {
   let { failures, right } = readFailures(path);
   let timer: NodeJS.Timeout | undefined;
-  const began = randomBytes(8).toString('hex');
+  const runId = randomBytes(8).toString('hex');
   /** Local events only, not replicated ones. The oldest `dropped` entries have been discarded. */
   const own: Partial<Failures>[] = [];
   let dropped = 0;
@@ -73,7 +73,7 @@ export function failedSignIns(path: string): FailedSignIns {
     timer ??= setTimeout(write, WRITE_AFTER_MS);
   };
   /** Drops old entries, and future ones too, so that setting the clock back locks nobody out. */
-  const forget = (nowMs: number): void => {
+  const prune = (nowMs: number): void => {
     const isRecent = (at: number): boolean => nowMs - at < FORGET_AFTER_MS && at <= nowMs + WRITE_AFTER_MS;
     right = Object.fromEntries(
       Object.entries(right)
@@ -84,13 +84,13 @@ export function failedSignIns(path: string): FailedSignIns {
       .filter(([at, account]) => isRecent(at) && at > (right[account] ?? 0))
       .slice(-FAILURES_MAX);
   };
-  const waitOf = (
-    place: 1 | 2,
+  const delayFor = (
+    column: 1 | 2,
     name: string,
-    { free, delayMsMax }: typeof OF_ACCOUNT,
+    { free, delayMsMax }: typeof ACCOUNT_LIMITS,
     nowMs: number,
   ): number => {
-    const own = failures.filter((one) => one[place] === name);
+    const own = failures.filter((one) => one[column] === name);
     const last = own.at(-1)?.[0] ?? 0;
     const beyond = own.length - free;
     return beyond < 0 ? 0 : last + Math.min(DELAY_FIRST_MS * 2 ** beyond, delayMsMax) - nowMs;
@@ -103,8 +103,11 @@ export function failedSignIns(path: string): FailedSignIns {
   };
   return {
     attempt(account, network, nowMs) {
-      forget(nowMs);
-      const waitMs = Math.max(waitOf(1, account, OF_ACCOUNT, nowMs), waitOf(2, network, OF_NETWORK, nowMs));
+      prune(nowMs);
+      const waitMs = Math.max(
+        delayFor(1, account, ACCOUNT_LIMITS, nowMs),
+        delayFor(2, network, NETWORK_LIMITS, nowMs),
+      );
       if (waitMs > 0) return waitMs;
       count(account, network, nowMs);
       return 0;
@@ -113,14 +116,14 @@ export function failedSignIns(path: string): FailedSignIns {
     succeeded(account, nowMs) {
       right[account] = nowMs;
       remember({ right: { [account]: nowMs } });
-      forget(nowMs);
+      prune(nowMs);
       changed();
     },
     since(last) {
-      const mark = `${began} ${dropped + own.length}`;
+      const mark = `${runId} ${dropped + own.length}`;
       const [of, number] = last.split(' ');
       const from = Number(number) - dropped;
-      if (of !== began || !(from >= 0)) return { failures, right, mark };
+      if (of !== runId || !(from >= 0)) return { failures, right, mark };
       const added = own.slice(from);
       return {
         failures: added.flatMap((one) => one.failures ?? []),
@@ -135,7 +138,7 @@ export function failedSignIns(path: string): FailedSignIns {
       if (added.length === 0 && newer.length === 0) return;
       failures = [...failures, ...added].sort(([a], [b]) => a - b);
       right = { ...right, ...Object.fromEntries(newer) };
-      forget(nowMs);
+      prune(nowMs);
       changed();
     },
     close: () => {

@@ -21,20 +21,20 @@ export interface Draft {
   readonly sizeBytes: number;
 }
 
-type Named = Pick<ItemRow, 'name' | 'version'>;
+type ItemId = Pick<ItemRow, 'name' | 'version'>;
 
 export interface ItemFiles {
   folderOf(mailbox: string): string;
-  pathOf(mailbox: string, item: Named): string;
-  exists(mailbox: string, item: Named): boolean;
+  pathOf(mailbox: string, item: ItemId): string;
+  exists(mailbox: string, item: ItemId): boolean;
   /** Writes and syncs a temporary file. Rejects with `StoreFull`, and leaves nothing behind on failure. */
   write(content: AsyncIterable<Uint8Array>): Promise<Draft>;
   /** Moves the file into the mailbox. It is durable once this resolves. */
-  name(draft: Draft, mailbox: string, item: Named): Promise<void>;
+  name(draft: Draft, mailbox: string, item: ItemId): Promise<void>;
   drop(draft: Draft): void;
-  remove(mailbox: string, item: Named): void;
+  remove(mailbox: string, item: ItemId): void;
   /** The files in a mailbox's folder. */
-  list(mailbox: string): Promise<Named[]>;
+  list(mailbox: string): Promise<ItemId[]>;
   readonly freeBytes: number;
   close(): Promise<void>;
 }
@@ -45,9 +45,9 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
   for (const path of [incoming, items]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
   const itemsSync = await FolderSync.open(items);
   /** Mailboxes whose folder is on stable storage. */
-  const known = new Set<string>();
+  const syncedFolders = new Set<string>();
   const folderOf = (mailbox: string): string => join(items, mailbox);
-  const pathOf = (mailbox: string, { name, version }: Named): string =>
+  const pathOf = (mailbox: string, { name, version }: ItemId): string =>
     join(folderOf(mailbox), `${name}.${version}.sgf`);
   const freeBytes = (): number => {
     const { bavail, bsize } = statfsSync(folder);
@@ -62,7 +62,7 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
       if (freeBytes() < freeBytesMin) throw new StoreFull('the disk is full');
       const path = join(incoming, randomBytes(16).toString('hex'));
       try {
-        return { path, sizeBytes: await written(path, content) };
+        return { path, sizeBytes: await writeAndSync(path, content) };
       } catch (error) {
         rmSync(path, { force: true });
         const isFull = ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '');
@@ -71,23 +71,23 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
     },
     async name(draft, mailbox, item) {
       const target = folderOf(mailbox);
-      if (!known.has(mailbox)) {
+      if (!syncedFolders.has(mailbox)) {
         mkdirSync(target, { recursive: true, mode: FOLDER_MODE });
         await itemsSync.sync();
-        known.add(mailbox);
+        syncedFolders.add(mailbox);
       }
       renameSync(draft.path, pathOf(mailbox, item));
-      const names = await open(target, 'r');
-      await names.sync().finally(() => names.close());
+      const directory = await open(target, 'r');
+      await directory.sync().finally(() => directory.close());
     },
     drop: ({ path }) => rmSync(path, { force: true }),
     remove: (mailbox, item) => rmSync(pathOf(mailbox, item), { force: true }),
     async list(mailbox) {
-      const names = await readdir(folderOf(mailbox)).catch((error: NodeJS.ErrnoException) => {
+      const directory = await readdir(folderOf(mailbox)).catch((error: NodeJS.ErrnoException) => {
         if (error.code === 'ENOENT') return []; // No mail yet.
         throw error;
       });
-      return names.flatMap((file) => {
+      return directory.flatMap((file) => {
         const [, name = '', version] = FILE.exec(file) ?? [];
         return ITEM_NAME.test(name) ? [{ name, version: Number(version) }] : [];
       });
@@ -99,22 +99,22 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
   };
 }
 
-async function written(path: string, content: AsyncIterable<Uint8Array>): Promise<number> {
+async function writeAndSync(path: string, content: AsyncIterable<Uint8Array>): Promise<number> {
   const file = await open(path, 'wx', FILE_MODE);
-  let held: Uint8Array[] = [];
-  let heldBytes = 0;
+  let buffered: Uint8Array[] = [];
+  let bufferedBytes = 0;
   let sizeBytes = 0;
   const flush = async (): Promise<void> => {
-    if (heldBytes > 0) await file.writeFile(Buffer.concat(held));
-    held = [];
-    heldBytes = 0;
+    if (bufferedBytes > 0) await file.writeFile(Buffer.concat(buffered));
+    buffered = [];
+    bufferedBytes = 0;
   };
   try {
     for await (const piece of content) {
-      held.push(piece);
-      heldBytes += piece.length;
+      buffered.push(piece);
+      bufferedBytes += piece.length;
       sizeBytes += piece.length;
-      if (heldBytes >= WRITE_BYTES) await flush();
+      if (bufferedBytes >= WRITE_BYTES) await flush();
     }
     await flush();
     await file.datasync();

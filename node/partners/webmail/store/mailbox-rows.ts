@@ -107,19 +107,21 @@ const greater = <T>(one: T, other: T): T => (JSON.stringify(other) > JSON.string
 
 export function mergeMailboxRows(known: MailboxRow, other: MailboxRow): MailboxRow {
   const isOwned = known.owner !== undefined || other.owner !== undefined;
-  const parts = openParts(known, other);
+  const parts = mergeCredentials(known, other);
   const owner = isOwned && { owner: mergeOwnerRows(known.owner, other.owner, parts.record.secondRemoved) };
   const merged = { ...parts, ...owner };
   return isDeepStrictEqual(merged, known) ? known : merged;
 }
 
-function openParts(known: MailboxRow, other: MailboxRow): MailboxRow {
+function mergeCredentials(known: MailboxRow, other: MailboxRow): MailboxRow {
   const [series, otherSeries] = [known.record.series, other.record.series];
   if (series !== otherSeries) return otherSeries > series ? other : known;
   const chosen = laterOf(known.chosen, other.chosen);
   // Others may know the issued password, so once it is replaced it must not open a stolen disk either.
-  const isOver = chosen !== null || known.record.lock === null || other.record.lock === null;
-  const [one, two] = [known, other].map(({ record }) => (isOver ? { ...record, lock: null } : record));
+  const isIssuedLockObsolete = chosen !== null || known.record.lock === null || other.record.lock === null;
+  const [one, two] = [known, other].map(({ record }) =>
+    isIssuedLockObsolete ? { ...record, lock: null } : record,
+  );
   return { record: laterRecord(one as MailboxRecord, two as MailboxRecord), chosen };
 }
 

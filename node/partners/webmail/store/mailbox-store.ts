@@ -26,12 +26,12 @@ import {
 import { type Change, type Derived, RowStore } from './row-store.ts';
 
 /** How long tombstones are kept, and so how long two servers may be apart and still agree on deletions. */
-const GONE_KEPT_MS = 30 * DAY_MS;
+const TOMBSTONE_MS = 30 * DAY_MS;
 /** The same, for items without an expiry. */
-const GONE_FOREVER_MS = 400 * DAY_MS;
+const TOMBSTONE_WITHOUT_EXPIRY_MS = 400 * DAY_MS;
 const TIME_DIGITS = 15;
 /** Gives the message timers (message-timers.ts) time to act first, since they send the notifications. */
-const LATE_MS = 3_600_000;
+const EXPIRY_GRACE_MS = 3_600_000;
 
 const mailboxKey = (mailbox: string): string => `mailbox/${mailbox}`;
 const itemKey = (mailbox: string, name: string): string => `item/${mailbox}/${name}`;
@@ -139,10 +139,10 @@ export class MailboxStore {
   /** Idempotent. Always consumes `content` completely. */
   async putItem(
     mailbox: string,
-    given: Omit<ItemRow, 'sizeBytes'>,
+    input: Omit<ItemRow, 'sizeBytes'>,
     content: AsyncIterable<Uint8Array>,
   ): Promise<void> {
-    const item = await this.#described(mailbox, given);
+    const item = await this.#withIdentity(mailbox, input);
     const known = await this.item(mailbox, item.name);
     if (known && !this.isWanted(mailbox, known, { ...item, sizeBytes: 0 })) {
       for await (const _ of content);
@@ -152,8 +152,8 @@ export class MailboxStore {
     const draft = await this.#files.write(content);
     await this.#serialise(itemKey(mailbox, item.name), async () => {
       const row = { ...item, sizeBytes: draft.sizeBytes };
-      const now = await this.item(mailbox, item.name);
-      if (now && !this.isWanted(mailbox, now, row)) this.#files.drop(draft);
+      const current = await this.item(mailbox, item.name);
+      if (current && !this.isWanted(mailbox, current, row)) this.#files.drop(draft);
       else await this.#files.name(draft, mailbox, item);
       await this.mergeItem(mailbox, row);
     });
@@ -177,11 +177,11 @@ export class MailboxStore {
   async changeItem(
     mailbox: string,
     name: string,
-    change: (now: ItemRow) => ItemRow,
+    change: (current: ItemRow) => ItemRow,
   ): Promise<ItemRow | null> {
     const known = await this.item(mailbox, name);
     if (!known) return null;
-    const { after } = await this.#rows.merge(itemKey(mailbox, name), known, (now) => change(now));
+    const { after } = await this.#rows.merge(itemKey(mailbox, name), known, (current) => change(current));
     if (after.goneAtMs !== undefined) this.#files.remove(mailbox, known);
     return after;
   }
@@ -251,7 +251,10 @@ export class MailboxStore {
   }
 
   /** Adds the fields that distinguish the item from others with the same name and version. */
-  async #described(mailbox: string, item: Omit<ItemRow, 'sizeBytes'>): Promise<Omit<ItemRow, 'sizeBytes'>> {
+  async #withIdentity(
+    mailbox: string,
+    item: Omit<ItemRow, 'sizeBytes'>,
+  ): Promise<Omit<ItemRow, 'sizeBytes'>> {
     const owner = item.sealedTo === undefined ? await this.mailbox(mailbox) : null;
     const isWritten = !item.name.startsWith('m.') && item.edition === undefined;
     return {
@@ -288,9 +291,11 @@ function derive(key: string, row: unknown): Derived {
   if (goneAtMs === undefined)
     return {
       tallies: { items: 1, itemsBytes: sizeBytes },
-      marks: expiresAtMs === null ? [] : [dueMark(expiresAtMs + LATE_MS, key)],
+      marks: expiresAtMs === null ? [] : [dueMark(expiresAtMs + EXPIRY_GRACE_MS, key)],
     };
   const untilMs =
-    expiresAtMs === null ? goneAtMs + GONE_FOREVER_MS : Math.max(goneAtMs, expiresAtMs) + GONE_KEPT_MS;
+    expiresAtMs === null
+      ? goneAtMs + TOMBSTONE_WITHOUT_EXPIRY_MS
+      : Math.max(goneAtMs, expiresAtMs) + TOMBSTONE_MS;
   return { tallies: {}, marks: [dueMark(untilMs, key)] };
 }

@@ -40,15 +40,15 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   /** A double click can leave several waiters for one message. */
   const waiting = new Set<{ readonly name: string; readonly end: () => void }>();
-  const keptOnes = new Set<string>();
-  const heardMs = new Map<string, number>();
+  const storedByGateway = new Set<string>();
+  const lastSeenMs = new Map<string, number>();
   const listeners = new Set<() => void>();
-  const beganMs = nowMs();
-  const at = (name: string): string => join(folder, `${name}${SUFFIX}`);
+  const startedAtMs = nowMs();
+  const pathOf = (name: string): string => join(folder, `${name}${SUFFIX}`);
   const holderOf = (name: string): string => join(folder, `${name}${HOLDER_SUFFIX}`);
-  const exists = (name: string): boolean => statSync(at(name), { throwIfNoEntry: false }) !== undefined;
+  const exists = (name: string): boolean => statSync(pathOf(name), { throwIfNoEntry: false }) !== undefined;
   const notifyWaiting = (name: string): void => {
-    for (const one of [...waiting]) if (one.name === name) one.end();
+    for (const waiter of [...waiting]) if (waiter.name === name) waiter.end();
   };
 
   return {
@@ -63,42 +63,42 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
     fetch(name, gateway) {
       if (!NAME.test(name) || !exists(name)) return null;
       const holder = readTextIfExists(holderOf(name));
-      if (holder === gateway) return at(name);
-      if (holder !== null && nowMs() - (heardMs.get(holder) ?? beganMs) < SILENT_MS) return null;
+      if (holder === gateway) return pathOf(name);
+      if (holder !== null && nowMs() - (lastSeenMs.get(holder) ?? startedAtMs) < SILENT_MS) return null;
       writeDurable(holderOf(name), gateway);
-      return at(name);
+      return pathOf(name);
     },
     put(name, path) {
       if (!NAME.test(name)) throw new Error('invalid outbox entry name');
-      renameSync(path, at(name));
+      renameSync(path, pathOf(name));
       syncFolder(folder);
       for (const notify of listeners) notify();
     },
     kept(name) {
       if (!NAME.test(name) || !exists(name)) return;
-      keptOnes.add(name);
+      storedByGateway.add(name);
       notifyWaiting(name);
     },
     taken(name) {
       if (!NAME.test(name)) return;
-      rmSync(at(name), { force: true });
+      rmSync(pathOf(name), { force: true });
       rmSync(holderOf(name), { force: true });
-      keptOnes.delete(name);
+      storedByGateway.delete(name);
       notifyWaiting(name);
     },
     whenTaken: (name, withinMs) =>
       new Promise((resolve) => {
         const end = (isTaken: boolean): void => {
           clearTimeout(timer);
-          waiting.delete(one);
+          waiting.delete(waiter);
           resolve(isTaken);
         };
-        const one = { name, end: () => end(true) };
+        const waiter = { name, end: () => end(true) };
         const timer = setTimeout(() => end(false), withinMs);
-        waiting.add(one);
-        if (keptOnes.has(name) || !exists(name)) end(true);
+        waiting.add(waiter);
+        if (storedByGateway.has(name) || !exists(name)) end(true);
       }),
-    heard: (gateway) => void heardMs.set(gateway, nowMs()),
+    heard: (gateway) => void lastSeenMs.set(gateway, nowMs()),
     onPut(notify) {
       listeners.add(notify);
       return () => listeners.delete(notify);

@@ -21,7 +21,7 @@ export interface Change {
   readonly row: unknown;
 }
 
-interface Kept<Row = unknown> {
+interface StoredRow<Row = unknown> {
   readonly row: Row;
   /** Number of its last change. */
   readonly number: number;
@@ -39,7 +39,7 @@ export interface RowStoreOptions {
   readonly onBroken: (error: Error) => void;
 }
 
-interface Waiting {
+interface PendingWrite {
   readonly key: string;
   /** Returning null deletes the row. */
   readonly next: (known: unknown) => unknown;
@@ -56,45 +56,45 @@ type Batch = Map<string, unknown>;
 
 const changeKey = (number: number): string => `change/${String(number).padStart(NUMBER_DIGITS, '0')}`;
 /** The range of all keys with this prefix. */
-const below = (prefix: string) => ({ gte: prefix, lt: `${prefix}\uffff` });
+const prefixRange = (prefix: string) => ({ gte: prefix, lt: `${prefix}\uffff` });
 const NOTHING: Derived = { tallies: {}, marks: [] };
 
 export class RowStore {
   /** Changes if the store is lost, which invalidates other servers' replication positions. */
   readonly id: string;
   readonly #level: Level;
-  readonly #ports: RowStoreOptions;
+  readonly #options: RowStoreOptions;
   #last: number;
   #tallies: Record<string, number>;
-  #waiting: Waiting[] = [];
+  #pending: PendingWrite[] = [];
   #running: Promise<void> | null = null;
   #isClosed = false;
 
   private constructor(
-    ports: RowStoreOptions,
+    options: RowStoreOptions,
     level: Level,
     id: string,
     last: number,
     tallies: Record<string, number>,
   ) {
-    this.#ports = ports;
+    this.#options = options;
     this.#level = level;
     this.id = id;
     this.#last = last;
     this.#tallies = tallies;
   }
 
-  static async open(ports: RowStoreOptions): Promise<RowStore> {
-    const level: Level = new ClassicLevel(ports.folder, { valueEncoding: 'json' });
+  static async open(options: RowStoreOptions): Promise<RowStore> {
+    const level: Level = new ClassicLevel(options.folder, { valueEncoding: 'json' });
     try {
       await level.open();
       const id = ((await level.get('id')) as string | undefined) ?? randomBytes(8).toString('hex');
       const tallies = ((await level.get('tallies')) as Record<string, number> | undefined) ?? {};
-      const { changes, last } = await counted(level);
+      const { changes, last } = await countChanges(level);
       if (changes !== (tallies.rows ?? 0))
         throw new Error(`${tallies.rows} rows were written, but ${changes} were found`);
       await level.put('id', id, { sync: true });
-      return new RowStore(ports, level, id, last, tallies);
+      return new RowStore(options, level, id, last, tallies);
     } catch (error) {
       await level.close().catch(() => {});
       const { cause, message, code } = error as Error & { code?: string };
@@ -104,11 +104,11 @@ export class RowStore {
   }
 
   async get<Row>(key: string): Promise<Row | undefined> {
-    return ((await this.#level.get(key)) as Kept<Row> | undefined)?.row;
+    return ((await this.#level.get(key)) as StoredRow<Row> | undefined)?.row;
   }
 
   async below<Row>(prefix: string): Promise<Row[]> {
-    return ((await this.#level.values(below(prefix)).all()) as Kept<Row>[]).map(({ row }) => row);
+    return ((await this.#level.values(prefixRange(prefix)).all()) as StoredRow<Row>[]).map(({ row }) => row);
   }
 
   /** The keys and marks in [first, end), in order. */
@@ -132,10 +132,10 @@ export class RowStore {
   async changes(number: number, limit: number): Promise<Change[]> {
     const range = { gt: changeKey(number), lt: 'change/\uffff', limit };
     const entries = (await this.#level.iterator(range).all()) as [string, string][];
-    const rows = (await this.#level.getMany(entries.map(([, key]) => key))) as (Kept | undefined)[];
+    const rows = (await this.#level.getMany(entries.map(([, key]) => key))) as (StoredRow | undefined)[];
     return entries.flatMap(([change, key], i) => {
-      const kept = rows[i];
-      return kept ? [{ number: Number(change.slice('change/'.length)), key, row: kept.row }] : [];
+      const stored = rows[i];
+      return stored ? [{ number: Number(change.slice('change/'.length)), key, row: stored.row }] : [];
     });
   }
 
@@ -163,43 +163,43 @@ export class RowStore {
     await this.#level.close();
   }
 
-  #write(key: string, next: Waiting['next']): Promise<Merged<unknown>> {
+  #write(key: string, next: PendingWrite['next']): Promise<Merged<unknown>> {
     // A request that was in flight at shutdown fails without breaking the store.
     if (this.#isClosed) return Promise.reject(new Error('the store is closed'));
     return new Promise((resolve) => {
-      this.#waiting.push({ key, next, resolve });
+      this.#pending.push({ key, next, resolve });
       this.#running ??= this.#writeAll();
     });
   }
 
   async #writeAll(): Promise<void> {
-    while (this.#waiting.length > 0) {
-      const turn = this.#waiting.splice(0, BATCH_SIZE_MAX);
+    while (this.#pending.length > 0) {
+      const pendingWrites = this.#pending.splice(0, BATCH_SIZE_MAX);
       try {
-        await this.#writeTurn(turn);
+        await this.#writeBatch(pendingWrites);
       } catch (error) {
-        this.#ports.onBroken(error as Error);
+        this.#options.onBroken(error as Error);
         await new Promise(() => {}); // Pending writes are never acknowledged.
       }
     }
     this.#running = null; // No await since the check above, so the next write starts a new loop.
   }
 
-  async #writeTurn(turn: readonly Waiting[]): Promise<void> {
-    const keys = [...new Set(turn.map(({ key }) => key))];
-    const found = (await this.#level.getMany(keys)) as (Kept | undefined)[];
+  async #writeBatch(pendingWrites: readonly PendingWrite[]): Promise<void> {
+    const keys = [...new Set(pendingWrites.map(({ key }) => key))];
+    const found = (await this.#level.getMany(keys)) as (StoredRow | undefined)[];
     const rows = new Map(keys.map((key, i) => [key, found[i]]));
     const batch: Batch = new Map();
     const tallies = { ...this.#tallies };
     let last = this.#last;
-    const ends = turn.map(({ key, next }) => {
+    const results = pendingWrites.map(({ key, next }) => {
       const known = rows.get(key);
       const after = next(known?.row);
       if (after !== known?.row && !(after === null && known === undefined)) {
         last = Math.max(last + 1, Date.now() * PER_MS);
-        const kept = after === null ? undefined : { row: after, number: last };
-        this.#note(batch, tallies, key, known, kept);
-        rows.set(key, kept);
+        const stored = after === null ? undefined : { row: after, number: last };
+        this.#stageChange(batch, tallies, key, known, stored);
+        rows.set(key, stored);
       }
       return { before: known?.row, after };
     });
@@ -212,12 +212,18 @@ export class RowStore {
       this.#tallies = tallies;
       this.#last = last;
     }
-    for (const [i, { resolve }] of turn.entries()) resolve(ends[i] as Merged<unknown>);
+    for (const [i, { resolve }] of pendingWrites.entries()) resolve(results[i] as Merged<unknown>);
   }
 
-  #note(batch: Batch, tallies: Record<string, number>, key: string, known?: Kept, kept?: Kept): void {
-    const [before, after] = [known, kept].map((one) =>
-      one ? this.#ports.derive(key, one.row) : NOTHING,
+  #stageChange(
+    batch: Batch,
+    tallies: Record<string, number>,
+    key: string,
+    known?: StoredRow,
+    stored?: StoredRow,
+  ): void {
+    const [before, after] = [known, stored].map((one) =>
+      one ? this.#options.derive(key, one.row) : NOTHING,
     ) as [Derived, Derived];
     const sums = [
       [before, -1],
@@ -225,20 +231,20 @@ export class RowStore {
     ] as const;
     for (const [{ tallies: parts }, sign] of sums)
       for (const [name, size] of Object.entries(parts)) tallies[name] = (tallies[name] ?? 0) + sign * size;
-    tallies.rows = (tallies.rows ?? 0) + (kept ? 1 : 0) - (known ? 1 : 0);
+    tallies.rows = (tallies.rows ?? 0) + (stored ? 1 : 0) - (known ? 1 : 0);
     for (const mark of before.marks) batch.set(mark, undefined);
     for (const mark of after.marks) batch.set(mark, 1);
     if (known) batch.set(changeKey(known.number), undefined);
-    if (kept) batch.set(changeKey(kept.number), key);
-    batch.set(key, kept);
+    if (stored) batch.set(changeKey(stored.number), key);
+    batch.set(key, stored);
   }
 }
 
 /** Each row has exactly one change entry. Returns their count and the last number. */
-async function counted(level: Level): Promise<{ changes: number; last: number }> {
+async function countChanges(level: Level): Promise<{ changes: number; last: number }> {
   let changes = 0;
   let last = 0;
-  const keys = level.keys(below('change/'));
+  const keys = level.keys(prefixRange('change/'));
   for (;;) {
     const some = await keys.nextv(10_000);
     if (some.length === 0) break;

@@ -11,9 +11,9 @@ import type { ItemRow } from './mailbox-rows.ts';
 import type { MailboxStore } from './mailbox-store.ts';
 
 const EXPIRE_EVERY_MS = 60_000;
-const POLL_MS = 86_400_000;
+const COMPARE_EVERY_MS = 86_400_000;
 const BATCH_SIZE = 500;
-const YOUNG_MS = 3_600_000; // The row of a newer file may still be being written.
+const ORPHAN_AGE_MS = 3_600_000; // The row of a newer file may still be being written.
 
 export interface SweepPorts {
   readonly store: MailboxStore;
@@ -57,7 +57,7 @@ export async function compareFiles(store: MailboxStore, nowMs: number, keepMs: n
       const row = await store.item(mailbox, file.name);
       if (row && row.goneAtMs === undefined && row.version === file.version) continue;
       const found = statSync(store.fileOf(mailbox, file), { throwIfNoEntry: false });
-      if (!found || nowMs - found.mtimeMs < YOUNG_MS) continue;
+      if (!found || nowMs - found.mtimeMs < ORPHAN_AGE_MS) continue;
       if (row && (row.goneAtMs !== undefined || row.version > file.version))
         store.files.remove(mailbox, file);
       else {
@@ -79,7 +79,7 @@ export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
     const now = nowMs();
     if (now === null) return;
     await removeDue(store, now);
-    if (performance.now() - comparedAtMs < POLL_MS) return;
+    if (performance.now() - comparedAtMs < COMPARE_EVERY_MS) return;
     comparedAtMs = performance.now();
     lost = await compareFiles(store, now, keepMs());
     if (lost.length > 0) log.error({ mails: lost.length }, 'message files are missing from the disk');
