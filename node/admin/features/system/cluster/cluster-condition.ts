@@ -1,5 +1,5 @@
 /**
- * How the cluster is, in one word, as this gateway sees it (docs/guides/operating.md, Alarms): what follows for mail and for
+ * How the cluster is, in one word, as this gateway sees it (docs/operations/monitoring.md): what follows for mail and for
  * changes stands there and in the sentences of the page. Pure.
  */
 import type { LogObstacle } from '#consensus/event-log.ts';
