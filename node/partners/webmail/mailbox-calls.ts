@@ -112,7 +112,8 @@ export function mailboxCalls(
       const row = await store.mailbox(mailbox);
       if (!row) return;
       const atMs = Date.now();
-      writeNote({ note: 'closed', mailbox, atMs }); // Write the note first, since nobody could repeat it once the account is closed.
+      // Write the note first, since it could not be repeated once the account is closed.
+      writeNote({ note: 'closed', mailbox, atMs });
       await updateOwner({ closedSeries: row.record.series, signIns: [] });
       for (const item of await store.items(mailbox)) {
         if (isUnread(item)) writeNote(neverRead(mailbox, item, atMs));

@@ -49,7 +49,7 @@ export function subordinateProfileViolations(
     [certificate.issuer.key === issuer.subject.key, "issuer does not match the CA's name"],
     [!certificate.isSelfIssued, 'the same name as its issuer'],
     [certificate.notAfterMs <= issuer.notAfterMs, 'expires after its CA'],
-    [sameKeyId(certificate, issuer), 'authority key identifier is not that of the authority'],
+    [sameKeyId(certificate, issuer), "authority key identifier does not match the CA's key"],
     [extensions.subjectKeyId !== null, 'no key identifier'],
     [extensions.basicConstraints?.ca === true, 'not marked as a CA'],
     [extensions.keyUsage?.has('keyCertSign') === true, 'cannot sign certificates'],

@@ -36,7 +36,7 @@ export const BACKDATE_MS = 3_600_000; // A partner's clock may be behind ours.
 /** Catches a wrong key or a faulty signing device before a partner does. */
 export function verified(certificate: X509Certificate, issuer: X509Certificate): X509Certificate {
   if (certificate.isSignedBy(issuer)) return certificate;
-  throw new X509Error('profile-violation', "the signature does not verify with the authority's key");
+  throw new X509Error('profile-violation', "the signature does not verify with the CA's key");
 }
 
 interface Validity {
@@ -101,7 +101,7 @@ export async function issueBelow(
 ): Promise<X509Certificate> {
   const { subject, publicKey, validityDays, atMs } = parts;
   const authorityKeyId = issuer.extensions.subjectKeyId;
-  if (!authorityKeyId) throw new X509Error('profile-violation', 'the authority has no key identifier');
+  if (!authorityKeyId) throw new X509Error('profile-violation', 'the CA has no key identifier');
   const scheme = schemeFor(issuer);
   const extensions = [
     extension(OID.authorityKeyIdentifier, sequence(implicit(0, octetString(authorityKeyId)))),
@@ -185,5 +185,5 @@ export function schemeForKey(key: KeyObject | null): SignatureScheme {
   if (curve !== undefined && curve in ECDSA_HASH) {
     return { scheme: 'ecdsa', hash: ECDSA_HASH[curve as keyof typeof ECDSA_HASH] };
   }
-  throw new X509Error('profile-violation', 'an authority key of a type that does not sign certificates');
+  throw new X509Error('profile-violation', 'this type of CA key cannot sign certificates');
 }

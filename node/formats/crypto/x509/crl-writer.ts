@@ -35,7 +35,7 @@ export async function issueCrl(request: CrlRequest, sign: Signer): Promise<Uint8
   const signature = await sign(schemeFor(request.issuer), contentOf(request));
   const der = signedCrl(request, signature);
   if (!readCrl(der).isSignedBy(request.issuer)) {
-    throw new X509Error('profile-violation', "the signature does not verify with the authority's key");
+    throw new X509Error('profile-violation', "the signature does not verify with the CA's key");
   }
   return der;
 }
@@ -48,7 +48,7 @@ export function signedCrl(request: CrlRequest, signature: Uint8Array): Uint8Arra
 
 function contentOf({ issuer, lines, number, thisUpdateMs, nextUpdateMs }: CrlRequest): Uint8Array {
   const keyId = issuer.extensions.subjectKeyId;
-  if (!keyId) throw new X509Error('profile-violation', 'the authority has no key identifier');
+  if (!keyId) throw new X509Error('profile-violation', 'the CA has no key identifier');
   const extensions = [
     extension(OID.authorityKeyIdentifier, sequence(implicit(0, octetString(keyId)))),
     extension(OID.crlNumber, integer(number)),

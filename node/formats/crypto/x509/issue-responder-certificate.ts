@@ -46,9 +46,9 @@ function responderProfileViolations({ notBeforeMs, notAfterMs, extensions }: X50
   const rules: [boolean, string][] = [
     [notAfterMs - notBeforeMs <= VALIDITY_DAYS_MAX * DAY_MS, 'valid for too long'],
     [extensions.basicConstraints?.ca !== true, 'a responder must not be a CA'],
-    [extensions.extendedKeyUsage?.join() === OID.ocspSigning, 'for more than OCSP answers'],
+    [extensions.extendedKeyUsage?.join() === OID.ocspSigning, 'not restricted to OCSP signing'],
     [extensions.keyUsage?.size === 1 && extensions.keyUsage.has('digitalSignature'), 'another key usage'],
-    [extensions.ocspNoCheck, 'nobody can ask whether it is revoked'],
+    [extensions.ocspNoCheck, 'no OCSP no-check extension'],
   ];
   return rules.filter(([isMet]) => !isMet).map(([, text]) => text);
 }

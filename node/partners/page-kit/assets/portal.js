@@ -5,7 +5,7 @@
  * The text is kept in this window's session storage, per message, for as long as the session in which it was typed.
  * Webmail also saves a draft on the server. The form works without this script.
  */
-const KEPT = 'sealgate-reply-';
+const STORAGE_PREFIX = 'sealgate-reply-';
 
 const language = document.querySelector('.language select');
 if (language) {
@@ -25,23 +25,23 @@ for (const end of document.querySelectorAll('form[action$="/sign-out"]')) {
 function showLocalTimes() {
   const parts = { day: 'numeric', month: 'long', year: 'numeric', hour: '2-digit', minute: '2-digit' };
   const { lang } = document.documentElement;
-  const place = lang === 'en' ? 'en-GB' : lang; // As the server writes them.
-  const format = new Intl.DateTimeFormat(place, { ...parts, timeZoneName: 'short' });
+  const locale = lang === 'en' ? 'en-GB' : lang; // The same locale as on the server.
+  const format = new Intl.DateTimeFormat(locale, { ...parts, timeZoneName: 'short' });
   for (const time of document.querySelectorAll('time:not([data-day])')) {
     time.textContent = format.format(new Date(time.dateTime));
   }
 }
 
-/** Null: of every letter. */
+/** Removes the saved text of one message, or of all messages if `letter` is null. */
 function forget(letter) {
   for (const key of Object.keys(sessionStorage)) {
-    if (key.startsWith(KEPT) && (letter === null || key === KEPT + letter)) sessionStorage.removeItem(key);
+    if (key.startsWith(STORAGE_PREFIX) && (letter === null || key === STORAGE_PREFIX + letter)) sessionStorage.removeItem(key);
   }
 }
 
-/** What was typed in an earlier session belongs to whoever sat here then. */
+/** Text from an earlier session is ignored, since it may be another user's. */
 function draftOf({ letter, session }) {
-  const [typedIn, ...text] = (sessionStorage.getItem(KEPT + letter) ?? '').split('\n');
+  const [typedIn, ...text] = (sessionStorage.getItem(STORAGE_PREFIX + letter) ?? '').split('\n');
   return typedIn === session ? text.join('\n') : '';
 }
 
@@ -67,30 +67,30 @@ function assist(form) {
   for (const hint of document.querySelectorAll('.script-only')) hint.hidden = false;
   if (message.value === '') message.value = draftOf(form.dataset);
   message.addEventListener('input', () => {
-    sessionStorage.setItem(KEPT + form.dataset.letter, `${session}\n${message.value}`);
+    sessionStorage.setItem(STORAGE_PREFIX + form.dataset.letter, `${session}\n${message.value}`);
   });
 
-  // Enter in the line of the subject would send what is half written.
+  // Enter in the subject field would send an unfinished message.
   form.elements.namedItem('subject')?.addEventListener('keydown', (event) => {
     if (event.key === 'Enter') event.preventDefault();
   });
 
   function problem() {
     const bytes = chosen.reduce((sum, file) => sum + file.size, 0);
-    // A form sends each line end as two octets.
+    // A form sends each line break as CRLF.
     const text = new Blob([message.value.replace(/\n/g, '\r\n')]).size;
     if (text > Number(messageMax)) return long;
     if (chosen.length > Number(filesMax)) return many;
     return bytes > Number(bytesMax) ? large : '';
   }
 
-  /** All that was written and chosen stays where it is, for another try. */
-  function broken(why) {
+  /** Keeps the text and the selected files, so that the user can try again. */
+  function showFailure(reason) {
     button.disabled = false;
     button.textContent = again;
     progress.hidden = true;
-    state.textContent = why;
-    drafts.goOn();
+    state.textContent = reason;
+    drafts.resume();
   }
 
   function showChosen() {
@@ -111,9 +111,9 @@ function assist(form) {
         showChosen();
         input.focus();
       });
-      const words = document.createElement('span');
-      words.append(name, ` (${sizeText(file.size)})`);
-      row.append(words, drop);
+      const label = document.createElement('span');
+      label.append(name, ` (${sizeText(file.size)})`);
+      row.append(label, drop);
       return row;
     });
     list.replaceChildren(...rows);
@@ -121,7 +121,7 @@ function assist(form) {
   }
 
   const isSame = (a, b) => a.name === b.name && a.size === b.size && a.lastModified === b.lastModified;
-  // A phone gives one file at a time, and each choice would replace the one before.
+  // Phones select one file at a time, and each selection would replace the previous one.
   input.addEventListener('change', () => {
     const added = [...input.files].filter((file) => !chosen.some((one) => isSame(one, file)));
     chosen = [...chosen, ...added];
@@ -131,27 +131,27 @@ function assist(form) {
 
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
-    if (event.submitter?.formAction.endsWith('/draft')) return drafts.keep();
+    if (event.submitter?.formAction.endsWith('/draft')) return drafts.saveNow();
     state.textContent = problem();
     if (state.textContent !== '') return;
     const request = new XMLHttpRequest();
     request.open('POST', form.action);
     button.disabled = true;
     progress.hidden = false;
-    await drafts.rest();
+    await drafts.pause();
     request.upload.addEventListener('progress', ({ loaded, total }) => {
       progress.value = total > 0 ? Math.floor((100 * loaded) / total) : 0;
       state.textContent = sending.replace('{percent}', String(progress.value));
     });
-    for (const end of ['error', 'timeout', 'abort']) request.addEventListener(end, () => broken(failed));
+    for (const end of ['error', 'timeout', 'abort']) request.addEventListener(end, () => showFailure(failed));
     request.addEventListener('load', () => {
-      if (request.status === 401) return broken(ended);
+      if (request.status === 401) return showFailure(ended);
       if (request.responseURL.endsWith('/sent')) {
         forget(form.dataset.letter);
         return location.assign(request.responseURL);
       }
       const response = new DOMParser().parseFromString(request.responseText, 'text/html');
-      broken(response.querySelector('.alert')?.textContent ?? failed);
+      showFailure(response.querySelector('.alert')?.textContent ?? failed);
     });
     const content = new FormData(form);
     content.delete('file');
@@ -162,13 +162,13 @@ function assist(form) {
 
 const DRAFT_MS = 4000;
 
-/** Keeps what is written on the server as well, some seconds after it was typed; `rest` waits for a draft that is under way. */
+/** Saves a draft on the server a few seconds after each change. `pause` also waits for a save that is in progress. */
 function draftsOf(form) {
   const { draftPlace, draftKept, draftApart, ended } = form.dataset;
   const state = document.getElementById('draft-state');
   let timer = null;
-  let isResting = false;
-  let keeping = Promise.resolve();
+  let isPaused = false;
+  let saving = Promise.resolve();
 
   async function save() {
     const content = new FormData(form);
@@ -182,40 +182,40 @@ function draftsOf(form) {
     if (!response.ok) return;
     const { name, version, isApart } = await response.json();
     if (form.elements.namedItem('draft').value !== name) {
-      const before = sessionStorage.getItem(KEPT + form.dataset.letter);
+      const before = sessionStorage.getItem(STORAGE_PREFIX + form.dataset.letter);
       forget(form.dataset.letter);
       form.dataset.letter = form.dataset.letter.replace(/\S*$/, () => name);
-      if (before !== null) sessionStorage.setItem(KEPT + form.dataset.letter, before);
-      history.replaceState(null, '', `./write?draft=${name}`); // Loaded again it is this draft.
+      if (before !== null) sessionStorage.setItem(STORAGE_PREFIX + form.dataset.letter, before);
+      history.replaceState(null, '', `./write?draft=${name}`); // A reload then opens this draft.
     }
     form.elements.namedItem('draft').value = name;
     form.elements.namedItem('version').value = version;
     state.textContent = isApart ? draftApart : draftKept;
   }
 
-  function keep() {
+  function saveNow() {
     clearTimeout(timer);
     timer = null;
-    // Without a line the text is in the browser, and the next change tries again.
-    keeping = keeping.then(save).catch(() => {});
-    return keeping;
+    // If the connection is down, the browser still has the text and the next change retries.
+    saving = saving.then(save).catch(() => {});
+    return saving;
   }
 
   if (draftPlace) {
     form.addEventListener('input', () => {
-      if (!isResting) timer ??= setTimeout(keep, DRAFT_MS);
+      if (!isPaused) timer ??= setTimeout(saveNow, DRAFT_MS);
     });
   }
   return {
-    keep,
-    rest() {
-      isResting = true;
+    saveNow,
+    pause() {
+      isPaused = true;
       clearTimeout(timer);
       timer = null;
-      return keeping;
+      return saving;
     },
-    goOn() {
-      isResting = false;
+    resume() {
+      isPaused = false;
     },
   };
 }

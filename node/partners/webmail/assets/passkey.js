@@ -1,6 +1,6 @@
 /**
- * Makes a passkey, or signs in with one (Web Authentication). A form says what is wanted; what the browser gives goes into its field
- * `passkey`, and the form is sent.
+ * Creates a passkey or signs in with one (Web Authentication). The form's data attributes describe the request; the
+ * browser's response goes into its `passkey` field, and the form is submitted.
  */
 const fromBase64Url = (text) =>
   Uint8Array.from(atob(text.replace(/-/g, '+').replace(/_/g, '/')), (one) => one.charCodeAt(0));
