@@ -259,8 +259,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
 }
 
 /**
- * Browsers withhold the session cookie when following a link from another site, such as another webmail service (RFC
- * 6265bis §5.2). A redirect from one of our own pages includes it.
+ * Browsers withhold the session cookie when following a link from another site, such as another webmail service
+ * (RFC 6265bis §5.2). A redirect from one of our own pages includes it.
  */
 function isCrossSiteNavigation({ method, headers, url }: FastifyRequest): boolean {
   const site = headers['sec-fetch-site'];
