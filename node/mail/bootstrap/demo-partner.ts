@@ -1,9 +1,9 @@
 /**
- * In the try-out: takes the demonstration partner's certificate and OpenPGP key into the log, as an operator's word, so
- * that the newcomer's first mail has someone to go to.
+ * In demo mode, imports the demo partner's certificate and OpenPGP key as if an operator had, so that the first test
+ * message has a recipient to be encrypted to.
  *
- * The mailbox process makes them and is started before. They are waited for a moment; without them the gateway starts
- * all the same, and the next start takes them.
+ * The mailbox process, which starts earlier, creates them. If they do not appear in time, the gateway starts anyway and
+ * imports them at its next start.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -18,10 +18,10 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-const WAIT_MS = 10_000; // Making an RSA key takes a second on a slow machine.
+const WAIT_MS = 10_000; // Generating an RSA key takes a second on a slow machine.
 const POLL_MS = 50;
 
-/** False when the mailbox has not made them in time. Idempotent. */
+/** Returns false if the mailbox has not created them in time. Idempotent. */
 export async function importDemoPartner(
   ledger: Pick<LedgerPort, 'readStream' | 'append'>,
   layout: Layout,

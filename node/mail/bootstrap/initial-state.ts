@@ -1,7 +1,7 @@
 /**
- * What a gateway needs before its first mail: an authority with a CRL, a rule book; in the try-out a mail domain too.
+ * Creates what a gateway needs before its first message: a CA with a CRL, a rule set and, in demo mode, a mail domain.
  *
- * Idempotent: run at every start, by whichever process comes first; a crash half-way is finished at the next start.
+ * Idempotent. It runs at every start, in whichever process comes first, so the next start completes an interrupted run.
  */
 
 import { defaultRuleSetIn } from '#domain/policy/default-rule-set.ts';
@@ -22,7 +22,7 @@ export async function ensureInitialState(
   atMs: number,
 ): Promise<void> {
   const meta = (step: string): CommandMeta => ({
-    requestId: `first-start|${step}`, // The same on every gateway: whoever comes second records nothing.
+    requestId: `first-start|${step}`, // Identical on all gateways, so that only the first records anything.
     actor: 'system',
     reason: 'first start',
     atMs,

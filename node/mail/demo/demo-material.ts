@@ -1,6 +1,6 @@
 /**
- * The demonstration partner of the try-out by name: addresses, and the files of the mailbox's folder that hold the
- * public parts. `first-start` takes them from there into the log, as an operator would who got them by mail.
+ * The demo partner's addresses, and the files in the mailbox folder that hold its public keys. `first-start` imports
+ * them into the event log.
  */
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -12,7 +12,7 @@ export const DEMO_PARTNER = 'bob@partner.example';
 export const DEMO_PARTNER_PGP = 'bob+pgp@partner.example';
 export const DEMO_PARTNER_NAME = 'Bob Partner';
 
-/** DER; written after everything else of the partner, so that who sees it finds the OpenPGP key, too. */
+/** DER. Written last, so its presence implies that the OpenPGP key exists too. */
 export const demoCertificateFile = (layout: Layout): string => join(layout.mailbox, `${DEMO_PARTNER}.cer`);
 /** Binary transferable public key. */
 export const demoOpenPgpFile = (layout: Layout): string => join(layout.mailbox, `${DEMO_PARTNER_PGP}.pgp`);

@@ -1,8 +1,8 @@
 /**
- * The demonstration partner of the try-out: a mail user elsewhere, with an S/MIME certificate of another organisation's
- * authority and with an OpenPGP key. These are not keys of the gateway, which never sees their private parts.
+ * The demo partner: an external user with an OpenPGP key and an S/MIME certificate from another organisation's CA. The
+ * gateway never sees the private keys.
  *
- * Made at the first start of the mailbox, and again when the certificate comes to its end.
+ * They are created when the mailbox first starts, and again shortly before the certificate expires.
  */
 
 import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject } from 'node:crypto';
@@ -33,9 +33,9 @@ import {
 } from './demo-material.ts';
 
 const VALIDITY_DAYS = 730;
-const AUTHORITY_DAYS = 3653; // The profile of authorities wants 8 to 25 years.
+const AUTHORITY_DAYS = 3653; // The CA certificate profile requires 8 to 25 years.
 const RENEW_BEFORE_MS = 30 * DAY_MS;
-const RSA_BITS = 2048; // What most partners have.
+const RSA_BITS = 2048; // The most common size among external users.
 
 export interface DemoPartner {
   readonly smime: { readonly key: KeyObject; readonly certificate: X509Certificate };
@@ -62,7 +62,7 @@ function isCurrent(file: string, atMs: number): boolean {
   return existsSync(file) && readCertificate(readFileSync(file)).notAfterMs > atMs + RENEW_BEFORE_MS;
 }
 
-/** The certificate comes last: with it everything is there. */
+/** Writes the certificate last: its presence marks the set as complete. */
 async function makePartner(layout: Layout, atMs: number): Promise<void> {
   const openPgp = await makeOpenPgpKey({
     userId: { name: DEMO_PARTNER_NAME, address: DEMO_PARTNER_PGP },
@@ -80,7 +80,7 @@ async function makePartner(layout: Layout, atMs: number): Promise<void> {
   await put(demoCertificateFile(layout), certificate.der);
 }
 
-/** By an authority that issues this one certificate; its key is forgotten. */
+/** Issues the certificate from a throwaway CA whose key is discarded. */
 async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certificate> {
   const { privateKey: authorityKey } = await promisify(generateKeyPair)('ec', { namedCurve: 'prime256v1' });
   const sign = (...[scheme, tbs]: [Parameters<typeof signWith>[1], Uint8Array]): Promise<Uint8Array> =>
@@ -112,7 +112,7 @@ async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certific
 
 const spkiOf = (key: KeyObject): Buffer => key.export({ format: 'der', type: 'spki' });
 
-/** Mode 0600. Whole or not at all: a name appears when its content is on stable storage. */
+/** Writes a file durably and atomically, with mode 0600. */
 async function put(file: string, content: Uint8Array): Promise<void> {
   const draft = `${file}.draft`;
   rmSync(draft, { force: true });
@@ -128,9 +128,8 @@ export type PartnerPort = Pick<
 >;
 
 /**
- * The demonstration partner's private keys behind the operations of the `keys` process, in this process: the mailbox
- * plays a mail program, and its code for opening and signing is the gateway's own.
- * There is one key of each kind, so `keyId` tells nothing.
+ * Implements the operations of the `keys` process locally, with the demo partner's private keys, so that the mailbox
+ * can reuse the gateway's decryption and signing code. `keyId` is ignored: there is one key of each kind.
  */
 export function partnerPort({ smime, openPgp }: DemoPartner): PartnerPort {
   const opened = { form: 'pkcs8', key: smime.key } as const;

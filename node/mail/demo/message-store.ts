@@ -1,14 +1,12 @@
-/**
- * The last mails that left the gateway in the try-out, in memory only; the oldest go first.
- */
+/** Keeps the most recent messages that left the gateway in demo mode, in memory only. The oldest are evicted first. */
 import { randomUUID } from 'node:crypto';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { protectionOf } from '#domain/mail/protection-kind.ts';
 
-const MESSAGES_MAX = 200; // A screenful of pages; a try-out is looked at, not archived.
-const BYTES_MAX = 256 * 1024 * 1024; // A few of the largest mails may lie here beside the small ones.
+const MESSAGES_MAX = 200; // Enough to browse; this is not an archive.
+const BYTES_MAX = 256 * 1024 * 1024; // Room for a few messages of the maximum size.
 
 export interface StoredMessage {
   readonly id: string;
@@ -16,9 +14,9 @@ export interface StoredMessage {
   /** MAIL FROM; null for the null reverse-path. */
   readonly sender: string | null;
   readonly recipients: readonly string[];
-  /** As in the header, unfolded, encoded words left as they are. Empty when there is none. */
+  /** Unfolded, but encoded words are not decoded. Empty if absent. */
   readonly subject: string;
-  /** What can be seen from outside. `opened`: it came in encrypted, and goes on to our reader with a status. */
+  /** The protection visible without keys. `opened`: it arrived encrypted and was decrypted for one of our users. */
   readonly protection:
     | 'smime-encrypted'
     | 'smime-signed'
@@ -59,7 +57,7 @@ export function createMessageStore(): MessageStore {
   };
 }
 
-/** Read once, when it comes: the page asks for the list again and again. */
+/** Runs once, on arrival, because the admin UI polls the list. */
 function summarise(raw: Buffer): Pick<StoredMessage, 'subject' | 'protection'> {
   const parsed = parseMime(octetsOf(raw));
   if (parsed.kind === 'failed') return { subject: '', protection: 'clear' };

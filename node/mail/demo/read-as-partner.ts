@@ -1,9 +1,9 @@
 /**
- * A kept mail as its recipient's mail program would show it: opened with the demonstration partner's keys when it is for
- * the partner, with no keys otherwise.
+ * Renders a stored message as its recipient's mail client would: with the demo partner's keys if it is addressed to the
+ * partner, otherwise without keys.
  *
- * It runs the gateway's own opening code, as the other side of the wire. The partner trusts the gateway's authority, as
- * partners do who were given its certificate, and asks nobody for revocations: a try-out reaches no network.
+ * This reuses the gateway's decryption code. The partner trusts the gateway's CA and does not check revocation, because
+ * demo mode has no network access.
  */
 import { join } from 'node:path';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
@@ -30,11 +30,11 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from './demo-material.ts';
 import { type DemoPartner, partnerPort } from './demo-partner.ts';
 
-const TEXT_CHARS_MAX = 100_000; // More is not read on a page.
+const TEXT_CHARS_MAX = 100_000; // The most that the admin UI displays.
 
-/** What the partner has been given by the gateway's people. */
+/** The trust material that the partner has received from the gateway's users. */
 export interface KnownToPartner {
-  /** Certificates of the gateway's authorities, DER. */
+  /** The gateway's CA certificates, DER. */
   readonly authorities: readonly Uint8Array[];
   /** The sender's OpenPGP public keys, binary. */
   readonly openPgpKeys: readonly Uint8Array[];
@@ -42,7 +42,7 @@ export interface KnownToPartner {
 
 export interface PartnerReading {
   readonly subject: string;
-  /** The first plain text in it; empty when there is none, or when it could not be opened. */
+  /** The first plain text part; empty if there is none or decryption failed. */
   readonly text: string;
   readonly technology: Technology | null;
   readonly encryption: Verdict['encryption'];
@@ -55,7 +55,7 @@ export interface PartnerReading {
 
 interface ReadMail {
   readonly reading: PartnerReading;
-  /** Certificates that came with an S/MIME signature, DER: where an answer can be encrypted to. */
+  /** The certificates included in an S/MIME signature, DER. A reply can be encrypted to them. */
   readonly certificates: readonly Uint8Array[];
 }
 
@@ -120,7 +120,7 @@ const UNREADABLE: PartnerReading = {
   algorithms: [],
 };
 
-/** Each of the partner's addresses has one key; mail for others stays closed. */
+/** Each of the partner's addresses has one key. Messages to other addresses stay encrypted. */
 function keysFor({ smime, openPgp }: DemoPartner, recipients: readonly string[]): RecipientKeys {
   const certificate = {
     keyId: 'smime',
@@ -148,7 +148,7 @@ function keysFor({ smime, openPgp }: DemoPartner, recipients: readonly string[])
   };
 }
 
-/** The partner's own judgement of signers; `seen` collects the certificates of the mail. */
+/** Validates signers from the partner's point of view. `seen` collects the message's certificates. */
 function partnerResponder({ authorities, openPgpKeys }: KnownToPartner, seen: Uint8Array[]): Ask {
   const ask = async (request: string, params: unknown): Promise<unknown> => {
     if (request === 'signer') {
@@ -156,7 +156,7 @@ function partnerResponder({ authorities, openPgpKeys }: KnownToPartner, seen: Ui
       seen.push(signer.certificate, ...signer.others);
       return validateSigner(signer, authorities);
     }
-    if (request === 'announced') return null; // The demonstration partner remembers nothing.
+    if (request === 'announced') return null; // The demo partner stores nothing.
     if (request !== 'openPgpSigners') throw new Error(`unknown request: ${request}`);
     const keys = openPgpKeys.map((publicKey) => ({ publicKey, fingerprint: '', trusted: true }));
     return { keys } satisfies OpenPgpSigners;

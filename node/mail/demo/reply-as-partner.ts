@@ -1,8 +1,8 @@
 /**
- * The demonstration partner answers a mail: signed and encrypted to whom it came from, as a mail program does it.
+ * Builds the demo partner's signed and encrypted reply to a message.
  *
- * S/MIME: to the certificate for encryption that came with the signature. OpenPGP: to the public key that the gateway's
- * people gave. Error: `not-answerable` when there is neither, or the mail is not for the partner.
+ * S/MIME replies are encrypted to the certificate included in the signature, OpenPGP replies to the sender's known
+ * public key. Fails with `not-answerable` if there is neither, or if the message is not addressed to the partner.
  */
 import { randomUUID } from 'node:crypto';
 import {
@@ -75,7 +75,7 @@ function textEntity(): Uint8Array {
   return gather(entityPieces(fields, encodeQuotedPrintable([utf8Bytes(TEXT.replace(/\n/g, '\r\n'))])));
 }
 
-/** Among what came with the signature: the newest of the sender's that may be encrypted to (RFC 8551 §2.5.3). */
+/** Picks the sender's newest encryption certificate from those in the signature (RFC 8551 §2.5.3). */
 function certificateOf(sender: string, certificates: readonly Uint8Array[]): X509Certificate {
   const fitting = certificates
     .map((der) => readCertificate(der))

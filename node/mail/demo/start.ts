@@ -1,11 +1,11 @@
 /**
- * The try-out's mailbox: takes over SMTP whatever leaves the gateway, so that nothing leaves the machine, and shows it
- * to the admin page. Loopback only.
+ * The demo mailbox: an SMTP sink on loopback that accepts everything the gateway sends, so that nothing leaves the
+ * machine, and shows it in the admin UI.
  *
- * It plays the demonstration partner's mail program, too: what left is shown as the partner reads it, and is answered.
+ * It also acts as the demo partner's mail client: it displays messages as the partner would see them, and can reply.
  *
  * IPC: `list()` → StoredMessage[] (newest first), `get({ id })` → { raw }, `open({ id, known })` → PartnerReading,
- * `answer({ id, known })` → { raw, from, to }, not yet sent, `clear()`. Errors: `no-such-mail`, `not-answerable`.
+ * `answer({ id, known })` → { raw, from, to } (not sent yet), `clear()`. Errors: `no-such-mail`, `not-answerable`.
  */
 import { once } from 'node:events';
 import { SMTPServer, type SMTPServerDataStream, type SMTPServerSession } from 'smtp-server';
@@ -18,7 +18,7 @@ import { type KnownToPartner, type MailToRead, readAsPartner } from './read-as-p
 import { replyAsPartner } from './reply-as-partner.ts';
 
 const LOOPBACK = '127.0.0.1';
-const SIZE_BYTES_MAX = 150 * 1024 * 1024; // The largest mail that the gateway takes, grown by base64 and signatures.
+const SIZE_BYTES_MAX = 150 * 1024 * 1024; // The gateway's size limit plus the overhead of base64 and signatures.
 const CLOSE_WAIT_MS = 1000;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
@@ -27,7 +27,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const sink = new SMTPServer({
     name: 'mailbox.localhost',
     banner: 'try-out mailbox',
-    disabledCommands: ['AUTH', 'STARTTLS'], // Its built-in key is public; on the loopback nobody listens.
+    disabledCommands: ['AUTH', 'STARTTLS'], // The built-in TLS key is public, and loopback needs none.
     disableReverseLookup: true,
     size: SIZE_BYTES_MAX,
     closeTimeout: CLOSE_WAIT_MS,

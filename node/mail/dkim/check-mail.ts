@@ -1,8 +1,8 @@
 /**
- * What SPF, DKIM, DMARC and ARC say of a mail from outside, as it came (RFC 7208, 6376, 7489, 8617), by the library mailauth.
+ * Checks SPF, DKIM, DMARC and ARC on an unmodified incoming message (RFC 7208, 6376, 7489, 8617), using mailauth.
  *
- * Never rejects: without an answer of DNS the result is `temperror`, and the mail goes on. None of it says who wrote the mail:
- * the reader sees only personal signatures (domain/mail/verdict.ts).
+ * Never rejects: a DNS failure yields `temperror` and processing continues. These results do not identify the author,
+ * so only personal signatures are shown to the recipient (domain/mail/verdict.ts).
  */
 import { Readable } from 'node:stream';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
@@ -15,9 +15,9 @@ import {
 import { mayConnect } from '#node/platform/fetch/address-guard.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
 
-const TOTAL_TIMEOUT_MS = 8_000; // For all questions of one mail together.
+const TOTAL_TIMEOUT_MS = 8_000; // For all DNS queries of one message.
 const QUERY_TIMEOUT_MS = 5_000;
-/** SPF alone has ten (RFC 7208 §4.6.4) with what they lead to; a stranger chooses how many signatures there are. */
+/** SPF alone allows ten lookups plus follow-ups (RFC 7208 §4.6.4), and the sender controls the number of signatures. */
 const QUERIES_MAX = 80;
 const LINE_MAX = 900;
 
@@ -32,7 +32,7 @@ export async function checkMail(
   const { peerAddress, helo } = header.session;
   const { sender } = header.envelope;
   try {
-    const { authenticate } = await import('mailauth'); // Large, and only needed where this is on.
+    const { authenticate } = await import('mailauth'); // Large, so loaded only if checks are enabled.
     const found = await authenticate(Readable.from(octets.chunks(), { objectMode: false }), {
       ip: peerAddress,
       helo,
@@ -44,7 +44,7 @@ export async function checkMail(
     });
     const { dkim, arc, dmarc } = found;
     const spf = found.spf || null;
-    // A server of the own network has taken it from somebody whom only that server has seen.
+    // An internal server relayed the message, so the original client's address is unknown.
     const isRelayed = !mayConnect(peerAddress, null) && spf?.status.result !== 'pass';
     const dkimWords = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
     const dmarcWord = dmarc ? parseAuthResult(dmarc.status.result) : 'none';
@@ -65,7 +65,7 @@ export async function checkMail(
     const chain = words.arc === 'pass' || words.arc === 'none' ? words.arc : 'fail';
     return { words, results: resultsText(hostname, parts), chain: dns.isSilent() ? null : chain };
   } catch {
-    // What the library cannot read is nobody's proof.
+    // A message that the library cannot parse proves nothing.
     const words: CheckResults = { spf: 'temperror', dkim: 'temperror', dmarc: 'temperror', arc: 'none' };
     const parts = ['spf=temperror', 'dkim=temperror', 'dmarc=temperror'];
     return { words, results: resultsText(hostname, parts), chain: null };
@@ -74,11 +74,11 @@ export async function checkMail(
 
 const RANKS: readonly AuthResult[] = ['pass', 'temperror', 'fail', 'policy', 'permerror', 'neutral', 'none'];
 
-/** One good signature is enough (RFC 6376 §6.1). */
+/** One valid signature is enough (RFC 6376 §6.1). */
 const best = (words: readonly AuthResult[]): AuthResult =>
   RANKS.find((word) => words.includes(word)) ?? 'none';
 
-/** Each method on a line of its own; what a stranger has put into one breaks none. */
+/** Puts each method on its own line. Values are sanitised so that a sender cannot inject line breaks. */
 function resultsText(hostname: string, parts: readonly string[]): string {
   const lines = parts.map((part) => part.replace(/\s+/g, ' ').replace(/[^\x20-\x7e]/g, '?'));
   const kept = lines.map((line) =>
@@ -91,7 +91,7 @@ const withoutComments = (text: string): string => text.replace(/ ?\([^()]*\)/g, 
 
 interface DnsBudget {
   resolve(name: string, type: string): Promise<unknown>;
-  /** At least one question has no answer. */
+  /** Whether at least one query went unanswered. */
   isSilent(): boolean;
 }
 

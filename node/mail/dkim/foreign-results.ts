@@ -1,6 +1,4 @@
-/**
- * Fields of strangers that claim to be results of this gateway (RFC 8601 §5): the own mail server would believe them.
- */
+/** Detects forged Authentication-Results fields that name this gateway (RFC 8601 §5). The internal mail server would trust them. */
 
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
 import { type CheckResults, parseAuthResult } from '#domain/policy/mail-authentication.ts';
@@ -9,8 +7,8 @@ export const forgedResults = (header: Header, hostname: string): HeaderField[] =
   fieldsNamed(header, 'authentication-results').filter(({ value }) => claims(value, hostname));
 
 /**
- * What a mail says that this gateway has found out. For the dry run alone, where a mail that was saved, or is only stated, is
- * decided as it was: of a mail that comes in, nothing of it is believed. Null: nothing.
+ * Reads the results that a message attributes to this gateway, or returns null. Only the dry run uses this, to evaluate
+ * a saved or hypothetical message. It is never trusted for live mail.
  */
 export function writtenResults(header: Header, hostname: string): CheckResults | null {
   const [field] = forgedResults(header, hostname);
@@ -22,7 +20,10 @@ export function writtenResults(header: Header, hostname: string): CheckResults |
   return { spf: first('spf'), dkim, dmarc: first('dmarc'), arc: first('arc') };
 }
 
-/** The name stands first, perhaps behind comments and in quotation marks (§2.2). What cannot be read is read as the worst. */
+/**
+ * The authserv-id comes first, possibly quoted or after comments (§2.2). An unparsable field counts if it mentions the
+ * host name anywhere.
+ */
 function claims(value: string, hostname: string): boolean {
   const text = withoutComments(value);
   if (text === null) return value.toLowerCase().includes(hostname.toLowerCase());
@@ -31,7 +32,7 @@ function claims(value: string, hostname: string): boolean {
   return name.trim().toLowerCase().replace(/\.$/, '') === hostname.toLowerCase();
 }
 
-/** Null: one is never closed. */
+/** Returns null if a comment or quoted string is unterminated. */
 function withoutComments(value: string): string | null {
   let out = '';
   let depth = 0;

@@ -1,4 +1,4 @@
-/** DKIM, ARC and the results about strangers' mail, as the mail line uses them: what it finds, and the last step of what leaves. */
+/** The pipeline's interface to DKIM, SPF, DMARC and ARC: checks incoming messages, and signs or seals outgoing copies. */
 
 import { checksAt, NO_CHECKS } from '#domain/mail/dkim/mail-checks.ts';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
@@ -10,7 +10,7 @@ import { finishCopy, type OutgoingCopy, type SigningPorts } from './outgoing-cop
 import type { MailSigning } from './signing-key.ts';
 
 export interface MailAuthentication {
-  /** Null: mail at this listener is not checked. */
+  /** Returns null if checks are disabled for the message's listener. */
   check(mail: ReceivedMail): Promise<CheckedMail | null>;
   finish(copies: readonly OutgoingCopy[]): Promise<readonly QueueCopy[]>;
 }
@@ -38,7 +38,7 @@ export function mailAuthentication(ports: AuthenticationPorts): MailAuthenticati
   };
 }
 
-/** The queue behind it. */
+/** Wraps a queue writer so that each copy is signed or sealed first. */
 export const signingQueue = (
   queue: Pick<QueueWriter, 'write'>,
   { finish }: Pick<MailAuthentication, 'finish'>,
@@ -49,7 +49,7 @@ export const signingQueue = (
   },
 });
 
-/** Finished now: whoever queues them later has no key to sign them with. */
+/** Signs follow-up messages now, because the process that queues them later has no signing key. */
 async function withFollowing(
   copy: QueueCopy,
   outgoing: OutgoingCopy | undefined,
@@ -65,7 +65,10 @@ async function withFollowing(
 
 const FRESH_MS = 1000;
 
-/** Asked for once a second, not for each mail: most gateways have nothing to say here. `ask`: null when it is still the same. */
+/**
+ * Caches the signing configuration for a second, so that it is not requested per message. `load` returns null if it is
+ * unchanged.
+ */
 export function cachedSigning(
   ask: (version: string) => Promise<MailSigning | null>,
 ): () => Promise<MailSigning> | MailSigning {

@@ -1,4 +1,4 @@
-/** A mail on its way out, so that it can be read twice: hashed first, since its signature stands in front of it. */
+/** Buffers an outgoing message so that it can be read twice: its signature precedes the body, which must be hashed first. */
 import { createHash } from 'node:crypto';
 import { HEADER_BYTES_MAX, type Header, type HeaderField, parseHeader } from '#domain/formats/mime/header.ts';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
@@ -6,7 +6,7 @@ import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 
 export interface MailParts {
   readonly header: Header;
-  /** With the empty line in front of it, where there is one. */
+  /** The body, including the preceding empty line if there is one. */
   readonly rest: Octets;
   /** RFC 6376 §3.4.4, base64. */
   bodyHash(): Promise<string>;
@@ -15,7 +15,7 @@ export interface MailParts {
 const EMPTY_LINE = Buffer.from('\r\n\r\n');
 const LINE_END_BYTES = 2;
 
-/** Null for the header: it is beyond the limits, so that nobody could check a signature either. */
+/** `parts` is null if the header exceeds the limits, in which case no verifier could check a signature either. */
 export function partsOf(
   pieces: Iterable<Uint8Array>,
   scratchFolder: string,
@@ -59,7 +59,7 @@ function headerEnd(start: Buffer, sizeBytes: number): number {
 const EMPTY_HASH = createHash('sha256').digest('base64');
 
 async function hashOf(body: Iterable<Uint8Array>): Promise<string> {
-  const { dkimBody } = await import('mailauth/lib/dkim/body/index.js'); // Only where something signs.
+  const { dkimBody } = await import('mailauth/lib/dkim/body/index.js'); // Loaded only when something is signed.
   const hash = dkimBody('relaxed', 'sha256');
   let isEmpty = true;
   for (const piece of body) {
@@ -69,7 +69,7 @@ async function hashOf(body: Iterable<Uint8Array>): Promise<string> {
   return isEmpty ? EMPTY_HASH : hash.digest('base64');
 }
 
-/** Each field as `write` gives it; nothing: it goes. */
+/** Replaces each field with the output of `write`. Empty output removes the field. */
 export function withFields(parts: MailParts, write: (field: HeaderField) => Uint8Array): MailParts {
   const written = parts.header.fields.map((field) => ({
     start: field.start,

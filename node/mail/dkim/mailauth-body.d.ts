@@ -1,4 +1,4 @@
-/** The part of mailauth that hashes a body in pieces; the package has no types for it. */
+/** Types for mailauth's streaming body hash, which the package does not declare. */
 declare module 'mailauth/lib/dkim/body/index.js' {
   interface BodyHash {
     update(piece: Uint8Array): void;

@@ -1,11 +1,11 @@
 /**
- * The very last step of a mail before the queue: fields in front of it that sign or seal what will be sent, octet by octet.
+ * The last step before the queue: prepends the fields that sign or seal the exact bytes to be sent.
  *
- * - By one of ours, or by the gateway itself, for somebody outside: signed by the mail domain of From (DKIM).
- * - From outside: the results of the checks, sealed (ARC); the seal alone where it is passed on to somebody outside.
+ * - Outgoing mail from a user or from the gateway itself gets a DKIM signature for the From domain.
+ * - Incoming mail gets the check results and an ARC seal; only the seal if it is forwarded to an external recipient.
  *
- * Signatures that the own mail server has made for the same domain go, unless the mail leaves as it came: what is protected
- * is not what they signed, and filters count a broken signature against a mail.
+ * DKIM signatures that the internal mail server made for the same domain are removed unless the message is unmodified.
+ * Protecting a message breaks them, and spam filters penalise broken signatures.
  */
 
 import { isAscii } from 'node:buffer';
@@ -30,26 +30,26 @@ const DATE =
   /^(?:\w{3},\s*)?\d{1,2}\s+\w{3}\s+\d{2,4}\s+\d\d:\d\d(?::\d\d(?:\.\d+)?)?\s+(?:[+-]\d{4}|[A-Z]{1,3}\b)/;
 
 export interface OutgoingCopy extends QueueCopy {
-  /** Whose words it has, as the connection has proven: of somebody in this mail domain of ours, or the gateway's own. */
+  /** The author as authenticated by the connection: a user of this mail domain, or the gateway itself. */
   readonly writtenBy?: { readonly domain: string } | 'gateway' | null;
-  /** It leaves as it came. */
+  /** The message leaves unmodified. */
   readonly untouched?: boolean;
-  /** Of a mail from outside; null: it was not checked. */
+  /** The check results of an incoming message; null if it was not checked. */
   readonly checked?: CheckedMail | null;
-  /** What is queued when this one has been taken. */
+  /** Messages to queue once the next hop has accepted this one. */
   readonly followedBy?: readonly OutgoingCopy[];
 }
 
 export interface SigningPorts {
   readonly keys: Pick<KeysPort, 'sign'>;
   readonly hostname: string;
-  /** Folder for what is too large for the memory. */
+  /** Folder for data that is too large for memory. */
   readonly scratch: string;
   /** The setting `protect.hideInternalHosts`. */
   readonly hidesInternalHosts?: boolean | undefined;
 }
 
-/** The same copy where nothing is to be said about it. */
+/** Returns the copy unchanged if there is nothing to add or remove. */
 export async function finishCopy(
   copy: OutgoingCopy,
   signing: MailSigning,
@@ -68,7 +68,7 @@ export async function finishCopy(
   const domain = signerOf(copy, parts.header, signing);
   if (domain === null) return { header, pieces: whole.chunks() };
   const mail = { header, parts };
-  // A signature that stays must go on fitting.
+  // An existing signature that is kept must remain valid.
   const isSigned = copy.untouched && fieldsNamed(parts.header, 'dkim-signature').length > 0;
   const outgoing = isSigned ? mail : inTransportForm(mail, whole, ports.scratch);
   return signed(copy, outgoing, domain, signing, ports);
@@ -87,7 +87,7 @@ function* inOrder(fields: Uint8Array, { header, rest }: MailParts): Generator<Ui
   yield* rest.chunks();
 }
 
-/** The mail domain that answers for it; null: none may, or it has no keys. */
+/** The mail domain to sign for; null if none is entitled to sign or it has no keys. */
 function signerOf({ writtenBy }: OutgoingCopy, header: Header, signing: MailSigning): string | null {
   const from = domainOfFrom(header);
   if (from === null || !writtenBy) return null;
@@ -126,7 +126,7 @@ async function sealed(
   return { header, pieces: inOrder(Buffer.concat([seal || NOTHING, resultsField]), mail) };
 }
 
-/** RSA: that is what all who check seals can read. */
+/** Seals with RSA, which every ARC verifier supports. */
 function sealerOf({ checks, signers }: MailSigning, recipient: string): Signer | null {
   if (!checks.seals) return null;
   const domain = checks.sealer ?? recipient.slice(recipient.lastIndexOf('@') + 1).toLowerCase();
@@ -136,7 +136,7 @@ function sealerOf({ checks, signers }: MailSigning, recipient: string): Signer |
 
 const NOTHING = new Uint8Array();
 
-/** Null: there is no single one. */
+/** Returns null unless From has exactly one domain. */
 function domainOfFrom(header: Header): string | null {
   const [field, ...others] = fieldsNamed(header, 'from');
   if (!field || others.length > 0) return null;
@@ -156,7 +156,7 @@ function headerBytes({ fields, malformed }: Header): Buffer {
   return Buffer.concat(lines.map(({ raw }) => raw));
 }
 
-/** DKIM-Signature (RFC 6376): one field for each key of the domain, RSA for everybody and Ed25519 (RFC 8463). */
+/** One DKIM-Signature field (RFC 6376) per key of the domain: RSA, which every verifier supports, and Ed25519 (RFC 8463). */
 async function dkimFields(
   mail: MailParts,
   domain: string,
@@ -184,7 +184,7 @@ async function dkimFields(
  */
 function withoutInternalHosts(parts: MailParts, hostname: string): MailParts {
   const received = fieldsNamed(parts.header, 'received');
-  // A forwarded message keeps the fields of its way here, down from the one that marks its arrival.
+  // A forwarded message keeps its external trace, starting at the field that marks its arrival.
   const arrival = received.findIndex(({ value }) => value.includes(FROM_OUTSIDE));
   const internal = new Set(arrival === -1 ? received : received.slice(0, arrival));
   return withFields(parts, (field) => (internal.has(field) ? anonymous(field, hostname) : field.raw));
@@ -204,11 +204,12 @@ interface OutgoingMessage {
 }
 
 /**
- * A mail in the form in which every next hop takes it, so that its signature still fits behind one that takes neither 8-bit content
- * nor UTF-8 in the header (RFC 6376 §5.3): `send` would have to encode it there. Lines of more than 998 octets are encoded, too:
- * Postfix breaks them on the way.
+ * Encodes a message so that its signature survives a next hop that supports neither 8-bit content nor UTF-8 headers
+ * (RFC 6376 §5.3); otherwise `send` would have to re-encode it after signing. Lines over 998 bytes are encoded too,
+ * because Postfix would break them.
  *
- * What somebody else's signature covers stays as it is: without such a next hop it is not sent (node/mail/smtp-client/transmission.ts).
+ * Content covered by a third party's signature is left alone, and is not sent to such a next hop
+ * (node/mail/smtp-client/transmission.ts).
  */
 function inTransportForm(
   { header, parts }: OutgoingMessage,

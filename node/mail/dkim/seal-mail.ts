@@ -1,6 +1,6 @@
 /**
- * An ARC set (RFC 8617 §5.1): what the gateway found out about a mail before it opened it, sealed, so that the own mail server
- * can rely on it although the gateway has changed the mail.
+ * Builds an ARC set (RFC 8617 §5.1). It seals the check results from before decryption, so that the internal mail
+ * server can rely on them although the gateway has modified the message.
  */
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -9,10 +9,13 @@ import { relaxedField, signedFields, unsignedField, withSignature } from './sign
 import { type Signer, signatureOf } from './signing-key.ts';
 
 const SETS_MAX = 50; // RFC 8617 §4.2.1
-/** In the order in which they are sealed (§5.1.1). */
+/** In sealing order (§5.1.1). */
 const SET = ['arc-authentication-results', 'arc-message-signature', 'arc-seal'] as const;
 
-/** `results`: as behind `Authentication-Results:`. `chain`: what the sets say that the mail came with. Null: none can be added. */
+/**
+ * `results` is the value of Authentication-Results, `chain` the validation status of the existing sets. Returns null if
+ * no set can be added.
+ */
 export async function arcFields(
   mail: MailParts,
   { domain, key }: Signer,
@@ -23,7 +26,7 @@ export async function arcFields(
   const { sets, isWhole } = setsOf(mail.header);
   const count = sets.length;
   if (count >= SETS_MAX || hasFailed(sets)) return null;
-  // A chain that a rule of ours has cut cannot be vouched for any more, nor was there one where none is left.
+  // A chain fails if one of our rules removed part of it. If all of it was removed, the status is `none`.
   const state = count === 0 ? 'none' : chain === 'pass' && isWhole ? 'pass' : 'fail';
   const instance = count + 1;
   const at = Math.floor(nowMs / 1000);
@@ -36,7 +39,7 @@ export async function arcFields(
   const resultsField = `ARC-Authentication-Results: i=${instance}; ${results}\r\n`;
   const seal = `ARC-Seal: i=${instance}; a=${algorithm}; t=${at}; cv=${state};\r\n\td=${domain}; s=${selector};\r\n\tb=`;
   const own = [resultsField, signed].map((field) => relaxedField(Buffer.from(field, 'latin1')));
-  // One that failed vouches for itself alone (§5.1.2).
+  // With a failed chain, the seal covers only its own set (§5.1.2).
   const earlier =
     state === 'pass' ? sets.flat().map((field) => relaxedField(field?.raw ?? new Uint8Array())) : [];
   const sealed = [...earlier, ...own, unsignedField(seal)].join('\r\n');
@@ -48,7 +51,7 @@ export async function arcFields(
 
 type ArcSet = readonly (HeaderField | null)[];
 
-/** By instance, from the first. `isWhole`: each has its three fields, once. */
+/** The sets in instance order. `isComplete`: each has exactly one of each of the three fields. */
 function setsOf(header: Header): { sets: readonly ArcSet[]; isWhole: boolean } {
   const sets: (HeaderField | null)[][] = [];
   let isWhole = true;
@@ -64,6 +67,6 @@ function setsOf(header: Header): { sets: readonly ArcSet[]; isWhole: boolean } {
   return { sets, isWhole: isWhole && sets.flat().every((field) => field !== null) };
 }
 
-/** The last seal says that the chain has failed: nothing is added to it (§5.1 step 2). */
+/** No set may be added once the last seal reports a failed chain (§5.1 step 2). */
 const hasFailed = (sets: readonly ArcSet[]): boolean =>
   /(?:^|;)\s*cv\s*=\s*fail\b/i.test(sets.at(-1)?.[2]?.value ?? '');

@@ -1,13 +1,13 @@
 /**
- * Header fields as DKIM and ARC sign them: which ones, and in what form (RFC 6376 §3.4.2 `relaxed`, §5.4).
+ * Selects and canonicalises the header fields that DKIM and ARC sign (RFC 6376 §3.4.2 `relaxed`, §5.4).
  *
- * A field is named once more than it is there, so that nobody can add one in front of it that readers see instead (§8.15).
+ * An oversigned field is listed once more than it occurs, so that an attacker cannot prepend another instance (§8.15).
  */
 import type { Header, HeaderField } from '#domain/formats/mime/header.ts';
 
-/** Also when they are missing. */
+/** Oversigned even when absent. */
 const OVERSIGNED = ['From', 'Reply-To', 'Subject', 'Date', 'To', 'Cc', 'Message-ID'];
-/** Relays add them to mails that lack them. */
+/** Relays may add these to messages that lack them. */
 const OVERSIGNED_IF_PRESENT = [
   'Sender',
   'MIME-Version',
@@ -21,15 +21,15 @@ const OVERSIGNED_IF_PRESENT = [
   'TLS-Report-Domain',
   'TLS-Report-Submitter',
 ];
-/** Lists add their own. */
+/** Mailing lists add their own instances of these. */
 const SIGNED_IF_PRESENT = ['List-Id', 'List-Unsubscribe', 'List-Unsubscribe-Post', 'List-Post', 'List-Help'];
 
 const LINE_MAX = 76;
 
 export interface SignedFields {
-  /** For `h=`: names with colons, folded. */
+  /** The value of `h=`: colon-separated names, folded. */
   readonly names: string;
-  /** All of them, each with its line end. Latin-1, as octets. */
+  /** The canonicalised fields, each with its line ending, as Latin-1 (one character per byte). */
   readonly text: string;
 }
 
@@ -45,7 +45,7 @@ export function signedFields({ fields }: Header, also: readonly string[] = []): 
   const sign = (name: string, more: number): void => {
     const all = left.get(name.toLowerCase()) ?? [];
     for (let count = all.length + more; count > 0; count -= 1) names.push(name);
-    for (const field of all.toReversed()) text += `${relaxedField(field.raw)}\r\n`; // From the bottom up (§5.4.2).
+    for (const field of all.toReversed()) text += `${relaxedField(field.raw)}\r\n`; // Bottom up (§5.4.2).
   };
   for (const name of OVERSIGNED) sign(name, 1);
   for (const name of OVERSIGNED_IF_PRESENT) if (left.has(name.toLowerCase())) sign(name, 1);
@@ -53,7 +53,7 @@ export function signedFields({ fields }: Header, also: readonly string[] = []): 
   return { names: folded(names), text };
 }
 
-/** Without a line end. */
+/** The result has no line ending. */
 export function relaxedField(raw: Uint8Array): string {
   const text = Buffer.from(raw.buffer, raw.byteOffset, raw.length).toString('latin1');
   const colon = text.indexOf(':');
@@ -80,9 +80,9 @@ function folded(names: readonly string[]): string {
   return out;
 }
 
-/** A field whose last tag is the signature, yet empty. */
+/** Canonicalises a signature field whose final `b=` tag is still empty. */
 export const unsignedField = (text: string): string => relaxedField(Buffer.from(text, 'latin1'));
 
-/** The same with the signature in it. */
+/** Appends the folded signature to such a field. */
 export const withSignature = (field: string, signature: string): string =>
   `${field}${(signature.match(/.{1,72}/g) ?? []).join('\r\n\t')}\r\n`;

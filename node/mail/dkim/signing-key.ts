@@ -6,12 +6,12 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 
 export type SigningKey = Pick<DkimKey, 'algorithm' | 'selector' | 'keyId'>;
 
-/** All that the last steps of a mail need to know of the log. */
+/** The state that checking, signing and sealing need from the event log. */
 export interface MailSigning {
-  /** Another one whenever something of it changes. */
+  /** Changes whenever any of the other properties does. */
   readonly version: string;
   readonly checks: MailChecks;
-  /** Mail domain of ours → the keys that it signs with now; those without are not in it. */
+  /** The active keys by mail domain. Domains without keys are omitted. */
   readonly signers: Readonly<Record<string, readonly SigningKey[]>>;
 }
 
@@ -20,7 +20,7 @@ export interface Signer {
   readonly key: SigningKey;
 }
 
-/** RFC 6376 §3.3, RFC 8463 §3: Ed25519 signs the hash. Base64. */
+/** Returns the signature in base64 (RFC 6376 §3.3). Ed25519 signs the hash of the data (RFC 8463 §3). */
 export async function signatureOf(
   keys: Pick<KeysPort, 'sign'>,
   { algorithm, keyId }: SigningKey,
@@ -33,7 +33,7 @@ export async function signatureOf(
   return Buffer.from(result).toString('base64');
 }
 
-/** The domain itself, or the nearest one above it that has keys: DMARC lets it speak for its hosts (RFC 7489 §3.1.1). */
+/** The domain itself or its nearest parent with keys. DMARC's relaxed alignment accepts a parent (RFC 7489 §3.1.1). */
 export function signerAbove(domain: string, { signers }: Pick<MailSigning, 'signers'>): string | null {
   const labels = domain.toLowerCase().split('.');
   for (const [index] of labels.entries()) {

@@ -1,9 +1,10 @@
 /**
- * Node cuts small Buffers from pools of 64 KiB. From that size on `protect` gets memory from the system piece by piece, and
- * gives it back at once, for the sake of large mails (node/host/supervisor/process-memory.ts): a small mail would pay for a pool or two.
+ * Node allocates small Buffers from 64 KiB pools. For the sake of large messages, `protect` gets blocks of that size
+ * directly from the system and returns them immediately (node/host/supervisor/process-memory.ts), so every small
+ * message would pay for a pool or two.
  */
 
-/** For this thread. */
+/** Applies to the current thread. */
 export function useSmallPools(): void {
   Buffer.poolSize = 32 * 1024;
 }

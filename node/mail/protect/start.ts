@@ -109,7 +109,7 @@ export const start: StartProcess = async (context) => {
       log.error({ error: error.message }, 'fault'),
     ),
   );
-  shutdown.add(pipeline.shutdown); // Added after the heartbeat, which goes on until the last message is done.
+  shutdown.add(pipeline.shutdown); // Added after the heartbeat, which must continue until the last message is done.
 
   const jobs = startJobs(log, [
     refreshPartnerKeysJob({

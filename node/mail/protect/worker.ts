@@ -1,8 +1,9 @@
 /**
- * A worker thread of `protect`: runs mails through the line, a few at a time, and reads what key servers say in between.
+ * A worker thread of `protect`. It runs several messages through the pipeline at a time, and parses key server
+ * responses.
  *
- * An exception inside one mail is a bug of ours or an attack on a parser: it ends that mail as crashed, and this thread
- * goes on. What ends the thread (memory, a hang) ends all its mails; the dispatcher sorts that out.
+ * An exception is a bug or an attack on a parser; it fails only that message. If the thread dies (memory, a hang), all
+ * its messages fail and the dispatcher finds the culprit.
  */
 import { workerData } from 'node:worker_threads';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';

@@ -1,8 +1,9 @@
 /**
- * Octets of a message as SMTP carries them → octets of the mail. Finds its end, undoes dot-stuffing, finds bare CR and LF.
+ * Decodes the SMTP message stream: finds its end, removes dot-stuffing and detects bare CR and LF.
  *
- * RFC 5321 §4.1.1.4, §4.5.2: only CRLF.CRLF ends a message. `\n.\n`, `\n.\r\n`, `\r.\r\n` and `\r\n.\n` do not: what
- * follows them is still the message, which is repaired or rejected as a whole. State survives any cut of the octets.
+ * Only CRLF.CRLF ends a message (RFC 5321 §4.1.1.4, §4.5.2). `\n.\n`, `\n.\r\n`, `\r.\r\n` and
+ * `\r\n.\n` do not: what follows is still part of the message, which is repaired or rejected as a whole. The
+ * input may be split at any byte.
  */
 type State = 'start' | 'text' | 'cr' | 'dot' | 'dot-cr' | 'bare-lf' | 'bare-lf-dot';
 
@@ -11,13 +12,13 @@ const LF = 0x0a;
 const DOT = 0x2e;
 
 export interface BodyPieces {
-  /** Parts of the mail, in order; they alias the input. */
+  /** The message's pieces, in order. They alias the input. */
   readonly pieces: Uint8Array[];
-  /** Offset behind CRLF.CRLF, -1 while the message goes on. */
+  /** The offset after CRLF.CRLF; -1 if the message continues. */
   readonly end: number;
 }
 
-/** Nearly all octets of a mail. */
+/** The fast path, which covers nearly all bytes. */
 function endOfText(octets: Uint8Array, start: number): number {
   const { length } = octets;
   let end = start;
@@ -25,7 +26,7 @@ function endOfText(octets: Uint8Array, start: number): number {
   return end;
 }
 
-/** Sees the same octets in every cut; `bareLineEnd` says whether one was found up to now. */
+/** The output does not depend on how the input is split. `bareLineEnd` is set once a bare CR or LF has been seen. */
 export class BodyReader {
   bareLineEnd = false;
   #state: State = 'start';
@@ -33,8 +34,8 @@ export class BodyReader {
   readonly #afterLf: State;
 
   /**
-   * `dots`: DATA, ended and stuffed by dots. Without: BDAT (RFC 3030), ended by count.
-   * `lfEndsLines`: the client ends even its commands with a bare LF, so it ends the message that way, too.
+   * `dots`: true for DATA, false for BDAT (RFC 3030), which has no dot-stuffing or terminator. `lfEndsLines`: the
+   * client ends its commands with a bare LF, so it will end the message that way too.
    */
   constructor(dots: boolean, lfEndsLines = false) {
     this.#dots = dots;
@@ -60,7 +61,7 @@ export class BodyReader {
       } else if (state === 'start') {
         if (octet === DOT && this.#dots) {
           emit(i);
-          from = i + 1; // The dot is never part of the mail: it is stuffed, or the end.
+          from = i + 1; // A leading dot is either stuffing or the terminator, never content.
           state = 'dot';
         } else state = this.#textFrom(octet);
       } else if (state === 'bare-lf') {
@@ -83,13 +84,13 @@ export class BodyReader {
         state = this.#afterBareCr(octet);
       }
     }
-    // A CR behind the dot is held back when the cut is there: it may be part of the message's end.
+    // Hold back a CR that follows the dot at the end of a chunk: it may be part of the terminator.
     emit(state === 'dot-cr' ? from : octets.length);
     this.#state = state;
     return { pieces, end: -1 };
   }
 
-  /** At the end of a BDAT mail: a CR that nothing follows is bare. */
+  /** Call at the end of a BDAT message, where a trailing CR is bare. */
   finish(): void {
     if (this.#state === 'cr') this.bareLineEnd = true;
   }

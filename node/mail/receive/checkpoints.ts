@@ -1,34 +1,33 @@
 /**
- * Transactions with a TRANSID (RFC 1845): messages that a lost connection has cut, until their client goes on with them, and
- * answers that it may not have got.
+ * Checkpoint/restart (RFC 1845): keeps interrupted messages until their client resumes them, and final replies that it
+ * may have missed.
  *
- * A cut message stays what it was: sealed pieces in an open file that nobody can read back, and less than 256 KB in memory. It
- * goes on only for whom its key names (`Transaction.checkpoint`). Nothing survives the end of the process: the client then begins
- * anew, as without the extension.
+ * An interrupted message consists of sealed pieces in an open file and less than 256 KB in memory. Only a client with
+ * the same key (`Transaction.checkpoint`) can resume it. Nothing survives a restart; the client then starts over.
  */
 import type { Reply } from './replies.ts';
 
-const RETAIN_MS = 2 * 3_600_000; // RFC 5321 §4.5.4.1: clients wait half an hour or more before they try again.
-const CUT_MAX = 50; // Open files; the process has some 1,000 for them and its connections.
+const RETAIN_MS = 2 * 3_600_000; // Clients wait at least 30 minutes before retrying (RFC 5321 §4.5.4.1).
+const CUT_MAX = 50; // Each holds a file descriptor, and the process has about 1,000 for files and connections.
 const CUT_PER_PEER_MAX = 5;
 const CUT_BYTES_MAX = 1024 * 1024 * 1024;
-const ANSWERS_MAX = 1000; // With their recipients some KB each.
+const ANSWERS_MAX = 1000; // A few KB each, including the recipients.
 
-/** What is here of a message. */
+/** The part of a message received so far. */
 export interface PartialMessage {
   readonly sizeBytes: number;
   readonly isRefused: boolean;
-  /** False: it can no longer be stored under its name. */
+  /** False if it can no longer be stored under its spool id. */
   readonly isCurrent: boolean;
   abort(): void;
 }
 
 export interface Interrupted {
-  /** As it was given. */
+  /** Returned as it was passed in. */
   readonly transaction: object;
-  /** Octets of the message that are here. */
+  /** The number of bytes received. */
   readonly offset: number;
-  /** The message, to be continued; or the answer to all of it. */
+  /** The message to continue, or the final reply if it was complete. */
   readonly rest: PartialMessage | Promise<Reply>;
 }
 
@@ -41,10 +40,10 @@ export class Checkpoints {
   /** Oldest first. */
   readonly #cut = new Map<string, Entry & { readonly rest: PartialMessage }>();
   readonly #answers = new Map<string, Entry>();
-  /** Messages that come in now, and how to cut them. */
+  /** The messages being received, each with a function that interrupts it. */
   readonly #open = new Map<string, () => void>();
 
-  /** `cut`: ends its connection. The client is back already, whatever the line says. */
+  /** `cut` closes the connection. It is called if the client reconnects while the old one still seems alive. */
   opened(key: string, cut: () => void): void {
     this.#open.set(key, cut);
   }
@@ -53,7 +52,7 @@ export class Checkpoints {
     this.#open.delete(key);
   }
 
-  /** The connection is lost in the middle of the message. */
+  /** Keeps a message whose connection was lost. */
   keep(key: string, peer: string, transaction: object, rest: PartialMessage): void {
     this.closed(key);
     if (rest.sizeBytes === 0 || rest.isRefused || this.#answers.has(key)) {
@@ -66,7 +65,7 @@ export class Checkpoints {
     this.#makeRoom(peer);
   }
 
-  /** Its end is here, and the answer on its way. Only that of a mail that is taken is worth to be said again. */
+  /** Keeps the final reply to a complete message. Only a positive reply is repeated. */
   answered(key: string, peer: string, transaction: object, offset: number, rest: Promise<Reply>): void {
     this.closed(key);
     const forget = (): void => {
@@ -83,7 +82,7 @@ export class Checkpoints {
     }
   }
 
-  /** What `key` has begun; null: nothing that can go on. A cut message belongs to the caller from now on. */
+  /** Returns the transaction for `key`, or null if none can be resumed. The caller takes ownership of an interrupted message. */
   resume(key: string): Interrupted | null {
     this.#open.get(key)?.();
     const cut = this.#cut.get(key);
@@ -101,7 +100,7 @@ export class Checkpoints {
     this.#answers.clear();
   }
 
-  /** The oldest go first: of this peer, then of all. */
+  /** Evicts the oldest entries, first of this peer and then of all. */
   #makeRoom(peer: string): void {
     const own = [...this.#cut].filter(([, kept]) => kept.peer === peer);
     for (const [key] of own.slice(0, -CUT_PER_PEER_MAX)) this.#drop(key);

@@ -1,31 +1,31 @@
 /**
- * Octets of a connection → command lines and message octets, strictly.
+ * Strictly splits a connection's bytes into command lines and message data.
  *
- * Takes the place of smtp-server's parser, which ends a command at a bare LF and lets bare CR and LF into messages.
- * One chunk at a time: what a command or a message asks to wait for holds the socket back.
+ * It replaces smtp-server's parser, which ends a command at a bare LF and lets bare CR and LF into messages. Chunks are
+ * handled one at a time, so a waiting command or message applies backpressure to the socket.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SMTPStream } from 'smtp-server/lib/smtp-stream.js';
 
-/** RFC 5321 §4.5.3.1.4 wants 512, RFC 3461 §4 and RFC 6531 §3.4 add 1,122 for RCPT; then some for long addresses. */
+/** 512 (RFC 5321 §4.5.3.1.4), plus 1,122 for RCPT (RFC 3461 §4, RFC 6531 §3.4), plus room for long addresses. */
 const COMMAND_OCTETS_MAX = 2048;
-const SYNC_COMMANDS_MAX = 100; // Then other connections get their turn.
+const SYNC_COMMANDS_MAX = 100; // Then yield to other connections.
 const LF = 0x0a;
 const CR = 0x0d;
 const NOTHING = Buffer.alloc(0);
 
-/** Takes octets that are no commands. */
+/** Consumes message data. */
 export interface ByteConsumer {
-  /** Takes `chunk`, not empty. Resolves to NEEDS_MORE, or to how many octets it took when it is done. */
+  /** Consumes a non-empty chunk. Returns NEEDS_MORE or, when done, the number of bytes used. */
   take(chunk: Uint8Array): Promise<number> | number;
 }
 export const NEEDS_MORE = -1;
 
 export interface CommandConsumer {
-  /** A line without its CRLF; the reading goes on when it resolves. */
+  /** Handles a line without its CRLF. Reading resumes when the promise resolves. */
   command(line: Buffer): Promise<void>;
   lineTooLong(start: Buffer): void;
-  /** A command ends with a bare LF. Returns true if it is to be run all the same. */
+  /** Called when a command ends with a bare LF. Returns true to run it anyway. */
   bareLineFeed(): boolean;
 }
 
@@ -44,17 +44,17 @@ export class CommandStream extends SMTPStream {
     this.#commands = commands;
   }
 
-  /** The octets behind the present command go to `taker`, until it is done. */
+  /** Sends the bytes after the current command to `consumer` until it is done. */
   divertTo(consumer: ByteConsumer): void {
     this.#octets = consumer;
   }
 
-  /** True when the client has sent something behind the present command. */
+  /** Whether the client has sent anything after the current command. */
   get hasMore(): boolean {
     return this.#restBytes > 0 || this.writableLength > this.#chunkBytes;
   }
 
-  /** Of the present command. */
+  /** Refers to the current command. */
   get endedWithBareLf(): boolean {
     return this.#endedWithBareLf;
   }
@@ -64,7 +64,7 @@ export class CommandStream extends SMTPStream {
     this.#feed(chunk).then(() => next(), next);
   }
 
-  /** A line that the end of the connection cuts off is no command. */
+  /** An unterminated line at the end of the connection is not a command. */
   override _flushData(): void {}
 
   async #feed(chunk: Buffer): Promise<void> {
@@ -83,7 +83,7 @@ export class CommandStream extends SMTPStream {
     this.#restBytes = 0;
   }
 
-  /** Returns what stands behind the line. */
+  /** Returns the bytes after the line. */
   async #feedLine(rest: Buffer): Promise<Buffer> {
     const lf = rest.indexOf(LF);
     const part = lf === -1 ? rest : rest.subarray(0, lf);
@@ -94,7 +94,7 @@ export class CommandStream extends SMTPStream {
       this.#commands.lineTooLong(start);
     }
     if (lf === -1) {
-      // The last octet is kept also of a line that is skipped: it may be the CR of its end.
+      // Keep the last byte even of a skipped line: it may be the CR of its line ending.
       this.#partial = this.#skipsLine ? part.subarray(-1) : Buffer.concat([this.#partial, part]);
       return rest.subarray(rest.length);
     }

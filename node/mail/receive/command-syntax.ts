@@ -27,10 +27,7 @@ export function withStandardPath(line: Buffer, domain: string): Buffer {
   return Buffer.from(`${keyword.replace(/ +/, ' ')}:<${path}>${parameters}`, 'latin1');
 }
 
-/**
- * Parts of a command line as it came. Pure.
- * RFC 5321 §4.1.1: white space before the end of a command line is tolerated.
- */
+/** Trailing white space in a command line is tolerated (RFC 5321 §4.1.1). */
 export function withoutEndSpace(line: Buffer): Buffer {
   let end = line.length;
   while (end > 0 && (line[end - 1] === 0x20 || line[end - 1] === 0x09)) end -= 1;

@@ -17,7 +17,7 @@ import type { RecipientPolicy } from './recipient-policy.ts';
 import type { RecipientVerifier } from './recipient-verification.ts';
 
 export interface ReceiveContext {
-  /** With the limits that stand in the log: ask for them each time. */
+  /** Includes the limits from the event log, which can change, so do not cache it. */
   readonly settings: Settings;
   readonly spool: SpoolWriter;
   readonly secondCopy: SecondCopy;
@@ -28,15 +28,15 @@ export interface ReceiveContext {
   readonly deviceAccess: DeviceAccess;
   readonly checkpoints: Checkpoints;
   readonly etrn: EtrnHandler;
-  /** True: somebody is known who proves by a TLS certificate that he is inside. */
+  /** Whether any configured device or server authenticates with a TLS client certificate. */
   wantsCertificates(): boolean;
   readonly policy: PolicySource;
   readonly rates: RateLimiter;
   readonly dns: DnsChecker;
-  /** Mail servers of ours in clouds. */
+  /** Our cloud mail servers. */
   cloudPeers(): readonly CloudPeer[];
   readonly reportUnverified: ReportUnverified;
   isStopping(): boolean;
-  /** False while the run level is not `running`: a message that is coming in is finished, no other begins. */
+  /** False unless the run level is `running`. A message in transfer is completed, but no new one starts. */
   acceptsMail(): boolean;
 }

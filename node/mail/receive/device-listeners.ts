@@ -1,4 +1,4 @@
-/** The listeners of `receive.submission`: one with STARTTLS, one with TLS from the start. */
+/** The listeners for `receive.submission`: one with STARTTLS and one with implicit TLS. */
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ListenerSettings } from './server.ts';
 

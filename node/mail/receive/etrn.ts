@@ -1,8 +1,8 @@
 /**
- * ETRN (RFC 1985): a mail server that was away asks for the mail that waits for its domain.
+ * ETRN (RFC 1985): a mail server that was offline requests delivery of the mail queued for its domain.
  *
- * The mail leaves on the way that it always takes, never to the client that asks. Who is inside may ask for any domain, others for
- * one whose mail the mailer table brings to their own address.
+ * The mail takes its normal route and is never sent over this connection. Internal clients may request any domain;
+ * others only one that the mailer table routes to their own address.
  */
 
 import { lookup } from 'node:dns/promises';
@@ -15,21 +15,21 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { requestFlush } from '#node/storage/queue/flush-request.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
-const COMMAND_CHARS = 5; // With its space.
+const COMMAND_CHARS = 5; // Including the space.
 const DOMAIN = /^(?=.{1,255}$)[a-z0-9_](?:[a-z0-9_-]*[a-z0-9])?(?:\.[a-z0-9_](?:[a-z0-9_-]*[a-z0-9])?)+$/;
-const CACHE_TTL_MS = 5000; // Whoever asks again at once gets the same answer: a pass over a long queue is not free.
+const CACHE_TTL_MS = 5000; // A repeated request gets the cached reply, because scanning a long queue is expensive.
 const ANSWERS_MAX = 1000;
 
 export type EtrnHandler = (command: Buffer, session: Omit<SessionFacts, 'receivedAtMs'>) => Promise<Reply>;
 
-/** `folder`: where the sending process looks for questions. */
+/** `folder` is where `send` picks up requests. */
 export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, log: Log): EtrnHandler {
   const answers = new LRUCache<string, Promise<Reply>>({ max: ANSWERS_MAX, ttl: CACHE_TTL_MS });
 
   async function isAllowed(domain: string, peerAddress: string): Promise<boolean> {
     const { rowFinder } = await import('#node/mail/routing/mailer-table.ts');
     const row = rowFinder(send.routes)(`postmaster@${domain}`);
-    // The row for all others names a server that passes mail on, not the one of this domain.
+    // The catch-all route names a smart host, not this domain's server.
     if (row === null || row.domain === '*' || row.host.startsWith('mx:')) return false;
     const { host } = row;
     if (isIP(host)) return host === peerAddress;
@@ -52,7 +52,7 @@ export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, lo
 
   return async (command, { zone, peerAddress }) => {
     const written = command.toString('utf8').slice(COMMAND_CHARS).trim();
-    if (written.startsWith('#')) return REPLIES.queueNotAllowed; // A queue by its name: there are none.
+    if (written.startsWith('#')) return REPLIES.queueNotAllowed; // Named queues are not supported.
     const isTree = written.startsWith('@');
     const domain = domainToASCII(isTree ? written.slice(1) : written);
     if (!DOMAIN.test(domain)) return REPLIES.syntax;

@@ -1,8 +1,8 @@
 /**
- * One mail while its octets come in: checks it, puts our fields in front, hands it to the spool.
+ * A message being received: checks it, prepends our header fields and writes it to the spool.
  *
- * What is wrong is remembered and reported at the end of the message; its octets are dropped from then on. `finish` never
- * rejects: its reply is 250 only when the mail is on stable storage.
+ * The first problem is reported at the end of the message, and the remaining data is discarded. `finish` never rejects,
+ * and replies 250 only once the message is on stable storage.
  */
 
 import { inspect } from '#domain/formats/mime/findings.ts';
@@ -19,18 +19,18 @@ import { REPLIES, type Reply } from './replies.ts';
 import { HeaderEnd, makeFields, readHeader } from './trace-fields.ts';
 
 const OWN_FIELDS_MAX = 4; // Received, Message-ID, Date, From.
-const CLOUD_SLACK_BYTES = 600; // A server's name and two marks.
-const HEADER_SLACK_BYTES = 256; // Digits of the size, a made Message-ID.
+const CLOUD_SLACK_BYTES = 600; // A server name and two marks.
+const HEADER_SLACK_BYTES = 256; // The digits of the size and a generated Message-ID.
 
-/** Sees the header, up to its last line end, before the mail is stored; a reply refuses the mail. */
+/** Inspects the header, including its last line ending, before the message is stored. Returning a reply rejects the message. */
 export type HeaderCheck = (header: Buffer) => Reply | null;
 
-/** What the message belongs to. */
+/** The transaction once its envelope is final. */
 export interface ClosedTransaction {
   readonly envelope: Envelope;
   readonly session: SessionFacts;
   readonly headerCheck: HeaderCheck | null;
-  /** It comes from a cloud. `isProvisional`: some recipients are elsewhere. */
+  /** Set for a connection from a cloud provider. `isProvisional`: some recipients are external. */
   readonly cloud?: { readonly connection: CloudConnection; readonly isProvisional: boolean };
 }
 
@@ -39,7 +39,7 @@ export class IncomingMessage implements MessageSink {
   readonly #context: ReceiveContext;
   #transaction: ClosedTransaction;
   readonly #mail: IncomingMail;
-  /** What came before the end of the header; null behind it. */
+  /** The data buffered until the end of the header; null afterwards. */
   #head: Uint8Array[] | null = [];
   #headBytes = 0;
   readonly #headerEnd = new HeaderEnd();
@@ -59,12 +59,12 @@ export class IncomingMessage implements MessageSink {
     this.#mail = context.spool.incoming(this.spoolId, headerBytes + hostname.length + cloudBytes);
   }
 
-  /** As far as it is known; the header of a mail from a cloud says whose it is. */
+  /** For a message from a cloud provider, this changes once the header has identified the tenant. */
   get session(): SessionFacts {
     return this.#transaction.session;
   }
 
-  /** Octets received, without our own fields. */
+  /** The bytes received, excluding our own fields. */
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
@@ -73,13 +73,13 @@ export class IncomingMessage implements MessageSink {
     return this.#refusal !== null;
   }
 
-  /** False: another gateway may have taken over the mails that are named like this one. */
+  /** False if another gateway may have taken over the messages with this node name and epoch. */
   get isCurrent(): boolean {
     const { node, epoch } = this.#context.secondCopy.naming();
     return this.spoolId.startsWith(`${node}.${epoch}.`);
   }
 
-  /** A promise asks to wait with the next piece; it never rejects. */
+  /** A returned promise signals backpressure; it never rejects. */
   push(piece: Uint8Array): Promise<void> | undefined {
     this.#sizeBytes += piece.length;
     if (this.#refusal !== null) return undefined;
@@ -93,7 +93,7 @@ export class IncomingMessage implements MessageSink {
     return this.#begin(this.#head.length === 1 ? bufferOver(piece) : Buffer.concat(this.#head), end);
   }
 
-  /** The first refusal stands. Releases what the mail holds. */
+  /** Rejects the message and releases its resources. Only the first rejection counts. */
   refuse(reply: Reply): undefined {
     if (this.#refusal !== null) return;
     this.#refusal = reply;
@@ -101,11 +101,11 @@ export class IncomingMessage implements MessageSink {
     this.#mail.abort();
   }
 
-  /** The message has ended. */
+  /** Call at the end of the message. */
   async finish(): Promise<Reply> {
     if (this.#refusal === null && this.#head !== null) {
       const head = Buffer.concat(this.#head);
-      await this.#begin(head, head.length); // A mail without a body.
+      await this.#begin(head, head.length); // The message has no body.
     }
     if (this.#refusal !== null) return this.#refusal;
     const header = this.#header(this.#mail.sizeBytes, Date.now());
@@ -124,7 +124,7 @@ export class IncomingMessage implements MessageSink {
     return { code: 250, status: '2.0.0', text: `Ok: queued as ${this.spoolId}` };
   }
 
-  /** The session ended within the message. */
+  /** Call if the session ends in the middle of the message. */
   abort(): void {
     this.refuse(REPLIES.localError);
   }
@@ -136,7 +136,7 @@ export class IncomingMessage implements MessageSink {
     if (facts.fields > HEADER_FIELDS_MAX - OWN_FIELDS_MAX) return this.refuse(REPLIES.tooManyFields);
     const refused = this.#transaction.headerCheck?.(head.subarray(0, end)) ?? null;
     if (refused !== null) return this.refuse(refused);
-    // Only the content of parts may be binary (RFC 3030 §3): in the header such a line end would hide or show a field.
+    // Only part bodies may be binary (RFC 3030 §3). In the header, a bare line ending could hide or inject a field.
     if (this.#transaction.envelope.body === 'BINARYMIME') {
       const { hasBareLineEnd, hasNul } = inspect([head.subarray(0, end)]);
       if (hasBareLineEnd || hasNul) return this.refuse(REPLIES.bareLineEnds);
@@ -151,7 +151,7 @@ export class IncomingMessage implements MessageSink {
     return this.#mail.push(proven);
   }
 
-  /** The beginning of the mail, as it is to be kept; null: refused. */
+  /** Returns the start of the message as it is to be stored, or null if it was rejected. */
   #proveCloud(head: Buffer, end: number): Buffer | null {
     const { cloud, session, envelope } = this.#transaction;
     if (!cloud) return head;
@@ -167,7 +167,7 @@ export class IncomingMessage implements MessageSink {
       const { recipients } = this.#context;
       const isOurs = ({ address }: { readonly address: string }): boolean =>
         recipients.isOurs(address.slice(address.lastIndexOf('@') + 1)) === true;
-      // What strangers write is opened and cleaned for our people, even if it goes to others as well.
+      // External mail is decrypted and sanitised for our users, even if it also has other recipients.
       const isInside = origin.by === 'tenant' || !envelope.recipients.some(isOurs);
       const zone = isInside ? ('inside' as const) : ('outside' as const);
       this.#transaction = { ...this.#transaction, session: { ...session, zone, cloud: origin } };

@@ -21,7 +21,7 @@ const LABEL_BYTES_MAX = 64;
  */
 export type RepairScope = 'all' | 'unambiguous' | 'body';
 
-/** One instance for each message; it sees the pieces in order. */
+/** Use one instance per message and pass it the pieces in order. */
 export class LineEndRepair {
   readonly #scope: RepairScope;
   readonly #headerEnd = new HeaderEnd();

@@ -1,8 +1,9 @@
 /**
- * Arguments of MAIL FROM and RCPT TO: text → what they mean, or the reply that refuses them. Pure.
+ * Parses the arguments of MAIL FROM and RCPT TO, or returns the reply that rejects them. Pure.
  *
- * RFC 5321 §4.1.1.2–3 and §4.1.2, SIZE (1870), BODY (6152, 3030), SMTPUTF8 (6531), DSN (3461), REQUIRETLS (8689), TRANSID (1845).
- * The address of a recipient goes through the one strict parser, since policy and keys are chosen by it; that of a sender may be odder.
+ * Covers RFC 5321 §4.1.1.2–3 and §4.1.2, SIZE (1870), BODY (6152, 3030), SMTPUTF8 (6531), DSN (3461), REQUIRETLS (8689)
+ * and TRANSID (1845). Recipient addresses are parsed strictly, because they select policy and keys; sender addresses
+ * more leniently.
  */
 
 import { parseMailbox } from '#domain/formats/address/address.ts';
@@ -22,7 +23,7 @@ type Parameters = ReadonlyMap<string, string | null>;
 const ENVID_CHARS_MAX = 100; // RFC 3461 §4.4
 const ORCPT_CHARS_MAX = 500; // RFC 3461 §4.2
 const MAIL_WORDS = ['SIZE', 'BODY', 'SMTPUTF8', 'RET', 'ENVID', 'TRANSID'];
-/** RFC 1845 §2: `local@domain`, both of atoms with dots. */
+/** RFC 1845 §2: `local@domain`, both dot-separated atoms. */
 const TRANSACTION_ID =
   /^<(?=.{3,78}>$)[\w!#$%&'*+`{|}~^-]+(?:\.[\w!#$%&'*+`{|}~^-]+)*@[\w!#$%&'*+`{|}~^-]+(?:\.[\w!#$%&'*+`{|}~^-]+)*>$/;
 const NOTIFY_WORDS = ['NEVER', 'SUCCESS', 'FAILURE', 'DELAY'] as const;
@@ -30,7 +31,7 @@ const BODIES: readonly Envelope['body'][] = ['7BIT', '8BITMIME', 'BINARYMIME'];
 
 const refuse = (reply: Reply): { readonly ok: false; readonly reply: Reply } => ({ ok: false, reply });
 
-/** `text` is what stands behind `MAIL`. */
+/** `text` is everything after `MAIL`. */
 export function parseMail(text: string, offer: Pick<Offer, 'requireTls'>): Parsed<Sender> {
   const split = splitPath(text, /^ FROM:/i);
   if (split === null) return refuse(REPLIES.senderSyntax);
@@ -64,7 +65,7 @@ export function parseMail(text: string, offer: Pick<Offer, 'requireTls'>): Parse
   return { ok: true, value: transactionId === '' ? value : { ...value, transactionId } };
 }
 
-/** `text` is what stands behind `RCPT`; `postmaster` without a domain is the one of `hostname` (RFC 5321 §4.5.1). */
+/** `text` is everything after `RCPT`. A bare `postmaster` is qualified with `hostname` (RFC 5321 §4.5.1). */
 export function parseRecipient(text: string, smtpUtf8: boolean, hostname: string): Parsed<EnvelopeRecipient> {
   const split = splitPath(text, /^ TO:/i);
   if (split === null || split.path === '') return refuse(REPLIES.recipientSyntax);
@@ -79,7 +80,7 @@ export function parseRecipient(text: string, smtpUtf8: boolean, hostname: string
   return { ok: true, value: { address, ...(notify && { notify }), ...(orcpt && { orcpt }) } };
 }
 
-/** ` FROM:<path> rest` → path and rest. White space behind the colon is not RFC 5321, but real and unambiguous. */
+/** Splits ` FROM:<path> rest`. Space after the colon violates RFC 5321, but is common and unambiguous. */
 function splitPath(text: string, keyword: RegExp): { path: string; rest: string } | null {
   const at = keyword.exec(text);
   if (at === null) return null;
@@ -144,7 +145,7 @@ function readOrcpt(text: string | null): string | null {
   return address ? `${match[1]!.toLowerCase()};${address}` : null;
 }
 
-/** RFC 3461 §4 `xtext`, undone; Exchange writes its digits in lower case. Nothing that could break a line may come out of it. */
+/** Decodes `xtext` (RFC 3461 §4), rejecting control characters. Exchange writes the hex digits in lower case. */
 function readXtext(text: string | null, charsMax: number): string | null {
   if (text === null || text.length > charsMax || /\+(?![2-7][0-9A-F])|\+7F/i.test(text)) return null;
   return text.replace(/\+([0-9A-F]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
@@ -165,7 +166,7 @@ export interface Offer {
   readonly requireTls: boolean;
 }
 
-/** What a session is offered in the reply to EHLO (RFC 5321 §4.1.1.1), and whether it may use it. */
+/** The extensions advertised in the EHLO reply (RFC 5321 §4.1.1.1). */
 export function offeredExtensions({ sizeBytesMax, recipientsMax, startTls, requireTls }: Offer): string[] {
   const extensions = ['PIPELINING', `SIZE ${sizeBytesMax}`, '8BITMIME', 'SMTPUTF8', 'CHUNKING', 'BINARYMIME'];
   extensions.push('ENHANCEDSTATUSCODES', 'DSN', 'CHECKPOINT', 'ETRN', `LIMITS RCPTMAX=${recipientsMax}`); // RFC 9422
@@ -180,9 +181,9 @@ interface ListenerOptions {
 }
 
 /**
- * Who takes a mail with REQUIRETLS returns it when the next server does not offer it, too. Most mail servers behind a gateway
- * do not, and a stranger's server then delivers without, or tells its own people. So outside it is offered where the listener
- * says so, and to this gateway itself, which brings what one organisation writes to another.
+ * A server that accepts REQUIRETLS must bounce the message if the next hop does not support it, and most internal mail
+ * servers do not. If it is not offered, the sending server can deliver without it or notify its user. So it is offered
+ * externally only if the listener enables it, and to this gateway itself, for mail between organisations.
  */
 export function mayRequireTls({ zone, requireTls }: ListenerOptions, isOwnMachine: boolean): boolean {
   return requireTls ?? (zone === 'inside' || isOwnMachine);

@@ -1,6 +1,4 @@
-/**
- * The two ways in which the octets of a message arrive: DATA, ended by CRLF.CRLF, and BDAT, counted (RFC 3030).
- */
+/** Consumers for the two ways of transferring a message: DATA, terminated by CRLF.CRLF, and BDAT, with a byte count (RFC 3030). */
 
 import type { BodyReader } from './body-reader.ts';
 import { type ByteConsumer, NEEDS_MORE } from './command-stream.ts';
@@ -13,7 +11,7 @@ export interface Lines {
   readonly repair: LineEndRepair | null;
 }
 
-/** `ended` replies; the commands behind the message wait for it. */
+/** `ended` sends the reply. Commands after the message wait for it. */
 export function dataConsumer(sink: MessageSink, lines: Lines, ended: () => Promise<void>): ByteConsumer {
   return {
     take(chunk) {
@@ -26,8 +24,8 @@ export function dataConsumer(sink: MessageSink, lines: Lines, ended: () => Promi
 }
 
 /**
- * One chunk of `sizeBytes` > 0. `lines` is null for a binary message, of which every octet is content; without a sink the
- * octets are dropped, so that what follows them is still read as commands (RFC 3030 §4.2).
+ * Consumes one chunk of `sizeBytes` > 0. `lines` is null for a binary message. Without a sink the data is discarded, so
+ * that the commands after it are still read correctly (RFC 3030 §4.2).
  */
 export function chunkConsumer(
   sink: MessageSink | null,
@@ -71,14 +69,14 @@ function push(sink: MessageSink, piece: Uint8Array | null): Promise<void> | unde
   return piece.length === 0 ? undefined : sink.push(piece);
 }
 
-/** Where the octets of a message go. */
+/** Receives the bytes of a message. */
 export interface MessageSink {
-  /** `piece` must not change afterwards. A promise asks to wait with the next one; it never rejects. */
+  /** `piece` must not be modified afterwards. A returned promise signals backpressure; it never rejects. */
   push(piece: Uint8Array): Promise<void> | undefined;
-  /** The first refusal stands, and is reported at the end. */
+  /** Only the first rejection counts. It is reported at the end of the message. */
   refuse(reply: Reply): undefined;
-  /** The message has ended. Never rejects. */
+  /** Completes the message. Never rejects. */
   finish(): Promise<Reply>;
-  /** It never will. */
+  /** Discards an incomplete message. */
   abort(): void;
 }

@@ -1,6 +1,6 @@
 /**
- * The message of a transaction while it comes in, by DATA (RFC 5321 §4.1.1.4) or by BDAT (RFC 3030 §2), up to the answer
- * to its end; where its client asked for it, over several connections (RFC 1845).
+ * Receives a transaction's message by DATA (RFC 5321 §4.1.1.4) or BDAT (RFC 3030 §2), up to the final reply. With
+ * checkpoints, this can span several connections (RFC 1845).
  */
 
 import { BodyReader } from './body-reader.ts';
@@ -12,14 +12,13 @@ import { chunkConsumer, dataConsumer, endChunks, type Lines, type MessageSink } 
 import { REPLIES, type Reply } from './replies.ts';
 import { Transaction } from './transaction.ts';
 
-const LINE_BYTES_MAX = 64 * 1024; // RFC 5321 §4.5.3.1.6 allows 1,000. A longer one goes on in pieces.
+const LINE_BYTES_MAX = 64 * 1024; // RFC 5321 §4.5.3.1.6 allows 1,000. A longer line is passed on in pieces.
 const CRLF = '\r\n';
 
 /**
- * Passes on whole lines only, so that a message that is cut can go on at the start of one.
+ * Passes on complete lines only, so that an interrupted message resumes at the start of a line.
  *
- * RFC 1845 counts octets without dot-stuffing. In the middle of a line a dot at the new beginning of the data could be both:
- * stuffed, and not.
+ * RFC 1845 offsets exclude dot-stuffing. When resuming in mid-line, a leading dot would be ambiguous.
  */
 class WholeLines implements MessageSink {
   readonly #incoming: IncomingMessage;
@@ -30,7 +29,7 @@ class WholeLines implements MessageSink {
     this.#incoming = incoming;
   }
 
-  /** False: what was passed on ends within a line. */
+  /** False if the data passed on ends in the middle of a line. */
   get isWhole(): boolean {
     return this.#isWhole;
   }
@@ -66,8 +65,8 @@ class WholeLines implements MessageSink {
 }
 
 /**
- * The message of a transaction that was taken already, and whose answer its client has not got: nothing more of it is to come,
- * and the answer is said again, so that the mail does not arrive twice (RFC 1845 §6).
+ * Resumes a transaction that was already accepted but whose reply the client missed. It expects no more data and
+ * repeats the reply, so that the message is not delivered twice (RFC 1845 §6).
  */
 class AcceptedAgain implements MessageSink {
   readonly #answer: Promise<Reply>;
@@ -85,7 +84,7 @@ class AcceptedAgain implements MessageSink {
     this.#isLonger = true;
   }
 
-  /** Another mail under the same id must not pass for the one that is there. */
+  /** A different message with the same id must not be mistaken for the accepted one. */
   finish(): Promise<Reply> {
     return this.#isLonger ? Promise.resolve(REPLIES.otherTransaction) : this.#answer;
   }
@@ -93,24 +92,23 @@ class AcceptedAgain implements MessageSink {
   abort(): void {}
 }
 
-const CHUNKS_OVERRUN = 2; // A chunk of more than twice the allowed size is not even read to be dropped.
+const CHUNKS_OVERRUN = 2; // A chunk of more than twice the size limit is not even read and discarded.
 
-/** What a message needs of its session. */
+/** The session operations that a transfer needs. */
 export interface MessageSession {
   reply(reply: Reply): void;
-  /** Closes the connection. */
   close(): void;
-  /** The octets behind the present command go to `taker`, until it is done. */
+  /** Sends the bytes after the current command to `consumer` until it is done. */
   divertTo(consumer: ByteConsumer): void;
-  /** True while the client waits for us. */
+  /** Set while the client is waiting for our reply. */
   setWaiting(waits: boolean): void;
-  /** The message is over, and with it its transaction; tells the client. `incoming` null: it was accepted earlier. */
+  /** Ends the transaction and sends the reply. `incoming` is null if the message was accepted earlier. */
   ended(incoming: IncomingMessage | null, reply: Reply): void;
 }
 
 interface OpenMessage {
   readonly transaction: Transaction;
-  /** Null: it is here already. */
+  /** Null if the message was accepted earlier. */
   readonly intake: IncomingMessage | null;
   readonly sink: MessageSink;
 }
@@ -119,7 +117,7 @@ export class MessageTransfer {
   readonly #context: ReceiveContext;
   readonly #session: MessageSession;
   #open: OpenMessage | null = null;
-  /** Set while a message comes by BDAT. */
+  /** Set during a BDAT transfer. */
   #chunks: Lines | null = null;
 
   constructor(context: ReceiveContext, session: MessageSession) {
@@ -127,7 +125,7 @@ export class MessageTransfer {
     this.#session = session;
   }
 
-  /** True while octets of a message come in, or are to go on, or its fsync runs. */
+  /** True while a message is being received, is about to be resumed or is being synced. */
   get isOpen(): boolean {
     return this.#open !== null;
   }
@@ -142,7 +140,7 @@ export class MessageTransfer {
     if (open?.transaction.checkpoint) this.#context.checkpoints.closed(open.transaction.checkpoint);
   }
 
-  /** The connection is lost: what is here waits for its client, if that asked for it. */
+  /** Call when the connection is lost. Keeps the partial message if the client requested a checkpoint. */
   cut(): void {
     const open = this.#take();
     if (open === null) return;
@@ -160,7 +158,7 @@ export class MessageTransfer {
     return open;
   }
 
-  /** The transaction that `again` goes on with, and at which octet of its message; null: it is a new one. */
+  /** The earlier transaction that `repeated` resumes, and its offset; null if it is a new one. */
   resume(again: Transaction): { readonly transaction: Transaction; readonly offset: number } | null {
     const interrupted = again.checkpoint === null ? null : this.#context.checkpoints.resume(again.checkpoint);
     if (!(interrupted?.transaction instanceof Transaction)) return null;
@@ -194,7 +192,7 @@ export class MessageTransfer {
     this.#session.divertTo(dataConsumer(open.sink, lines, () => this.#finish(open)));
   }
 
-  /** `missing`: why no message may come now; the octets of the chunk are read all the same. */
+  /** `rejection` is set if no message is allowed now. The chunk is still read. */
   takeChunk(
     command: Buffer,
     transaction: Transaction | null,

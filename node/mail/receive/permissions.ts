@@ -1,8 +1,8 @@
 /**
- * What the receiving process may touch: its code, the public spool key, its TLS key and certificate, its spool folders, its
- * trace.
+ * The files that `receive` may access: its code, the public spool key, its TLS key and certificate, its spool folders
+ * and its trace.
  *
- * It may list and read back the sealed spool files it wrote (fsync of a folder needs it); it holds no key for them.
+ * It can list and read the sealed spool files it wrote, which syncing a folder requires, but it has no key for them.
  */
 import { dirname, join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -20,8 +20,8 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
       layout.receiveConnectionRules,
       layout.receiveCloud,
       layout.spoolPolicy,
-      settings.send.tlsCaFile, // For the mail server that is asked for recipients.
-      tokenFileOf(layout.shadowSocket), // The one socket it may call: copies of what it writes.
+      settings.send.tlsCaFile, // For recipient verification against the internal mail server.
+      tokenFileOf(layout.shadowSocket), // The only socket it may call, for replicating messages.
       settings.receive.tlsCertificate,
       settings.receive.tlsKey,
     ],
@@ -30,14 +30,14 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
       layout.spoolIncoming,
       layout.spoolReady,
       layout.spoolSpare,
-      layout.queueRequests, // It can ask that mail is sent now, and nothing else.
+      layout.queueRequests, // Only for requesting a queue flush.
       ...(makesOwnKey(settings) ? [layout.receiveTls] : []),
     ],
     present: [layout.trace, layout.owners, dirname(layout.spoolPublicKey)],
   });
 }
 
-/** It makes the key for STARTTLS itself when no other one is given. */
+/** Whether `receive` generates its own STARTTLS key because none is configured. */
 export function makesOwnKey({ receive }: Settings): boolean {
   return receive.tls === 'own-ca' && !(receive.tlsCertificate && receive.tlsKey);
 }

@@ -1,7 +1,7 @@
 /**
- * The connection policy at each step of a session: the rule that fits its connection, how often it comes, and what DNS knows of it.
+ * Applies the connection policy at each step of a session: the matching rule, rate limits and DNS checks.
  *
- * Order: what costs nothing first, DNS last. Null = nothing is against it.
+ * Cheap checks come first and DNS last. Each function returns a rejection, or null to proceed.
  */
 
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
@@ -15,14 +15,14 @@ import { parseMail, parseRecipient, withoutAuthParameter } from './mail-command.
 import { REPLIES } from './replies.ts';
 
 export interface PolicyInput {
-  /** Null: the limits for all apply, and no rule fits. */
+  /** Null if no rule matches, so that only the global limits apply. */
   readonly rule: CompiledRule | null;
   readonly facts: Omit<SessionFacts, 'receivedAtMs'>;
   /** TLS 1.2 or later. */
   readonly isSecure: boolean;
 }
 
-/** MAIL and RCPT without their verb. */
+/** The text of a MAIL or RCPT command after its verb. */
 const argumentsOf = (command: Buffer): string => command.toString('utf8').slice(4);
 
 export function checkConnection(context: ReceiveContext, connection: ClientConnection): Rejection | null {
@@ -35,7 +35,7 @@ export function checkConnection(context: ReceiveContext, connection: ClientConne
   return refused;
 }
 
-/** Whoever knocks all day fills no journal: once a minute is enough to see it. */
+/** Traces at most one rejection per client and minute, so that a persistent client cannot flood the trace. */
 export function traceConnection(
   { rates, journal }: ReceiveContext,
   connection: ClientConnection,
@@ -77,7 +77,7 @@ export async function checkMailFrom(
 ): Promise<Rejection | null> {
   const text = argumentsOf(command);
   const parsed = parseMail(argumentsOf(withoutAuthParameter(command)), { requireTls: true });
-  if (!parsed.ok) return null; // The session says what is wrong with it.
+  if (!parsed.ok) return null; // The session reports the syntax error.
   const { sender } = parsed.value;
   if (rule) {
     if (rule.rule.tls === 'required' && !isSecure) return POLICY_REJECTIONS.tlsFirst;
@@ -112,15 +112,12 @@ export async function checkRcptTo(
   if (refused) return refused;
   const domain = domainOf(address);
   const isElsewhere = context.recipients.isOurs(domain) === false && domain !== context.settings.hostname;
-  // A stranger's recipient elsewhere is refused anyway.
+  // Relaying from outside is rejected anyway.
   if (facts.zone === 'outside' || !isElsewhere || hasRoute(context, address)) return null;
   return checkDns(context, rule, facts.zone, { recipientDomain: domain });
 }
 
-/**
- * Of the own network, whose names are in no public DNS: the gateway itself, which brings what one organisation writes to another, or
- * a router that hides who connects.
- */
+/** Private addresses have no public DNS names. They are the gateway itself, relaying between organisations, or a NAT router. */
 const isPrivate = peersIn([
   ...['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '169.254.0.0/16', '100.64.0.0/10'],
   ...['::1/128', 'fc00::/7', 'fe80::/10'],
@@ -135,7 +132,7 @@ async function checkDns(
   about: Partial<Record<DnsCheck, string>>,
 ): Promise<Rejection | null> {
   const { dns: all = {} } = policy.current().limits;
-  // Our own servers have seldom a name in public DNS: only a rule asks for it.
+  // Internal servers rarely have public DNS names, so those are checked only if a rule requires it.
   const forAll = zone === 'outside' ? all : { recipientDomain: all.recipientDomain };
   const checks = checksOf(rule?.rule.dns, forAll).filter(([check]) => about[check] !== undefined);
   const answers = await Promise.all(checks.map(([check]) => dns.ask(check, about[check] ?? '')));
@@ -145,7 +142,7 @@ async function checkDns(
 
 const tables = new WeakMap<object, RouteOf>();
 
-/** A domain of its own in the mailer table need not be in DNS. */
+/** A domain with its own route need not exist in DNS. */
 function hasRoute({ settings }: ReceiveContext, address: string): boolean {
   const { routes } = settings.send;
   const routeOf = tables.get(routes) ?? createRouter(routes.filter(({ domain }) => domain !== '*'));
@@ -153,7 +150,7 @@ function hasRoute({ settings }: ReceiveContext, address: string): boolean {
   return routeOf(address, false).way.kind === 'host';
 }
 
-/** The parameters of MAIL and RCPT that an extension brings. */
+/** The MAIL and RCPT parameters of each extension. */
 const PARAMETERS: readonly (readonly [extension: string, parameter: RegExp])[] = [
   ['SIZE', /^SIZE=/i],
   ['8BITMIME', /^BODY=/i],

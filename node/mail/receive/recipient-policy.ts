@@ -1,6 +1,4 @@
-/**
- * Whose mail is taken from outside, as last published by `protect`. Without the file nobody can be judged yet.
- */
+/** The recipients for which incoming mail is accepted, as published by `protect`. Until the file exists, none can be checked. */
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
@@ -15,7 +13,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 const policyFile = z.object({
   v: z.literal(1),
   domains: z.array(z.string()),
-  /** What follows is missing until `protect` has written the file anew after an upgrade. */
+  /** After an upgrade, the following fields are missing until `protect` rewrites the file. */
   checks: z.record(z.string(), z.enum(RECIPIENT_CHECKS)).default({}),
   people: z.array(z.string()).default([]),
   ruled: z.array(z.string()).default([]),
@@ -27,16 +25,16 @@ interface Snapshot {
   readonly checks: ReadonlyMap<string, RecipientCheck>;
   readonly people: ReadonlySet<string>;
   readonly isRuled: Matcher;
-  /** For domains whose organisation has rules of its own. */
+  /** For domains whose organisation has its own rules. */
   readonly ownRules: ReadonlyMap<string, Matcher>;
 }
 
 export interface RecipientPolicy {
-  /** Null = not known yet. */
+  /** Returns null if the policy has not been published yet. */
   isOurs(domain: string): boolean | null;
-  /** Where mail for the gateway's own host name belongs: the domain that it lies in, else the first; null without one. */
+  /** The mail domain that contains the gateway's host name, or else the first one; null if there is none. */
   homeDomain(hostname: string): string | null;
-  /** What is to be asked about a recipient in a domain of ours; `known` and `unknown` are answers. */
+  /** Classifies a recipient in one of our domains. `ask` means that the mail server must verify it. */
   judge(address: string): 'known' | 'unknown' | 'ask';
   /** Reloads the policy. False if the cluster may know a recipient that this gateway does not know yet. */
   isAllKnown(): Promise<boolean>;
@@ -47,7 +45,7 @@ export function recipientPolicyFrom(
   log: Log,
 ): RecipientPolicy {
   const current = publishedFile(layout.receivePolicy, parseSnapshot, log);
-  let pending: Promise<string | null> | null = null; // One question for all who wait.
+  let pending: Promise<string | null> | null = null; // Shared by concurrent callers.
   return {
     async isAllKnown() {
       pending ??= readValue(layout.policyUntilSocket).finally(() => {
@@ -68,7 +66,7 @@ export function recipientPolicyFrom(
       const at = lower.lastIndexOf('@');
       const domain = lower.slice(at + 1);
       const isServed = ownRules.get(domain) ?? isRuled;
-      // RFC 5321 §4.5.1: every domain has one.
+      // Every domain has a postmaster (RFC 5321 §4.5.1).
       if (lower.slice(0, at) === 'postmaster' || isServed(lower)) return 'known';
       const check = checks.get(domain);
       if (check === 'mail-server') return 'ask';

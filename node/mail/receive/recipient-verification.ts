@@ -1,10 +1,10 @@
 /**
- * Asks the mail server behind the gateway whether it takes a recipient, before a stranger's mail for him is taken.
+ * Verifies a recipient with the internal mail server before incoming mail is accepted.
  *
- * Shape:  canonical address → `taken`, `refused`, or `unsure`. Answers are remembered; a question costs one round of
- *         MAIL, RCPT and RSET (RFC 5321 §3.3, §4.1.1.5) in a session that is kept for the next ones.
- * Errors: never rejects. A server that is silent, has no route, or refuses for another reason than the address leaves it
- *         `unsure`, and the mail is taken as if nobody had asked: a fault inside must not turn mail away.
+ * Results are cached. A probe is one MAIL, RCPT and RSET (RFC 5321 §3.3, §4.1.1.5) in a session that is reused.
+ *
+ * Never rejects. If the server is unreachable, has no route or fails for a reason other than the address, the result is
+ * `unsure` and the message is accepted: an internal fault must not reject mail.
  */
 
 import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
@@ -21,15 +21,15 @@ export interface RecipientVerifier {
   close(): void;
 }
 
-const TIMEOUT_MS = 15_000; // Some milliseconds, but Exchange delays what it refuses by 5 s. The client waits meanwhile.
-const QUEUED_MS_MAX = 5000; // Behind others who try many names: real mail must not wait for each of them.
-const BACKOFF_MS = 30_000; // After a failure nobody is asked for so long: the mail would wait for each recipient again.
-const IDLE_MS = 20_000; // Servers close a silent session after minutes.
+const TIMEOUT_MS = 15_000; // Usually milliseconds, but Exchange delays rejections by 5 s. The client is waiting.
+const QUEUED_MS_MAX = 5000; // Legitimate mail must not queue behind a dictionary attack.
+const BACKOFF_MS = 30_000; // No probes for this long after a failure, or every recipient would wait for the timeout.
+const IDLE_MS = 20_000; // Servers close idle sessions after a few minutes.
 const POSITIVE_TTL_MS = 3_600_000;
-const NEGATIVE_TTL_MS = 60_000; // A mailbox that was just made gets mail after a minute.
+const NEGATIVE_TTL_MS = 60_000; // A new mailbox receives mail after a minute.
 const CACHE_ENTRIES_MAX = 50_000;
 
-/** One server: questions go to it one after the other. */
+/** Probes to a server are serialised. */
 interface Server {
   session: ProbeSession | null;
   last: Promise<unknown>;
@@ -53,7 +53,7 @@ export function recipientVerifier(
     const { createRouter: routesBy } = await import('#node/mail/routing/mailer-table.ts');
     route ??= routesBy(send.routes);
     const spec = cloudRoute(cloudPeers(), key) ?? route(address, false);
-    // Without a row in the mailer table the MX of our own domain decides, which is where strangers send: this gateway.
+    // Without a route, our own domain's MX would be used, and that is this gateway.
     if (spec.way.kind === 'mx' && !spec.way.isNamed) return 'unsure';
     const server = serverOf(spec.key);
     if (performance.now() < server.restUntilMs) return 'unsure';
@@ -81,7 +81,7 @@ export function recipientVerifier(
     spec: DestinationSpec,
     address: string,
   ): Promise<VerificationResult> {
-    if (performance.now() < server.restUntilMs) return 'unsure'; // It failed while this one waited.
+    if (performance.now() < server.restUntilMs) return 'unsure'; // The server failed while this probe was queued.
     clearTimeout(server.idle);
     const late = setTimeout(() => server.session?.close(), TIMEOUT_MS);
     try {
@@ -119,7 +119,7 @@ export function recipientVerifier(
   };
 }
 
-/** The host that `send` delivers to. Without the gateway's certificate, which this process does not have, it answers as to anyone. */
+/** The host that `send` delivers to. This process lacks the gateway's certificate, so the host treats it as any other client. */
 function cloudRoute(clouds: readonly CloudPeer[], address: string): DestinationSpec | null {
   const domain = address.slice(address.lastIndexOf('@') + 1);
   const target = clouds.find(({ mailboxHost, domains }) => mailboxHost && domains.has(domain))?.mailboxHost;
@@ -130,9 +130,9 @@ function cloudRoute(clouds: readonly CloudPeer[], address: string): DestinationS
 }
 
 /**
- * A refusal without a word of its reason (Exim has no enhanced codes) may be one of all reports, or of all that this gateway
- * brings: `550 relay not permitted`. So it counts when the address is refused to a real sender, too, and postmaster is
- * taken, whom every server must know (RFC 5321 §4.5.1).
+ * A rejection without an enhanced code, as from Exim, may apply to the null sender or to this gateway as a whole (`550
+ * relay not permitted`). It therefore counts only if the address is also rejected for a real sender and postmaster is
+ * accepted (RFC 5321 §4.5.1).
  */
 async function probe(session: ProbeSession, address: string, hostname: string): Promise<VerificationResult> {
   const [first = ''] = await repliesTo(session, '', [address]);
@@ -145,7 +145,7 @@ async function probe(session: ProbeSession, address: string, hostname: string): 
   return control.startsWith('2') ? resultOf(again) : 'unsure';
 }
 
-/** What is said to each recipient; nothing when the sender is refused. */
+/** The reply for each recipient; empty if the sender is rejected. */
 async function repliesTo(
   session: ProbeSession,
   sender: string,
@@ -162,14 +162,14 @@ async function repliesTo(
 
 const ENHANCED = /^5\d\d[ -]5\.(\d{1,3})\.(\d{1,3})\b/;
 
-/** RFC 5321 §4.2.3 and, where it is given, the enhanced code (RFC 3463 §3.2, §3.3): only what speaks of the address counts. */
+/** Only a reply about the address counts as a rejection (RFC 5321 §4.2.3; enhanced codes: RFC 3463 §3.2, §3.3). */
 export function resultOf(reply: string): VerificationResult {
   if (reply.startsWith('2')) return 'taken';
   // Exchange Online's reply for an address that is not in the directory (Directory-Based Edge Blocking).
   if (/^550[ -]5\.4\.1 .*Recipient address rejected/i.test(reply)) return 'refused';
   const [, subject, detail = ''] = ENHANCED.exec(reply) ?? [];
   if (subject === undefined) return /^55[013]/.test(reply) ? 'refused' : 'unsure';
-  // 5.1.7 and 5.1.8 speak of the sender's address; 5.2.1: the mailbox is disabled.
+  // 5.1.7 and 5.1.8 concern the sender's address. 5.2.1 is a disabled mailbox.
   const isAddress = subject === '1' ? !['7', '8'].includes(detail) : subject === '2' && detail === '1';
   return isAddress ? 'refused' : 'unsure';
 }

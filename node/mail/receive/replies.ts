@@ -1,7 +1,7 @@
 /**
- * What `receive` answers: one row a reply, code and enhanced status code together (RFC 5321 §4.2, RFC 3463, RFC 2034).
+ * The SMTP replies of `receive`, each with its code and enhanced status code (RFC 5321 §4.2, RFC 3463, RFC 2034).
  *
- * Texts go to strangers: they name no policy, key, path or setting.
+ * External clients see these texts, so they reveal no policy, key, path or setting.
  */
 import { HEADER_BYTES_MAX, HEADER_FIELDS_MAX } from '#domain/formats/mime/header.ts';
 

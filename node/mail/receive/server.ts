@@ -1,6 +1,4 @@
-/**
- * One listener: who may connect, how many at once, and with which certificate.
- */
+/** One SMTP listener: its allowed peers, connection limits and TLS certificate. */
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createSecureContext, type TLSSocket } from 'node:tls';
@@ -18,14 +16,14 @@ import { type Admission, ReceiveSession } from './session.ts';
 
 export type ListenerSettings = Settings['receive']['listeners'][number] & {
   readonly forDevices?: boolean;
-  /** TLS from the start, without STARTTLS. */
+  /** Implicit TLS instead of STARTTLS. */
   readonly isTls?: boolean;
 };
 
-const REFUSED_LINGER_MS = 2000; // For a refused peer to read why.
+const REFUSED_LINGER_MS = 2000; // Lets a rejected peer read the reply.
 const AEAD_CIPHERS =
   'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20:DHE+AESGCM';
-/** For listeners that take passwords. */
+/** For listeners that accept passwords. */
 const STRICT_TLS = { minVersion: 'TLSv1.2', ciphers: AEAD_CIPHERS } as const;
 /** RFC 7435 §3: a client whose handshake fails sends unencrypted, so older TLS is accepted. The best suites come first. */
 const OPPORTUNISTIC_TLS = {
@@ -33,7 +31,7 @@ const OPPORTUNISTIC_TLS = {
   ciphers: `${AEAD_CIPHERS}:ECDHE+AES:DHE+AES:RSA+AESGCM:RSA+AES:!aNULL:!PSK:!AESCCM:@SECLEVEL=0`,
 } as const;
 
-/** Connections of all listeners by peer address. */
+/** Counts connections by peer address, across all listeners. */
 export class PeerCounts {
   #total = 0;
   readonly #byPeer = new Map<string, number>();
@@ -85,9 +83,9 @@ export class ReceiveServer extends SMTPServer {
       socketTimeout: context.settings.receive.idleTimeoutMs,
       onConnect: (_session, ready) => ready(),
       secure: listener.isTls ?? false,
-      authOptional: true, // The session itself says to whom it is not.
-      maxClients: context.settings.receive.connectionsMax, // Of handshakes under way.
-      rejectUnauthorized: false, // A certificate that proves nothing is no reason to refuse mail.
+      authOptional: true, // The session enforces authentication itself.
+      maxClients: context.settings.receive.connectionsMax, // Limits handshakes in progress.
+      rejectUnauthorized: false, // An invalid client certificate is no reason to reject mail.
       ...certificate,
     });
     this.#context = context;
@@ -100,13 +98,13 @@ export class ReceiveServer extends SMTPServer {
     });
   }
 
-  /** Called by smtp-server's constructor, where it would bring its own key, which all the world knows. */
+  /** smtp-server's constructor calls this, and would otherwise install its publicly known default key. */
   override updateSecureContext(): void {
     this.secureContext = new Map();
     const { key, cert, requestCert } = this.options;
     if (!key || !cert) return;
     const context = createSecureContext({
-      // A session that is taken up again has no certificates but the client's own, so that nobody could judge it.
+      // A resumed TLS session has only the client's leaf certificate, so its chain could not be checked.
       ...(requestCert && { secureOptions: constants.SSL_OP_NO_TICKET }),
       key,
       cert,
@@ -117,7 +115,7 @@ export class ReceiveServer extends SMTPServer {
     this.secureContext.set('*', context);
   }
 
-  /** For sessions that begin from now on; the first one makes STARTTLS offered. */
+  /** Applies to new sessions. The first certificate enables STARTTLS. */
   useCertificate({ key, cert }: ServerCertificate): void {
     Object.assign(this.options, { key, cert });
     this.updateSecureContext();
@@ -152,7 +150,7 @@ export class ReceiveServer extends SMTPServer {
         counted = other;
         return this.#peers.of(other) <= this.#context.settings.receive.connectionsPerPeerMax;
       },
-      // The session tells it: STARTTLS takes all listeners off the socket.
+      // Called by the session, because STARTTLS removes all listeners from the socket.
       left: () => this.#peers.add(counted, -1),
     };
     this.options.socketTimeout = this.#context.settings.receive.idleTimeoutMs;
@@ -163,7 +161,7 @@ export class ReceiveServer extends SMTPServer {
     session.init();
   }
 
-  /** Before the handshake of a listener with TLS from the start; whoever may not connect gets none. */
+  /** With implicit TLS, rejects a peer before the handshake. */
   override _acceptSocket(socket: Socket, handshake: boolean): (() => void) | false {
     if (handshake) {
       this.#askForCertificates();
@@ -175,7 +173,7 @@ export class ReceiveServer extends SMTPServer {
     return super._acceptSocket(socket, handshake);
   }
 
-  /** Of the handshakes that begin from now on. */
+  /** Updates whether future handshakes request a client certificate. */
   #askForCertificates(): void {
     const asks = this.#listener.asksCertificate ?? this.#context.wantsCertificates();
     const trusted = trustedAuthorities();
@@ -200,7 +198,7 @@ export class ReceiveServer extends SMTPServer {
   }
 }
 
-/** An IPv4 peer of an IPv6 listener is an IPv4 peer. */
+/** Converts an IPv4-mapped IPv6 address to IPv4. */
 const unmapped = (address = ''): string => address.replace(/^::ffff:(?=\d+\.)/i, '');
 const peerOf = ({ remoteAddress }: Socket): string => unmapped(remoteAddress);
 const localEnd = ({ localAddress, localPort = 0 }: Socket) => ({

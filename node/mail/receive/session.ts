@@ -38,7 +38,7 @@ import { checkConnection, checkMailFrom, checkRcptTo, type PolicyInput } from '.
 import { REPLIES, type Reply } from './replies.ts';
 import { Transaction, traceRejection } from './transaction.ts';
 
-const ERRORS_MAX = 20; // Since the last mail taken, as Postfix: no real client makes more, a dictionary attack does.
+const ERRORS_MAX = 20; // Since the last accepted message, as in Postfix. Only a dictionary attack causes more.
 const HELO_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 
 const VERB_CHARS = 4;
@@ -47,14 +47,14 @@ type Done = () => void;
 type Facts = Omit<SessionFacts, 'receivedAtMs'>;
 type Proof = { readonly device: RegisteredDevice; readonly by: NonNullable<SessionFacts['provenBy']> };
 
-/** What the server knows of a connection and the session does not. */
+/** The listener's view of a connection. */
 export interface Admission {
   readonly visit: ClientConnection;
-  /** The listener takes its peers by address, and this is one of them. */
+  /** Whether the listener has a list of peers that includes this address. */
   isNamedPeer(address: string): boolean;
-  /** The connection counts as one of this client from now on; false: it has too many. */
+  /** Counts the connection against this client from now on. Returns false if it has too many. */
   countAs(address: string): boolean;
-  /** The connection counts no more. */
+  /** Stops counting the connection. */
   left(): void;
 }
 
@@ -63,22 +63,22 @@ export interface Listener {
   readonly zone: Zone;
   readonly offersTls: boolean;
   readonly requireTls?: boolean | undefined;
-  /** Only for devices that prove who they are. */
+  /** Only authenticated devices may send. */
   readonly forDevices?: boolean;
 }
 
 export class ReceiveSession extends SMTPConnection {
   readonly #context: ReceiveContext;
   readonly #listener: Listener;
-  /** Undefined: not looked at yet. */
+  /** Undefined until it has been read. */
   #certificate: ClientCertificate | null | undefined;
   #helo = '';
   #transaction: Transaction | null = null;
   readonly #message: MessageTransfer;
   #errors = 0;
-  /** A message could end at LF.LF, which its author may have written: the rest must not start another transaction. */
+  /** A message could end at an LF.LF that its author wrote, so the rest must not start another transaction. */
   #isLastTransaction = false;
-  /** Facts of another client, for whom a proxy speaks: he has none of the proofs of this connection. */
+  /** The facts of a proxied client, which inherits none of this connection's authentication. */
   #proxiedFacts: Partial<SessionFacts> | null = null;
   /** The client that a proxy has named with XCLIENT. */
   #client: NamedClient | null = null;
@@ -113,13 +113,13 @@ export class ReceiveSession extends SMTPConnection {
         if (this._parser instanceof CommandStream) this._parser.divertTo(consumer);
       },
       setWaiting: (waits) => {
-        this._handlerPending = waits; // No idle timeout meanwhile.
+        this._handlerPending = waits; // Suspends the idle timeout.
       },
       ended: (incoming, reply) => this.#messageEnded(incoming, reply),
     });
   }
 
-  /** No wait for early talkers: the 100 ms that smtp-server waits would be most of a mail's time. */
+  /** Skips smtp-server's 100 ms wait for early talkers, which would be most of the time that a message takes. */
   override init(): void {
     this._setListeners(() => this.connectionReady());
   }
@@ -164,7 +164,7 @@ export class ReceiveSession extends SMTPConnection {
     return this.#tlsProtocol === 'TLSv1.2' || this.#tlsProtocol === 'TLSv1.3';
   }
 
-  /** True while octets of a message come in or its fsync runs: the stop waits for these. */
+  /** True while a message is being received or synced. Shutdown waits for these sessions. */
   get receivesMessage(): boolean {
     return this.#message.isOpen;
   }
@@ -199,7 +199,7 @@ export class ReceiveSession extends SMTPConnection {
     if (code === 421) this.close();
   }
 
-  /** Our replies bring their own code as the context. */
+  /** Our replies pass their enhanced code as the context. */
   override _getEnhancedStatusCode(code: number, context?: string | false): string {
     if (typeof context === 'string' && /^\d\.\d+\.\d+$/.test(context)) return context;
     if (code === 421) return REPLIES.tooManyErrors.status;
@@ -242,7 +242,7 @@ export class ReceiveSession extends SMTPConnection {
     return withStandardPath(line, recipients.homeDomain(settings.hostname) ?? settings.hostname);
   }
 
-  /** Behind a BDAT follow octets of a mail. Whoever has passed it on has read them so: they must not be commands here. */
+  /** Message data follows a BDAT line. An upstream relay treated it as data, so it must not be read as commands here. */
   #refuseLine(line: Buffer, reply: Reply): void {
     this.#reply(reply);
     if (/^bdat/i.test(line.toString('latin1', 0, 4))) this.close();
@@ -267,7 +267,7 @@ export class ReceiveSession extends SMTPConnection {
     super._onClose();
   }
 
-  /** RFC 2920 §3.1: some commands end a group. What is sent behind them was not written for our answer. */
+  /** Some commands must end a pipelined group (RFC 2920 §3.1). Anything after them was sent without waiting for our reply. */
   #isPipelined(): boolean {
     if (!(this._parser instanceof CommandStream) || !this._parser.hasMore) return false;
     this.#reply(REPLIES.pipelined);
@@ -295,7 +295,7 @@ export class ReceiveSession extends SMTPConnection {
     if (this.#isPipelined()) return false;
     this.#helo = helo;
     this.hostNameAppearsAs = helo;
-    this._resetSession(); // RFC 5321 §4.1.4: as RSET.
+    this._resetSession(); // Acts like RSET (RFC 5321 §4.1.4).
     return true;
   }
 
@@ -367,7 +367,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   async #addRecipient(transaction: Transaction, command: Buffer): Promise<void> {
-    this._handlerPending = true; // The client waits for us: no idle timeout.
+    this._handlerPending = true; // Suspends the idle timeout while the client waits for us.
     const reply = await transaction.addRecipient(command);
     this._handlerPending = false;
     this.#reply(reply);
@@ -388,14 +388,14 @@ export class ReceiveSession extends SMTPConnection {
     callback();
   }
 
-  /** RFC 3030 §2. Found by smtp-server by its name. */
+  /** RFC 3030 §2. smtp-server finds handlers by name. */
   handler_BDAT(command: Buffer, callback: Done): void {
     const missing =
       this.hostNameAppearsAs && this.#helo !== '' ? this.#checkSequence(true) : REPLIES.heloFirst;
     this.#message.takeChunk(command, this.#transaction, missing, callback);
   }
 
-  /** RFC 1985 §5. Found by smtp-server by its name. */
+  /** RFC 1985 §5. */
   handler_ETRN(command: Buffer, callback: Done): void {
     const refusal = this.hostNameAppearsAs ? REPLIES.nestedMail : REPLIES.heloFirst;
     const isFree = this.hostNameAppearsAs && !this.#transaction;
@@ -427,7 +427,7 @@ export class ReceiveSession extends SMTPConnection {
       : facts;
   }
 
-  /** Without what a device has proven. */
+  /** The session facts without device authentication. */
   #connectionFacts(): Facts {
     const cipher = this.tlsOptions || null;
     if (this.#certificate === undefined && this.#hasCurrentTls)
@@ -449,7 +449,7 @@ export class ReceiveSession extends SMTPConnection {
 
   // Device authentication
 
-  /** Only who proves to be a device may bring mail here. */
+  /** Whether only authenticated devices may send on this listener. */
   get #isForDevices(): boolean {
     return this.#listener.forDevices === true;
   }
@@ -459,7 +459,7 @@ export class ReceiveSession extends SMTPConnection {
     if (this.#signedIn !== null) {
       const { name, passwords } = this.#signedIn;
       const device = devices.named(name, peerAddress);
-      // As it was then: one that was stolen and changed must not go on in a connection that is kept.
+      // The password must still be valid, so that a stolen one stops working on open connections once it is changed.
       const isSame = (key: Buffer): boolean =>
         passwords.some(({ verifier }) => verifier.storedKey.equals(key));
       return device && validVerifiers(device).some(({ storedKey }) => isSame(storedKey))
@@ -472,7 +472,7 @@ export class ReceiveSession extends SMTPConnection {
     return known && { device: known, by: 'address' };
   }
 
-  /** RFC 4954 §4. Found by smtp-server by its name. */
+  /** RFC 4954 §4. */
   override handler_AUTH(command: Buffer, callback: Done): void {
     const [, wanted = '', initial, ...more] = command.toString('latin1').split(/ +/);
     const mechanism = MECHANISMS.find((item) => item === wanted.toUpperCase());
@@ -493,7 +493,7 @@ export class ReceiveSession extends SMTPConnection {
     return isTooLong ? REPLIES.syntax : null;
   }
 
-  /** `said`: as it came, in base64; `=` stands for nothing at all. */
+  /** `response` is still in base64, where `=` means an empty response. */
   async #authStep(exchange: Exchange, response: Buffer | null, callback: Done): Promise<void> {
     const text = response?.toString('latin1') ?? null;
     if (text === '*') this.#reply(REPLIES.signInGivenUp);
@@ -533,7 +533,7 @@ export class ReceiveSession extends SMTPConnection {
       return REPLIES.signInFirst;
     }
     const parsed = parseMail(command.toString('utf8').slice(VERB_CHARS), { requireTls: true });
-    if (!parsed.ok) return null; // Refused as everybody's.
+    if (!parsed.ok) return null; // The transaction reports the syntax error.
     const { sender } = parsed.value;
     if (sender !== null && !device.mayWriteAs(sender)) {
       this.#recordRejection(device, 'sender', `MAIL FROM ${sender}`);
@@ -545,15 +545,15 @@ export class ReceiveSession extends SMTPConnection {
     return REPLIES.tooManyMails;
   }
 
-  /** The readers of a mail see From, and signatures are made for it. */
+  /** Checks From too, because recipients see it and signatures are made for it. */
   #headerCheck({ device, by }: Proof): HeaderCheck {
     return (octets) => {
       const header = parseHeader(octets, 0);
       const from = parseFrom(header?.fields ?? []);
-      // Without a From the envelope says whose mail it is.
+      // Without From, the envelope sender applies.
       const isMissing = header !== null && !from.ok && from.reason === 'from-missing';
       const isAllowed = from.ok ? device.mayWriteAs(from.address.text) : isMissing;
-      // Who may write as anybody may also pass on what is odd.
+      // A device that may send as anyone may also send a malformed From.
       if (!isAllowed && !device.mayWriteAs('anybody@anywhere.invalid')) {
         this.#recordRejection(device, 'sender', `From ${from.ok ? from.address.text : '?'}`);
         return REPLIES.notYourSender;
@@ -596,12 +596,15 @@ export class ReceiveSession extends SMTPConnection {
     return this.#rule;
   }
 
-  /** Whom a proxy has named speaks now, perhaps word by word: he is one himself only if the rule has his address. */
+  /**
+   * After XCLIENT, the proxy may relay its client's commands verbatim. That client is a proxy only if the rule lists
+   * its address.
+   */
   #isProxy({ rule: { xclient, peers } }: CompiledRule): boolean {
     return xclient !== undefined && (this.#client === null || peers !== undefined);
   }
 
-  /** Null: nobody has anything to say, as without any rule. */
+  /** Returns null if neither a rule nor a DNS check applies. */
   #policyInput(): PolicyInput | null {
     const rule = this.#currentRule();
     const { dns } = this.#context.policy.current().limits;
@@ -617,11 +620,11 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /**
-   * The session begins anew as that of the client. Whether it may say XCLIENT again is up to the rule of its own address: a proxy may pass
-   * on what the client says.
+   * Restarts the session as the proxied client. The rule for that client's address decides whether XCLIENT is allowed
+   * again, because a proxy may relay its commands.
    */
   #applyXclient(command: Buffer, { rule }: CompiledRule): void {
-    // Who has signed in speaks for himself: his name must not stick to another client.
+    // Not after AUTH: the authenticated identity must not carry over to another client.
     const isLate = this.#transaction !== null || this.#signedIn !== null;
     const named = isLate ? null : readXclient(command.toString('utf8').trimEnd());
     if (named === null) {
@@ -629,7 +632,7 @@ export class ReceiveSession extends SMTPConnection {
       return;
     }
     const isNext = named.address !== undefined && this.#client?.address !== undefined;
-    const client: NamedClient = isNext ? named : { ...this.#client, ...named }; // Nothing of another client stays.
+    const client: NamedClient = isNext ? named : { ...this.#client, ...named }; // Nothing carries over from a previous client.
     this.#client = client;
     const { peer, localAddress, localPort } = this.#connection;
     this.#connection = {
@@ -643,7 +646,7 @@ export class ReceiveSession extends SMTPConnection {
     this.remotePort = client.port ?? this.remotePort;
     this.localPort = this.#connection.localPort;
     this.#proxiedFacts = this.#factsOf(client, rule.xclient === 'login');
-    this.hostNameAppearsAs = false; // It has to say EHLO again.
+    this.hostNameAppearsAs = false; // The client must send EHLO again.
     this.openingCommand = false;
     this._resetSession();
     this.#greetAgain(named.address !== undefined);

@@ -1,8 +1,9 @@
 /**
- * The receiving process: listens for mail servers, seals what they send, answers 250 when it is on stable storage.
+ * The `receive` process: accepts SMTP, encrypts each message to the spool, and replies 250 once it is on stable
+ * storage.
  *
- * It holds no key and has no way to the other processes but the files it writes, and in a cluster one socket on which it
- * can ask for a second copy of them. It speaks to nobody else but the own mail server, to ask whether a recipient exists.
+ * It holds no private spool key. It reaches other processes only through the files it writes and, in a cluster, one
+ * socket for replication. Its only outgoing SMTP connection is to the internal mail server, for recipient verification.
  */
 
 import { once } from 'node:events';
@@ -35,9 +36,9 @@ import { recipientPolicyFrom } from './recipient-policy.ts';
 import { recipientVerifier } from './recipient-verification.ts';
 import { PeerCounts, ReceiveServer } from './server.ts';
 
-const COPIES_WAIT_MS = 10_000; // Where nobody is there the listeners open, and say so to each mail.
-const STOP_WAIT_MS = 10_000; // For messages under way; half of what the supervisor gives.
-const STOP_LINGER_MS = 500; // For the last answers to leave.
+const COPIES_WAIT_MS = 10_000; // After this, the listeners open anyway and defer each message.
+const STOP_WAIT_MS = 10_000; // For messages in transfer; half of the supervisor's timeout.
+const STOP_LINGER_MS = 500; // Lets the last replies be sent.
 const CHECK_MS = 20;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
@@ -100,7 +101,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   certificate.onNew((renewed) => {
     for (const server of servers) server.useCertificate(renewed);
   });
-  // After a start the other gateways are found within seconds: better not there yet than refusing the first mails.
+  // Other gateways are found within seconds of starting. It is better to listen later than to defer the first messages.
   await until(COPIES_WAIT_MS, () => copies.isReady());
   for (const [i, server] of servers.entries()) {
     const { name, address, port } = listeners[i]!;
@@ -130,7 +131,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   return shutdown;
 };
 
-/** For the health page: `receive.state.json` beside the trace. Under the permission model the folder is there. */
+/** Writes `receive.state.json` in the trace folder, for the health page. Under the permission model, the folder already exists. */
 function stateWriter(folder: string, log: Log): (state: 'ready' | 'broken' | 'stopped') => void {
   const path = join(folder, 'receive.state.json');
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });

@@ -1,12 +1,11 @@
 /**
- * What `receive` reads of a mail's header, and the fields it puts in front. Pure.
+ * Inspects a message's header and builds the fields that `receive` prepends. Pure.
  *
- * Received always; Message-ID, Date and From only into mails from inside that lack them, since large providers take none
- * without: into a stranger's mail nothing is written that he did not say (RFC 5321 §6.4), and his DKIM signature may say that
- * they are missing.
+ * Received is always added. A missing Message-ID, Date or From is added only to internal mail, because large providers
+ * require them. External mail is not completed (RFC 5321 §6.4), and its DKIM signature may cover their absence.
  *
- * Nothing of the mail itself is changed. A mail without a header gets an empty line, so that what it begins with stays
- * its body; the first line of a mailbox file becomes a field, as Postfix has it.
+ * The message itself is not modified. One without a header gets an empty line, so that its text remains the body. An
+ * mbox From line becomes a field, as in Postfix.
  */
 
 import { isIPv6 } from 'node:net';
@@ -18,13 +17,13 @@ import type { Envelope, SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 
 export interface HeaderFacts {
-  /** Fields up to the first line that is none. */
+  /** The number of fields before the first line that is not one. */
   readonly fields: number;
   readonly receivedLines: number;
   readonly hasMessageId: boolean;
   readonly hasDate: boolean;
   readonly hasFrom: boolean;
-  /** `text`: the first line is no field, or no field has a name that mail programs write. */
+  /** `text`: the first line is not a field, or no field has a well-known name. */
   readonly startsWith: 'field' | 'mailbox-line' | 'text';
 }
 
@@ -32,12 +31,12 @@ const CRLF = Buffer.from('\r\n');
 const NOTHING = Buffer.alloc(0);
 const FIELD = /^([!-9;-~]+)[ \t]*:/; // RFC 5322 §2.2, with white space before the colon (§4.5)
 
-/** Finds the empty line behind the header while the mail comes in pieces, each looked at once. */
+/** Finds the empty line after the header incrementally, scanning each piece once. */
 export class HeaderEnd {
   #seen = 0;
   #tail: Buffer = NOTHING;
 
-  /** Offset in the mail behind the header's last line (before the empty line), or -1 when it is not there yet. */
+  /** Returns the offset after the header's last line (before the empty line), or -1 if it has not arrived yet. */
   find(piece: Uint8Array): number {
     const window = this.#seen === 0 ? bufferOver(piece) : Buffer.concat([this.#tail, piece]);
     const base = this.#seen - this.#tail.length;
@@ -56,7 +55,7 @@ export function readHeader(header: Buffer): HeaderFacts {
   let hasMessageId = false;
   let hasDate = false;
   let hasFrom = false;
-  let hasKnownName = header.length === 0; // Then the mail has its own empty line.
+  let hasKnownName = header.length === 0; // The message then starts with its own empty line.
   let startsWith: HeaderFacts['startsWith'] = 'field';
   for (let at = 0; at < header.length; ) {
     const found = header.indexOf(CRLF, at);
@@ -83,10 +82,10 @@ export function readHeader(header: Buffer): HeaderFacts {
   return { fields, receivedLines, hasMessageId, hasDate, hasFrom, startsWith };
 }
 
-const NAME_CHARS_MAX = 100; // None of the wanted names, nor any real one, is longer.
+const NAME_CHARS_MAX = 100; // No real field name is longer.
 
 export interface MadeFields {
-  /** To be put in front of the mail. */
+  /** To be prepended to the message. */
   readonly bytes: Buffer;
   readonly messageIdMade: string | null;
 }
@@ -103,11 +102,11 @@ export function makeFields(
   const completes = !isExternal;
   const messageIdMade = facts.hasMessageId || !completes ? null : `<${spoolId}@${hostname}>`;
   const tls = session.tls ? `\r\n\t(version=${session.tls.protocol} cipher=${session.tls.cipher})` : '';
-  // Also of a stranger's mail that a mailbox in a cloud passes on.
+  // Also for external mail that a cloud mailbox forwards.
   const outsideMark = isExternal ? `\r\n\t${FROM_OUTSIDE}` : '';
   const peerName = session.peerName === undefined ? '' : `${session.peerName} `;
   const lines = [
-    // RFC 5321 §4.4. No `for`: it would show a Bcc recipient.
+    // RFC 5321 §4.4. No `for` clause, which would reveal a Bcc recipient.
     `Received: from ${heloName(session.helo)} (${peerName}${addressLiteral(session.peerAddress)})`,
     `\tby ${hostname} with ${protocolOf(session, envelope.smtpUtf8)} id ${spoolId}${tls}${outsideMark};`,
     `\t${date}`,
@@ -128,7 +127,7 @@ function protocolOf(session: SessionFacts, smtpUtf8: boolean): string {
   return session.tls ? `ESMTPS${signedIn}` : 'ESMTP';
 }
 
-/** A name that is none (nothing but letters, digits, dots, hyphens, or a literal) is not repeated. */
+/** Only a plausible host name or address literal is copied into the field. */
 function heloName(helo: string): string {
   return /^(?:[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,253})|\[[A-Za-z0-9.:]{2,60}\])$/.test(helo) ? helo : 'unknown';
 }

@@ -1,6 +1,4 @@
-/**
- * One mail transaction up to its message: MAIL FROM and RCPT TO, their limits, and what the trace says of its end.
- */
+/** The envelope of one SMTP transaction: MAIL FROM and RCPT TO, their limits, and the trace record of its outcome. */
 import { isUtf8 } from 'node:buffer';
 import type { EnvelopeRecipient, SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import { type CloudConnection, recogniseCloud } from './cloud/cloud-proof.ts';
@@ -15,7 +13,7 @@ type Begun =
   | { readonly ok: true; readonly reply: Reply; readonly transaction: Transaction }
   | { readonly ok: false; readonly reply: Reply };
 
-const TRACED_CHARS_MAX = 300; // Of what was refused; an address has at most 254.
+const TRACED_CHARS_MAX = 300; // For a rejected command. An address has at most 254 characters.
 const COMMAND_CHARS = 4;
 
 export class Transaction {
@@ -25,7 +23,7 @@ export class Transaction {
   readonly #context: ReceiveContext;
   readonly #recipients = new Map<string, EnvelopeRecipient>();
   readonly #cloud: CloudConnection | null;
-  /** Recipients elsewhere were taken, which only a proven mail server of ours may have. */
+  /** External recipients were accepted, which requires the header to identify one of our cloud mail servers. */
   #isProvisional = false;
   /** Looked up while the recipients are checked. */
   readonly #nameLookup: Promise<string | null> | null;
@@ -62,12 +60,11 @@ export class Transaction {
     return { ok: false, reply };
   }
 
-  /** Empty: the null reverse-path. */
+  /** Empty for the null reverse-path. */
   get sender(): string {
     return this.#sender.sender ?? '';
   }
 
-  /** Beside those who look at it already. */
   addHeaderCheck(check: HeaderCheck): void {
     this.#headerChecks.push(check);
   }
@@ -80,7 +77,7 @@ export class Transaction {
     return this.#sender.body === 'BINARYMIME';
   }
 
-  /** A printer or an application, whose program nobody can mend; not a mail server. */
+  /** Sent by a printer or application whose software cannot be fixed, rather than by a mail server. */
   get isByDevice(): boolean {
     return this.#session.provenBy === 'password' || this.#session.provenBy === 'address';
   }
@@ -98,8 +95,8 @@ export class Transaction {
   }
 
   /**
-   * RFC 1845 §2: what names the transaction when its client comes back for it, null without a TRANSID. All that the session
-   * proves and the sender said is part of it, so that nobody else goes on with the message, nor with other rights.
+   * The key for resuming this transaction (RFC 1845 §2); null without a TRANSID. It includes the session's identity and
+   * all MAIL parameters, so that it cannot be resumed by another client or with other privileges.
    */
   get checkpoint(): string | null {
     if (this.#sender.transactionId === undefined) return null;
@@ -108,7 +105,7 @@ export class Transaction {
     return JSON.stringify({ ...proof, tls: tls !== null, ...sender });
   }
 
-  /** Whether RCPT names somebody who gets the mail already. */
+  /** Whether a RCPT command names a recipient that was already accepted. */
   knows(command: Buffer): boolean {
     const parsed = parseRecipient(
       utf8(command) ?? '',
@@ -140,13 +137,13 @@ export class Transaction {
     const refused = this.#session.zone === 'outside' ? await this.#refusalOf(address) : null;
     if (refused !== null) return refused;
     if (this.#nameLookup) this.#peerName = await this.#nameLookup;
-    this.#recipients.set(address, { ...parsed.value, address }); // The same one again replaces its DSN parameters.
+    this.#recipients.set(address, { ...parsed.value, address }); // A repeated recipient replaces its DSN parameters.
     return REPLIES.recipientOk;
   }
 
   /**
-   * At the gateway's own name nobody has a mailbox but postmaster (RFC 5321 §4.5.1), whose mail goes to the address that
-   * is set, or to the postmaster of our domain. Null: there is nobody of that name.
+   * At the gateway's host name, only postmaster exists (RFC 5321 §4.5.1). It maps to the configured address or to our
+   * domain's postmaster. Returns null if there is no such recipient.
    */
   #atOurDomains(address: string): string | null {
     const { settings, recipients } = this.#context;
@@ -160,17 +157,17 @@ export class Transaction {
     return settings.receive.postmaster ?? (home === null ? address : `postmaster@${home}`);
   }
 
-  /** What must be refused now would otherwise come back as a report to a sender who may be forged. */
+  /** Rejecting a recipient now avoids a later bounce to a possibly forged sender. */
   async #refusalOf(address: string, isAllKnown = false): Promise<Reply | null> {
     const { recipients, verifier } = this.#context;
     const isOurs = recipients.isOurs(address.slice(address.lastIndexOf('@') + 1));
     if (isOurs === null) return REPLIES.localError;
     const known = isOurs ? recipients.judge(address) : 'unknown';
     if (!isOurs && this.#cloud !== null) {
-      this.#isProvisional = true; // Whose mail it is stands in its header.
+      this.#isProvisional = true; // The header will identify the tenant.
       return null;
     }
-    // Judged again after the answer: he may have become known while it was on its way.
+    // Check again after the reload, which may have added the recipient.
     if (known === 'unknown' && !isAllKnown)
       return (await recipients.isAllKnown()) ? this.#refusalOf(address, true) : REPLIES.notKnownYet;
     if (!isOurs) return REPLIES.relayDenied;
@@ -179,7 +176,7 @@ export class Transaction {
     return null;
   }
 
-  /** As it stands when the message begins. */
+  /** A snapshot taken when the message begins. */
   closed(): ClosedTransaction {
     const { declaredBytes: _, transactionId: _id, ...sender } = this.#sender;
     return {
@@ -211,7 +208,7 @@ function cloudOf(session: Facts, { cloudPeers, reportUnverified }: ReceiveContex
   return found.kind === 'cloud' ? found.connection : null;
 }
 
-/** The first refusal stands. */
+/** The first rejection wins. */
 const combineChecks =
   (checks: readonly HeaderCheck[]): HeaderCheck =>
   (header) => {
@@ -222,7 +219,7 @@ const combineChecks =
     return null;
   };
 
-/** SIZE (RFC 1870 §6) against the limit and against the free space. */
+/** Checks SIZE (RFC 1870 §6) against the limit and the free space. */
 function checkStorage(declaredBytes: number, context: ReceiveContext): Reply | null {
   if (declaredBytes > context.settings.receive.sizeBytesMax) return REPLIES.tooBig;
   const state = context.spool.stateFor(declaredBytes);
@@ -230,7 +227,7 @@ function checkStorage(declaredBytes: number, context: ReceiveContext): Reply | n
   return state === 'broken' ? REPLIES.localError : null;
 }
 
-/** What a refused command said, so that an operator can see whose mail it was; `more`: further facts for the trace. */
+/** Traces a rejected command with its text, so that an operator can see whose message it was. `extra` adds fields to the record. */
 export function traceRejection(
   context: ReceiveContext,
   session: Facts,
@@ -266,7 +263,7 @@ function traced(session: Facts, reply: Reply, event: 'received' | 'refused') {
   };
 }
 
-/** Null when the octets are no UTF-8 (RFC 6531 §3.1 allows nothing else beyond ASCII). */
+/** Returns null for invalid UTF-8, the only encoding allowed beyond ASCII (RFC 6531 §3.1). */
 function utf8(command: Buffer): string | null {
   const text = command.subarray(COMMAND_CHARS);
   return isUtf8(text) ? text.toString('utf8') : null;

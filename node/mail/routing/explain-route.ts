@@ -1,16 +1,16 @@
-/** Why mail for an address takes the way it takes, by the mailer table of this gateway. Pure. */
+/** Explains how this gateway's mailer table routes an address. Pure. */
 import type { Settings } from '#node/platform/config/settings.ts';
 import { createRouter, domainOf, type HopTarget, retryPolicyFor, rowFinder } from './mailer-table.ts';
 
 export interface RouteExplanation {
   readonly address: string;
-  /** Which row of `send.routes` fits, counted from 1; null: none, so DNS decides. */
+  /** The matching row of `send.routes`, counted from 1; null if none matches and DNS decides. */
   readonly row: number | null;
-  /** What stands in it as `domain`. */
+  /** That row's `domain`. */
   readonly pattern: string;
-  /** Rows behind it that fit, too, and do not count. */
+  /** Later rows that also match but are ignored. */
   readonly passedOver: readonly number[];
-  /** In the order they are tried; `mx` names the domain whose mail servers are looked up. */
+  /** In the order in which they are tried. `mx` is the domain whose MX records are looked up. */
   readonly hops: readonly {
     readonly host: string | null;
     readonly mx: string | null;

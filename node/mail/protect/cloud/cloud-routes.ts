@@ -1,4 +1,4 @@
-/** Which mail servers in clouds a mail goes to: into a mailbox there, or by way of one to the world. */
+/** Decides whether a message goes to a cloud mail server, either to a mailbox there or for onward delivery. */
 
 import type { CloudOrigin, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { CloudRouting } from '#domain/mail/cloud/cloud-routes.ts';
@@ -14,13 +14,13 @@ interface Mail {
   readonly recipients: readonly string[];
 }
 
-/** Undefined: to none. */
+/** Returns undefined if no cloud mail server is involved. */
 export function cloudRoutingOf(
   servers: CloudServersProjection,
   { zone, cloud, sender, recipients }: Mail,
 ): CloudRouting | undefined {
   if (!servers.takesMail) return undefined;
-  // Reports and notices go to the sender.
+  // The sender is included because it receives reports and notices.
   const mailboxes = [...recipients, ...(sender === null ? [] : [sender])].flatMap(
     (address): [string, string][] => {
       const server = servers.mailboxesOf(address);
@@ -32,13 +32,13 @@ export function cloudRoutingOf(
   return mailboxes.length === 0 && out === null ? undefined : { in: Object.fromEntries(mailboxes), out };
 }
 
-/** The organisation whose mail server it is. */
+/** The organisation that owns the cloud mail server. */
 export function organisationOfCloud(models: Models, { server }: CloudOrigin): string | null {
   const domain = models.cloudServers.get(server)?.settings.domains[0];
   return domain === undefined ? null : models.people.organisationOf(`x@${domain}`);
 }
 
-/** Who sends by one customer of a cloud is not believed to be of another. */
+/** A message from one cloud tenant cannot claim a sender of another tenant. */
 export function isUserOfCloud(models: Models, cloud: CloudOrigin | undefined): (address: string) => boolean {
   if (!cloud) return () => true;
   const domains = models.cloudServers.get(cloud.server)?.settings.domains ?? [];

@@ -1,6 +1,7 @@
 /**
- * Tells `receive` which mail servers in clouds are ours, and `send` how mail goes back to them: two files, written anew when
- * something of it changes. `receive` learns digests of secret words only; the file for `send` is sealed to the queue's key.
+ * Publishes the cloud mail servers in two files, rewritten on each change: one lets `receive` recognise them, the other
+ * gives `send` the routes back. `receive` gets only digests of the shared secrets; the file for `send` is encrypted to
+ * the queue key.
  */
 
 import { existsSync, readFileSync } from 'node:fs';
@@ -17,7 +18,7 @@ import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { openSecret } from '../context/context.ts';
 
-const CHECK_MS = 500; // As for mail domains.
+const CHECK_MS = 500; // The same interval as for mail domains.
 
 interface Ports {
   readonly layout: Pick<Layout, 'receiveCloud' | 'queueCloud' | 'queuePublicKey'>;
@@ -31,16 +32,16 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
   async function publish(): Promise<void> {
     const { version } = models.cloudServers;
     const servers = models.cloudServers.all();
-    // Who never had one needs no files.
+    // No files are needed if no cloud mail server was ever configured.
     if (servers.length === 0 && !existsSync(layout.receiveCloud)) return;
-    if (!existsSync(layout.queuePublicKey)) return; // `send` is still making it.
+    if (!existsSync(layout.queuePublicKey)) return; // `send` is still generating the key.
     const sealedTo = readFileSync(layout.queuePublicKey);
     const state = `${version} ${sealedTo.toString('base64')}`;
     if (state === published) return;
     const ways = await Promise.all(servers.map((server) => routeOf(server, keys)));
     const file: CloudFile = { v: 1, servers: ways };
     replaceFile(layout.queueCloud, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
-    // Last: what comes in can go out again.
+    // Written last, so that any accepted message already has a route back.
     replaceFile(layout.receiveCloud, JSON.stringify({ v: 1, servers: servers.map(peerOf) }), 0o640);
     published = state;
   }
@@ -57,7 +58,7 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
 const valid = (words: CloudWords | undefined) =>
   words ? [words.now, ...(words.before ? [words.before] : [])] : [];
 
-/** `way` is for the management, which waits for it before it tries the way back. */
+/** The admin API waits for `way` to change before it tests the return route. */
 function peerOf({ name, settings, words, certificate, returns }: NamedCloudServer) {
   const { kind, domains, tenantId, addresses, host, port } = settings;
   const { ranges, unverified } = CLOUD_ADDRESSES[kind];

@@ -1,4 +1,4 @@
-/** Records that a mail server in a cloud was proven by a real mail, once: an operator who connects it waits for that. */
+/** Records the first authenticated message from a cloud mail server. The operator waits for it during setup. */
 
 import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
@@ -15,7 +15,7 @@ interface Ports extends Pick<ProtectContext, 'node' | 'nowMs' | 'log'> {
 
 type RequestHandler = (request: string, params: unknown) => Promise<unknown>;
 
-/** The same answers; by the questions about mails it is seen where they are from. */
+/** Wraps a request handler and watches `facts` requests for messages from cloud mail servers. */
 export function recordingArrivals(ports: Ports, answer: RequestHandler): RequestHandler {
   const record = arrivalRecorder(ports);
   return (request, params) => {
@@ -39,7 +39,7 @@ function arrivalRecorder({ models, ledger, node, nowMs, log }: Ports): (origin: 
       reason: 'a mail has arrived',
       atMs: at,
     };
-    // A log that takes nothing now is asked again at the next mail.
+    // If the event log is not writable, the next message retries.
     execute(ledger, cloudServerDecider, cloudServerStream(server), command, meta)
       .catch((error: Error) =>
         log.warn(

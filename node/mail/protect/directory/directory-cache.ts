@@ -1,9 +1,10 @@
 /**
- * What lists and directories say of people (domain/users/people-list.ts, domain/users/directories.ts). A directory that may be
- * asked when a mail needs it is asked about nobody but people of our domains and of the partners that it is set for.
+ * Looks up user attributes in imported lists and directories (domain/users/people-list.ts,
+ * domain/users/directories.ts). On-demand lookups are limited to our own users and to the partners that the directory
+ * is configured for.
  *
- * Answers are kept for a while, also that nobody has the address. One question at a time goes to a directory, about all for whom
- * mails wait then; one that is silent is left alone for BACKOFF_MS.
+ * Results are cached, including negative ones. Each directory gets one query at a time, which batches all waiting
+ * addresses. An unresponsive directory is not queried again for BACKOFF_MS.
  */
 
 import { setTimeout as wait } from 'node:timers/promises';
@@ -25,24 +26,24 @@ import { openSecret } from '../context/context.ts';
 import { lookUpUsers } from './ldap-lookup.ts';
 import { mergeFacts, type UserDirectory } from './user-directory.ts';
 
-const WAIT_MS = 5000; // A mail is held up by a slow directory no longer; the answer serves the next try.
-const SERVER_TIMEOUT_MS = 10_000; // Of one server.
-const BACKOFF_MS = 20_000; // Mails that wait are tried again within half a minute.
-const BATCH_SIZE_MAX = 20; // In one question.
-const ENTRIES_MAX = 50_000; // Of a busy hour; an answer is some hundred octets.
+const WAIT_MS = 5000; // The longest a message waits for a directory. A late response serves the next attempt.
+const SERVER_TIMEOUT_MS = 10_000; // Per server.
+const BACKOFF_MS = 20_000; // Deferred messages are retried within 30 seconds.
+const BATCH_SIZE_MAX = 20; // Addresses per query.
+const ENTRIES_MAX = 50_000; // Enough for a busy hour; an entry is a few hundred bytes.
 
 interface CacheEntry {
   readonly atMs: number;
-  /** Null: it knows nobody with the address. */
+  /** Null if the directory has no entry for the address. */
   readonly person: PersonFacts | null;
 }
 
 interface DirectoryState {
   /** By `addressKey`. */
   readonly answers: LRUCache<string, CacheEntry>;
-  /** Null: it answers. */
+  /** Null while the directory is responding. */
   silence: { readonly untilMs: number; readonly why: string } | null;
-  /** That answered last: it is asked first. */
+  /** The server that responded last; it is tried first. */
   server: string | null;
   readonly ask: (addresses: readonly string[]) => Promise<void>;
 }
@@ -58,19 +59,19 @@ interface DirectoryCachePorts {
 export interface DirectoryFacts {
   readonly directory: string;
   readonly person: PersonFacts;
-  /** When it said so; null: it has not. */
+  /** When the directory responded; null if it has not. */
   readonly atMs: number | null;
-  /** Why it is silent; empty: it is not. */
+  /** Why the directory is unavailable; empty if it is available. */
   readonly silence: string;
 }
 
 export interface DirectoryCache extends UserDirectory {
-  /** Of those that are asked about this person; those whose list is up to date are not. */
+  /** The facts from each directory that is queried for this address. Directories with an up-to-date list are not queried. */
   saidOf(address: string): readonly DirectoryFacts[];
 }
 
 export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCachePorts): DirectoryCache {
-  // By the settings themselves: what another server or filter has said does not count any more.
+  // Keyed by the settings object, so that changing a server or filter invalidates the cache.
   const states = new WeakMap<DirectorySettings, DirectoryState>();
 
   function stateOf(settings: DirectorySettings): DirectoryState {
@@ -85,10 +86,10 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
   const isUnavailable = ({ silence }: DirectoryState): boolean =>
     silence !== null && silence.untilMs > nowMs();
 
-  /** Tags are the person's own: directories know him without. */
+  /** Strips the address tag (subaddress), which directories do not store. */
   const known = (address: string): string => addressKey(models.reach.namesOf(address).at(-1) ?? address);
 
-  /** Until when the list of this directory was right about somebody who is in it; null: he is in none that follows it. */
+  /** The time until which this directory's synchronised list was accurate for the address; null if the address is not in it. */
   function listedUntil({ settings, isStarted, condition }: Directory, address: string): number | null {
     const name = entryKey(models.directory.nameOf(address) ?? address);
     if (!isStarted || !models.directory.list(settings.peopleList)?.entries.has(name)) return null;
@@ -137,7 +138,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     state: DirectoryState,
     people: readonly string[],
   ): Promise<void> {
-    // Mails ask again while an answer is under way.
+    // Messages may repeat a lookup while the first is still in flight.
     const answerMs = (settings.lookup?.answerMinutes ?? 0) * 60_000;
     const open = people.filter((item) => nowMs() - (state.answers.get(item)?.atMs ?? 0) >= answerMs);
     if (open.length === 0 || isUnavailable(state)) return;
@@ -184,7 +185,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
   };
 }
 
-/** One question at a time, about everybody who was asked about while the one before was under way. */
+/** Runs one query at a time, batching the addresses that were requested during the previous one. */
 function inBatches(
   sizeMax: number,
   ask: (all: readonly string[]) => Promise<void>,

@@ -1,6 +1,6 @@
 /**
- * What a directory has about some people now: their attributes, and all groups that they are in, by way of other groups, too.
- * An answer is whole, or there is none: with half of the groups a rule would not find somebody.
+ * Looks up users in an LDAP directory: their attributes and all their groups, including nested ones. A lookup is all or
+ * nothing, because a rule could miss a user whose groups are incomplete.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -21,13 +21,13 @@ import type {
 import { PRIMARY_GROUP_ATTRIBUTES, withPrimaryGroups } from '#node/platform/fetch/primary-groups.ts';
 import { mergeFacts } from './user-directory.ts';
 
-/** RFC 4511, appendix A: it is on another server, it is not there for this user, he may not search it. */
+/** referral, noSuchObject and insufficientAccessRights (RFC 4511, appendix A). */
 const ACCESS_DENIED_CODES = ['10', '32', '50'];
 
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
-const ENTRIES_MAX = 5000; // Groups of one person; Windows itself lets nobody sign in who is in more than about a thousand.
-const NAMES_MAX = 15; // In one filter, each some hundred characters long, up to three times.
-const LEVELS_MAX = 20; // Groups in groups; deeper ones are a mistake, and would take too long.
+const ENTRIES_MAX = 5000; // Groups per user. Windows itself cannot sign in a user with more than about a thousand.
+const NAMES_MAX = 15; // DNs per filter. Each can be a few hundred characters long and appears up to three times.
+const LEVELS_MAX = 20; // Deeper group nesting is a misconfiguration and would take too long.
 
 const ADDRESSES = ['mail', 'proxyAddresses', 'userPrincipalName'];
 const ATTRIBUTES = [
@@ -40,18 +40,18 @@ const GROUPS = `(|${GROUP_CLASSES.map((name) => `(objectClass=${name})`).join(''
 export interface DirectoryServer
   extends Pick<DirectorySettings, 'startTls' | 'authority' | 'follow' | 'base' | 'peopleFilter' | 'columns'> {
   readonly server: string;
-  /** `password` in clear. */
+  /** `password` is plaintext. */
   readonly user: { readonly dn: string; readonly password: string } | null;
 }
 
-/** The directory gave no answer, or no whole one. */
+/** The directory did not respond, or its response was incomplete. */
 class LookupError extends Error {
   constructor({ detail }: Pick<FetchFailure, 'detail'>) {
     super(detail);
   }
 }
 
-/** `null`: it does not know the address. By `addressKey`. Rejects with `LookupError`. */
+/** The result is keyed by `addressKey`, with null for unknown addresses. Rejects with `LookupError`. */
 export async function lookUpUsers(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   server: DirectoryServer,
@@ -90,7 +90,7 @@ export async function lookUpUsers(
       `(proxyAddresses=smtp:${address})`,
       `(userPrincipalName=${address})`,
     ]);
-  const chosen = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // A reading takes it without parentheses, too.
+  const chosen = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
   const people = await searchBelow(base, `(&${chosen}(|${names.join('')}))`, [
     ...ATTRIBUTES,
     ...server.columns,
@@ -107,7 +107,7 @@ export async function lookUpUsers(
       attributes: attributesOf(entry, server.columns),
       groups: await groupsOf(entry, searchGroups),
     };
-    // Several entries may have one address.
+    // Several entries may share an address.
     for (const address of own) found.set(address, mergeFacts(found.get(address) ?? UNLISTED, person));
   }
   return found;
@@ -121,7 +121,7 @@ function entriesIn(end: DirectoryResult): readonly DirectoryEntry[] {
 const textsOf = ({ attributes }: DirectoryEntry, name: string): string[] =>
   (attributes[name.toLowerCase()] ?? []).map((value) => Buffer.from(value).toString('utf8'));
 
-/** As in a list: the name to sign in with is an address only where there is no other. */
+/** As in imported lists, the login name counts as an address only if the entry has no other. */
 function addressesOf(entry: DirectoryEntry): readonly string[] {
   const [mail = [], proxies = [], login = []] = ADDRESSES.map((name) =>
     textsOf(entry, name).flatMap((text) => addressesIn(text).addresses),
@@ -141,7 +141,7 @@ function attributesOf(entry: DirectoryEntry, columns: readonly string[]): Person
   return Object.fromEntries(found);
 }
 
-/** Level by level: servers differ in what `memberOf` has, and whether it is there at all. */
+/** Resolves nesting level by level, because servers differ in whether and how they provide `memberOf`. */
 async function groupsOf(
   entry: DirectoryEntry,
   search: (filter: string, attributes: readonly string[]) => Promise<readonly DirectoryEntry[]>,
@@ -172,8 +172,9 @@ async function groupsOf(
 }
 
 /**
- * Groups are searched in the whole domain above the people, by a reading and by a question alike, unless the user cannot get there.
- * Not after a limit, or a fault of a server that it refers to: there are groups then, and people would fall out of them.
+ * Synchronisation and lookups both search the whole domain for groups, and fall back to the base DN only if access is
+ * denied. A limit or a failed referral does not count: the groups exist then, and users would silently lose their
+ * memberships.
  */
 export const isAccessDenied = (end: DirectoryResult): boolean =>
   end.kind === 'failed' &&

@@ -1,33 +1,31 @@
-/**
- * The port to what is known of people: what rules may ask about a sender or a recipient beyond the address.
- */
+/** The port through which rules get a sender's or recipient's attributes and groups. */
 import type { Author } from '#domain/mail/author.ts';
 import { type PersonFacts, UNLISTED, type UnknownPerson } from '#domain/policy/facts.ts';
 import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
 /**
- * Shape:  canonical address → attributes by their names in domain/users/attribute-names.ts, and all groups, those that the
- *         person's groups are in included. Somebody whom nobody knows is `UNLISTED`, which is no error.
- * Time:   `about` answers at once, for each mail, with what is known here. Where a directory would have to be asked for more,
- *         it says so (`unknown`); `ask` has it asked, and resolves when it has answered or is late.
- * Errors: none. A directory that is silent leaves the person unknown, and the rules see to it that nothing is weakened by that
- *         (domain/policy/plan-uncertain.ts).
+ * Maps a canonical address to its attributes (named as in domain/users/attribute-names.ts) and its groups, including
+ * nested ones. An unknown address is `UNLISTED`, which is not an error.
  *
- * `directory-cache.ts` answers from the lists of operators and from directories.
+ * `about` returns immediately from local data, and sets `unknown` if a directory would have to be queried. `ask` starts
+ * that query and resolves when it completes or times out.
+ *
+ * Neither fails. An unavailable directory leaves the user unknown, and the rules ensure that this never weakens
+ * protection (domain/policy/plan-uncertain.ts). Implemented by `directory-cache.ts`.
  */
 export interface UserDirectory {
   about(address: string): PersonFacts;
   ask(addresses: readonly string[]): Promise<void>;
 }
 
-/** Of the envelope sender and of who wrote the mail: a condition about the sender holds for either. */
+/** Merges the facts of the envelope sender and the author, so that a sender condition matches either. */
 export function senderPerson(
   directory: UserDirectory,
   { sender, zone }: Pick<FactsRequest, 'sender' | 'zone'>,
   { address }: Author,
   isOurs: boolean,
 ): PersonFacts {
-  // Anybody outside can write an address of ours there: it is in no group of ours.
+  // An external sender can forge one of our addresses, so it gets none of that user's groups.
   const proven = zone === 'outside' && isOurs ? null : sender;
   const both = new Set([proven, address].filter((item) => item !== null));
   const [first = UNLISTED, second] = [...both].map((item) => directory.about(item));
@@ -48,7 +46,7 @@ export function mergeFacts(a: PersonFacts, b: PersonFacts): PersonFacts {
   };
 }
 
-/** Of two, the safer: whoever was not asked yet is asked first. */
+/** Merges two unknown states into the safer one. A pending lookup takes precedence. */
 function unknownOf(a: UnknownPerson | undefined, b: UnknownPerson | undefined): UnknownPerson | undefined {
   if (!a || !b) return a ?? b;
   const isOld = a.isOld ?? b.isOld;

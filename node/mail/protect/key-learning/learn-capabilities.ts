@@ -1,8 +1,8 @@
 /**
- * Remembers what a partner's mail program can read, from mails whose signature is valid (RFC 8551 §2.5.2).
+ * Records the S/MIME capabilities of an external user's mail client from validly signed messages (RFC 8551 §2.5.2).
  *
- * A command is executed only when the read models say that it would change something: hardly any mail does. Nobody
- * waits for it. While the log takes no changes it waits in the outbox (outbox.ts), once for each announcement.
+ * A command is executed, in the background, only if the read models show that it would change something, which is rare.
+ * While the event log is not writable, each announcement is buffered once in the outbox (outbox.ts).
  */
 
 import { randomUUID } from 'node:crypto';
@@ -19,12 +19,12 @@ interface LearnPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | '
   readonly outbox: Pick<Outbox, 'record'>;
 }
 
-/** Takes what came with a mail; the caller has seen that its signature is valid and its signer the sender. */
+/** The caller must have verified that the signature is valid and that the signer is the sender. */
 export type Learn = (announced: SignerAnnouncement) => void;
 
 export function capabilityLearner({ models, feed, ledger, outbox, node, log, nowMs }: LearnPorts): Learn {
   const inFlight = new Set<string>();
-  /** What waits in the outbox, by address: the next mails announce the same. */
+  /** The announcements in the outbox, by address. Later messages will repeat them. */
   const pending = new Map<string, string>();
 
   async function record(command: ReturnType<typeof commandOf>): Promise<void> {
@@ -46,12 +46,12 @@ export function capabilityLearner({ models, feed, ledger, outbox, node, log, now
     const { address, capabilities } = announced;
     if (capabilities === null) return;
     const key = addressKey(address);
-    // People of ours are reached through the inside; a valid signature of theirs from outside is a mail that came back.
+    // Our own users are reached internally. An incoming message with their valid signature has merely come back.
     if (inFlight.has(key) || models.people.domainOf(address) !== null) return;
     const command = commandOf({ ...announced, capabilities }, nowMs());
     const decision = partnerDecider.decide(command, models.partners.ofAddress(address));
     if (decision.kind === 'refused' || decision.events.length === 0) {
-      pending.delete(key); // It has been recorded since.
+      pending.delete(key); // It has been recorded in the meantime.
       return;
     }
     if (pending.get(key) === announcedIn(command)) return;

@@ -1,4 +1,4 @@
-/** Whether keys and certificates that came with a mail are in the store; what is being recorded now is waited for. */
+/** Checks whether the keys and certificates from a message are stored, waiting for imports in progress. */
 
 import { setTimeout as wait } from 'node:timers/promises';
 import { isNewCertificate } from '#domain/pki/certificates/certificate.ts';
@@ -8,11 +8,11 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { catchUp } from '../context/context.ts';
 import type { MailName } from '../pipeline/contracts/discovered-keys.ts';
 
-const MESSAGE_ID_CHARACTERS_MAX = 200; // Real ones have below a hundred.
+const MESSAGE_ID_CHARACTERS_MAX = 200; // Real ones are shorter than 100.
 
-const WAIT_MS = 5_000; // Judging a new certificate asks its authority's servers; the mail does not wait long for them.
+const WAIT_MS = 5_000; // Validating a new certificate contacts its CA, and the message must not wait long for that.
 
-/** What is being recorded, by SHA-256 of the certificate or fingerprint of the key. */
+/** Imports in progress, by certificate SHA-256 or key fingerprint. */
 export type PendingKeys = Map<string, Promise<void>>;
 
 interface StoredKeyPorts {
@@ -37,7 +37,7 @@ export function storedKeyCheck({ models, feed, ledger, keeping }: StoredKeyPorts
   };
 }
 
-/** Why a certificate or key is in the log: the mail that it came with, as the trace names it and as its sender does. */
+/** The audit reason for an imported certificate or key: the spool id and Message-ID of its message. */
 export function importReason(
   { spoolId, messageId }: MailName,
   how: 'with the signed mail' | 'with the mail' | 'attached to the mail',

@@ -13,14 +13,14 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 const CYCLE_MS = 4 * 3_600_000;
 const POLL_MS = 5_000;
-const PER_RUN_MAX = 15; // Three a second; keys.openpgp.org allows five.
+const PER_RUN_MAX = 15; // Three per second; keys.openpgp.org allows five.
 
 export interface RefreshPorts {
   readonly models: Pick<ReadModels, 'partnerKeys' | 'keySearch' | 'reach'>;
   readonly search: Pick<PartnerKeySearch, 'refresh'>;
-  /** Reads what was found, in a worker, and records it. False: that failed. */
+  /** Parses the result in a worker and records it. Returns false on failure. */
   readonly read: (job: KeyUpdateJob) => Promise<boolean>;
-  /** Whether this gateway does it, of all that could. */
+  /** Whether this gateway is the one that runs the job. */
   readonly leads: () => Promise<boolean>;
 }
 

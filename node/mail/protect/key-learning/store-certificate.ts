@@ -1,8 +1,9 @@
 /**
- * Keeps the certificate that came with a partner's mail, so that the answer can be encrypted.
+ * Imports the certificate from an external user's message, so that replies can be encrypted.
  *
- * Only what is fit for encryption and not known to be revoked, by a path to a trust anchor, and with the authorities of that path, which the next
- * judgement needs. Whether it is used, or stands behind one that is in use, is chosen in domain/pki/certificates/certificate-selection.ts.
+ * The certificate must allow encryption, chain to a trust anchor and not be known as revoked. Its intermediates are
+ * imported too, for later validation. domain/pki/certificates/certificate-selection.ts decides which certificate is
+ * actually used.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -35,7 +36,7 @@ export function certificateImporter(ports: ImportPorts): Learn {
     // Revocation is checked again for each message. Without the certificate, a reply could leave unencrypted.
     if (path === null || (problem !== null && problem !== 'revocation-unknown')) return;
     const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
-    // The anchor at the end is here already; the leaf comes last, so that it is never without its path.
+    // The anchor is already stored. The leaf is imported last, so that it never lacks its path.
     const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
     for (const certificate of withoutAnchor.filter(isNew).reverse()) {
       const result = await ports.outbox.record({
@@ -50,7 +51,7 @@ export function certificateImporter(ports: ImportPorts): Learn {
 
   return (announced) => {
     const { address, forAnswers } = announced;
-    // People of ours have certificates of ours: a valid signature of theirs from outside is a mail that came back.
+    // Our own users have our certificates. An incoming message with their valid signature has merely come back.
     if (forAnswers === null || models.people.domainOf(address) !== null) return;
     const { sha256 } = cachedCertificate(forAnswers.certificate);
     if (keeping.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;

@@ -1,9 +1,9 @@
 /**
- * Records keys that a key server or directory gave for a partner, each with where it came from.
+ * Records the keys that a key server or directory returned for an external user, with their source.
  *
- * A certificate is kept when it may be encrypted to by its path; an OpenPGP key waits for an operator. Where the operator said
- * that the source's word is enough, both are trusted at once, and the event says why. Nothing replaces a key in use: a search
- * is made only for partners who have none (domain/policy/required-keys.ts).
+ * A certificate is imported if it is valid for encryption; an OpenPGP key awaits an operator's review. If the source is
+ * configured as trusted, both are trusted immediately and the event records why. A key in use is never replaced,
+ * because only recipients without one are looked up (domain/policy/required-keys.ts).
  */
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -30,7 +30,7 @@ export interface FoundKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 
 
 const ORIGINS = { wkd: 'wkd', hkp: 'hkp', vks: 'hkp', dane: 'dane', ldap: 'ldap' } as const;
 
-/** Of one partner after the other: what one mail has found is there for the next one. */
+/** Serialises imports per address, so that each message sees what the previous one found. */
 export function foundKeyImporter(ports: FoundKeyPorts): (found: FoundKeys) => Promise<void> {
   const inFlight = new Map<string, Promise<void>>();
   return (found) => {
@@ -44,7 +44,7 @@ export function foundKeyImporter(ports: FoundKeyPorts): (found: FoundKeys) => Pr
   };
 }
 
-/** Resolves when the read models show what was recorded. Rejects when the log takes no changes: the mail waits then. */
+/** Resolves when the read models include the new keys. Rejects if the event log is not writable, which defers the message. */
 async function store(ports: FoundKeyPorts, found: FoundKeys): Promise<void> {
   const { models, nowMs } = ports;
   const source = models.keySearch.search.sources.find(({ name }) => name === found.source);
@@ -80,15 +80,16 @@ async function storeCertificate(
   const hasAddress = facts.addresses.some((item) => addressKey(item) === addressKey(address));
   if (!hasAddress || !facts.usages.includes('encrypt') || facts.notAfter < meta.atMs) return;
   const { path, problem, isIssuerUnavailable } = await judge.pathToEncrypt(der, certificates);
-  // Whether it is revoked is asked again by each mail; one that nobody can tell it of waits.
+  // Revocation is checked again for each message, which is deferred while the status is unknown.
   const isGood = path !== null && (problem === null || problem === 'revocation-unknown');
-  // The source's word stands for a path that is missing, for this address alone, and against nobody's word.
+  // A trusted source makes up for a missing path, but only for this one address and never against an explicit trust
+  // decision.
   const isVouchedFor = source.vouches && problem === 'not-trusted' && facts.addresses.length === 1;
   // While its CA cannot be reached it is kept without a path: messages wait, and each attempt validates it again.
   if (!isGood && !isVouchedFor && !isIssuerUnavailable) return;
-  const wanted = isGood && path.length > 1 ? path.slice(0, -1) : [leaf]; // The anchor at the end is here already.
+  const wanted = isGood && path.length > 1 ? path.slice(0, -1) : [leaf]; // The anchor is already stored.
   const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
-  // The leaf comes last, so that it is never without its path.
+  // The leaf is imported last, so that it never lacks its path.
   for (const certificate of wanted.filter(isNew).reverse()) {
     const its = factsOfCertificate(certificate, null);
     const command = {
@@ -128,7 +129,7 @@ async function storeOpenPgpKey(
   const own = { ...meta, requestId: `${meta.requestId}|${fingerprint}` };
   const result = await execute(ports.ledger, partnerKeyDecider, stream, command, own);
   if (result.kind === 'refused' || !mail || !source.vouches || result.state.status !== 'untrusted') return;
-  // One that came by mail before may name others, for whom nobody vouches.
+  // A key that arrived earlier by email may have other addresses, for which the source does not vouch.
   const names = result.state.facts.addresses.map(addressKey);
   if (names.some((name) => name !== addressKey(address))) return;
   const trust = { type: 'TrustPartnerKey', at: meta.atMs } as const;

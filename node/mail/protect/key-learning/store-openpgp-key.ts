@@ -1,6 +1,6 @@
 /**
- * Keeps the OpenPGP key that came with a partner's mail, untrusted: an operator decides whether it is used. A newer copy of
- * a known key prolongs or revokes it, but binds it to no further address (domain/pki/keys/partner-key.ts).
+ * Imports the OpenPGP key from an external user's message as untrusted, for an operator to review. A newer copy of a
+ * known key can extend or revoke it, but cannot add addresses (domain/pki/keys/partner-key.ts).
  */
 
 import { randomUUID } from 'node:crypto';
@@ -12,20 +12,20 @@ import type { ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import { importReason, type PendingKeys } from './pending-keys.ts';
 
-/** Anybody can make keys and sign with them: beyond this many that nobody decided about, the log takes no more. */
+/** Anyone can generate keys and sign with them, so the number of keys awaiting review is limited. */
 const UNDECIDED_MAX = 500;
-/** The same for keys of unsigned mail, which costs a stranger even less: signed mail still gets through. */
+/** A lower limit for keys from unsigned messages, so that a flood of those does not block keys from signed ones. */
 const UNSIGNED_MAX = 100;
 
-const UPDATE_MS = 86_400_000; // People prolong a key once a year.
-const UPDATES_MAX = 10_000; // Partners who prolong theirs on one day, many times over.
+const UPDATE_MS = 86_400_000; // Keys are typically extended once a year.
+const UPDATES_MAX = 10_000; // Far more than the number of keys extended on any one day.
 
 interface ImportKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs' | 'log'> {
   readonly outbox: Pick<Outbox, 'record'>;
   readonly keeping: PendingKeys;
 }
 
-/** The caller has seen that the key names the address, and that its owner made all that is new in it. */
+/** The caller must have verified that the key has the address and that all its new packets are self-signed. */
 export type ImportOpenPgpKey = (sent: SentKey) => void;
 
 export function openPgpKeyImporter({
@@ -43,7 +43,7 @@ export function openPgpKeyImporter({
     return count;
   };
 
-  /** Why a key that is not known is left where it is; null: it is kept. */
+  /** Why a new key is not imported; null if it is. */
   function skipReason({ address, signed, sentAtMs, revoked, facts }: SentKey): string | null {
     const { usages } = facts;
     if (revoked || usages.length === 0 || (!signed && !usages.includes('encrypt')))
@@ -51,14 +51,14 @@ export function openPgpKeyImporter({
     const known = models.partnerKeys.ofAddress(address);
     if (known.some(({ importedAtMs }) => importedAtMs > sentAtMs))
       return 'a later message contained another key';
-    // Whoever signs with a key has it; of others the first one is enough to ask an operator about.
+    // A signature proves possession of the key. Without one, only the first key is worth an operator's review.
     if (!signed && known.length > 0) return 'another key is known';
     return undecided() >= (signed ? UNDECIDED_MAX : UNSIGNED_MAX)
       ? 'too many keys are awaiting review'
       : null;
   }
 
-  /** The same of a newer copy. Its owner can make one with each mail, and each is an event with the whole key. */
+  /** Why an update is not imported. The owner could send one with every message, and each event stores the whole key. */
   function skipUpdateReason(
     { status, fingerprint }: KnownPartnerKey,
     revoked: boolean,

@@ -1,6 +1,7 @@
 /**
- * Tells the postmaster by mail what ends soon: what the gateway cannot renew by itself, and partners' certificates that no
- * other one follows; then the owners. Recorded first, so that of several gateways one sends it, once.
+ * Emails expiry notices to the postmaster, and then to the owners. They cover items that the gateway cannot renew
+ * itself, and external certificates without a successor. Each notice is recorded first, so that only one gateway sends
+ * it, once.
  */
 
 import { existsSync } from 'node:fs';
@@ -24,8 +25,8 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { type InternalNotice, sendInternalNotice } from './system-mail.ts';
 
 const POLL_MS = 3_600_000;
-const PARTNER_MS = 14 * 86_400_000; // Time to ask for a new one; a partner who writes has sent it by then.
-const SHOWN_MAX = 200; // A mail, not a list of all partners: the page has that.
+const PARTNER_MS = 14 * 86_400_000; // Enough time to request a new one. An active correspondent has sent it by then.
+const SHOWN_MAX = 200; // The admin UI has the full list.
 
 interface NoticePorts extends ExpiryDeps {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'status'>;
@@ -92,7 +93,7 @@ async function send(
   });
 }
 
-/** As for mail to the gateway's own name: who is set, or the postmaster of the mail domain that it lies in. */
+/** The configured postmaster, or else that of the mail domain containing the gateway's host name. */
 function postmasterOf({ settings, models }: NoticePorts): string | null {
   if (settings.receive.postmaster) return settings.receive.postmaster;
   const host = settings.hostname.toLowerCase();
@@ -109,13 +110,13 @@ interface OwnerPorts extends ExpiryDeps {
 }
 
 /**
- * Tells people by mail that a certificate or key of theirs ends soon which the gateway cannot renew: an imported one, or one
- * whose private key they have on a smart card. Recorded first, so that of several gateways one sends it, once for each stage.
+ * Warns users about expiring certificates or keys that the gateway cannot renew: imported ones, and those on a smart
+ * card. Each warning is recorded first, so that only one gateway sends it, once per stage.
  */
 async function notifyOwners(ports: OwnerPorts): Promise<void> {
   const { models, settings, ledger } = ports;
   const at = ports.nowMs();
-  // Also those that are known without their private key, which is on a smart card.
+  // Includes keys whose private part is on a smart card.
   const items = listExpiries(ports, at, at + OWNER_STAGES[0] * DAY_MS)
     .filter((row) => needsOwnerAction(row, models))
     .flatMap((row) => expiringItemOf(row, at));
@@ -135,24 +136,24 @@ async function notifyOwners(ports: OwnerPorts): Promise<void> {
   }
 }
 
-/** Somebody of ours has to get the next one; a partner's is not ours to care for. */
+/** Whether one of our users has to obtain the replacement. External users' keys are not our responsibility. */
 function needsOwnerAction(
   { what, id, name }: ExpiryRow,
   { people, ownKeys, externalIssuing }: ReadModels,
 ): boolean {
-  // Nobody reads mail to the name that the keys of a whole domain have: the postmaster is notified instead.
+  // Domain keys have no mailbox, so the postmaster is notified instead.
   if (id === null || people.domainOf(name) === null || domainOfKeys(name) !== null) return false;
   switch (what) {
     case 'own-imported-certificate': {
       const request = externalIssuing.requestOf(addressKey(name));
-      // That authority is asked for the next one in time.
+      // A certificate from an external CA is renewed automatically.
       return request.status !== 'answered' || id !== `smime/${request.certificate}`;
     }
     case 'own-openpgp': {
       const key = ownKeys.ofFingerprint(id.slice('openpgp/'.length));
       return key !== null && isImported(key.facts);
     }
-    // Known here without its private key, which is on a card or in the owner's program.
+    // The private key is on a smart card or in the owner's mail client.
     case 'partner-certificate':
     case 'partner-openpgp':
       return true;
@@ -161,7 +162,7 @@ function needsOwnerAction(
   }
 }
 
-/** In the last stage that has begun; none before the first, or when it is over. */
+/** The item at the latest warning stage it has reached; empty before the first stage and after expiry. */
 function expiringItemOf({ id, name, endsAtMs }: ExpiryRow, atMs: number): OwnerItem[] {
   const days = OWNER_STAGES.findLast((stage) => endsAtMs < atMs + stage * DAY_MS);
   if (id === null || days === undefined || endsAtMs <= atMs) return [];

@@ -1,4 +1,4 @@
-/** Signs the reports that `send` writes to somebody outside (node/storage/queue/reports-to-sign.ts), and puts them into the queue. */
+/** Signs and queues the delivery reports that `send` writes for external senders (node/storage/queue/reports-to-sign.ts). */
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ interface Ports {
 /** Call `close` after the job has stopped. */
 export function signReportsJob({ layout, keys, finish, log }: Ports): Job & { close(): unknown } {
   mkdirSync(layout.queueReports, { recursive: true, mode: FOLDER_MODE });
-  let queue: QueueWriter | null = null; // Created on first use: `send` may still be making the queue's key.
+  let queue: QueueWriter | null = null; // Created lazily: `send` may still be generating the queue key.
 
   async function sign(path: string): Promise<void> {
     return withSealedFile(path, keys, async (file: OpenedFile<QueueHeader>) => {
@@ -50,7 +50,7 @@ export function signReportsJob({ layout, keys, finish, log }: Ports): Job & { cl
       } catch (error) {
         log.warn({ name, error: (error as Error).message }, 'cannot sign a delivery report');
         if (error instanceof SealedFileError) renameSync(path, `${path}.damaged`);
-        continue; // All others are tried again.
+        continue; // Any other error is retried.
       }
       rmSync(path);
     }

@@ -1,4 +1,4 @@
-/** Mails that the gateway writes by itself, beside the line: into the queue, durable when it resolves. */
+/** Queues messages that the gateway generates outside the pipeline. They are durable once the write resolves. */
 
 import { createHash } from 'node:crypto';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
@@ -12,41 +12,41 @@ import { type QueueCopy, type QueueWriter, queueWriter } from '#node/storage/que
 import type { ReadModels } from '#projections/read-models.ts';
 
 export interface SystemMail {
-  /** The same mail has the same one, also on a second try. */
+  /** Stable across retries. */
   readonly id: string;
   readonly spoolId: string;
   readonly kind: QueuedKind;
   readonly sender: string | null;
   readonly to: string;
   readonly zone: 'inside' | 'outside';
-  /** It leaves whatever the other side demands of TLS, and never bounces. */
+  /** Sent regardless of the recipient domain's TLS policy, and never bounced. */
   readonly isTlsReport?: true;
-  /** Absent: as any mail. */
+  /** Defaults to the normal queue lifetime. */
   readonly expiresAtMs?: number;
   pieces(messageId: string): Uint8Array[];
 }
 
 export type WriteSystemMail = (mail: SystemMail) => Promise<void>;
 
-/** The last step before the queue: DKIM. */
+/** Adds the DKIM signature, as the last step before the queue. */
 export type FinishSystemMail = (copy: QueueCopy) => Promise<QueueCopy>;
 
 interface SystemMailPorts {
   readonly hostname: string;
   readonly nowMs: () => number;
-  /** Absent: none, for mails to our own people. */
+  /** Omitted for messages to our own users. */
   readonly finish?: FinishSystemMail;
 }
 
 export function systemMailWriter(ports: SystemMailPorts & { readonly layout: Layout }): WriteSystemMail {
-  let queue: QueueWriter | null = null; // Created on first use: `send` may still be making the queue's key.
+  let queue: QueueWriter | null = null; // Created lazily: `send` may still be generating the queue key.
   return async (mail) => {
     queue ??= queueWriter(ports.layout);
     await queue.write([await systemMailCopy(mail, ports)]);
   };
 }
 
-/** As it is to be queued. */
+/** Builds the queue entry for a system message. */
 export async function systemMailCopy(mail: SystemMail, ports: SystemMailPorts): Promise<QueueCopy> {
   const digest = createHash('sha256').update(mail.id).digest('hex').slice(0, 32);
   const pieces = mail.pieces(`<${digest}@${ports.hostname}>`);
@@ -72,7 +72,7 @@ export async function systemMailCopy(mail: SystemMail, ports: SystemMailPorts): 
   return (await ports.finish?.(copy)) ?? copy;
 }
 
-/** The keys by which our mail domains sign now, and what is checked of mail from outside. */
+/** The active DKIM keys of our mail domains, and the checks configured for incoming mail. */
 export function mailSigning({ dkim, people }: Pick<ReadModels, 'dkim' | 'people'>): MailSigning {
   const signers = [...people.domains()].flatMap(({ domain }) => {
     const keys = dkim.signingOf(domain)?.keys;
@@ -84,7 +84,7 @@ export function mailSigning({ dkim, people }: Pick<ReadModels, 'dkim' | 'people'
   return { version, checks: dkim.checks, signers: Object.fromEntries(signers) };
 }
 
-/** The last step of mails that the gateway writes by itself. */
+/** Signs messages that the gateway generates. */
 export const systemMailSigner =
   (models: Pick<ReadModels, 'dkim' | 'people'>, ports: SigningPorts) =>
   (copy: QueueCopy): Promise<QueueCopy> =>
@@ -105,7 +105,7 @@ export interface InternalNotice {
   readonly lines: readonly string[];
 }
 
-/** A mail of the gateway about what ends soon, to somebody inside. */
+/** Sends an expiry notice to an internal recipient. */
 export async function sendInternalNotice(
   { settings, layout, models, nowMs }: ExpiryDeps & { readonly nowMs: () => number },
   { to, subject, lines }: InternalNotice,

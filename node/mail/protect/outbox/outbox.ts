@@ -1,12 +1,14 @@
 /**
- * Facts that come about while the log takes no changes: durable here, recorded in order when it does again.
+ * Durably buffers facts while the event log is not writable, and records them in order once it is.
  *
- * Shape:  `spool/outbox.jsonl`, a fact a line, with its request id: whatever was recorded already, before a crash, is
- *         recorded once. While one waits, later ones go behind it.
- * What has to be agreed first is no fact: a PDF password or an own key makes its mail wait, a sign-in at
- * the portal is refused for the time being.
- * Errors: `record` rejects with what is neither a refusal nor a log without changes. Beyond FACTS_MAX a fact is not kept
- *         and `full` is answered: what partners announce, they announce again.
+ * `spool/outbox.jsonl` holds one fact per line with its request id, so a fact that was recorded just before a crash is
+ * not recorded twice. While any fact is buffered, later ones queue behind it.
+ *
+ * Anything that needs consensus cannot be buffered: a message that needs a new PDF password or user key is deferred,
+ * and portal sign-ins are temporarily refused.
+ *
+ * `record` rejects on any error other than a refusal or an unavailable event log. Beyond FACTS_MAX it drops the fact
+ * and returns `full`; external users' later messages repeat their announcements.
  */
 
 import { z } from 'zod';
@@ -40,7 +42,7 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-const FACTS_MAX = 10_000; // Some megabytes; a day without a majority in a large house.
+const FACTS_MAX = 10_000; // A few megabytes: a day without quorum at a large site.
 const POLL_MS = 1000;
 
 export interface OutboxPorts {
@@ -52,7 +54,7 @@ export interface OutboxPorts {
 
 export interface Outbox {
   record(fact: Fact): Promise<'recorded' | 'waits' | 'full'>;
-  /** Whether a fact of this request waits here. */
+  /** Whether a fact with this request id is buffered. */
   holds(requestId: string): boolean;
   stop(): Promise<void>;
 }
@@ -65,7 +67,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
 
   const holds = (requestId: string): boolean => waiting.some(({ meta }) => meta.requestId === requestId);
 
-  /** One at a time: the file is written anew in between. */
+  /** Serialised with `flush`, which rewrites the file. */
   function enqueue(fact: Fact): Promise<'waits' | 'full'> {
     const added = adding.then(async () => {
       if (holds(fact.meta.requestId)) return 'waits' as const;
@@ -130,17 +132,17 @@ type HandOver = Extract<PdfPairCommand, { type: 'RecordPdfHandOver' }>;
 type WebmailHandOver = Extract<WebmailAccountCommand, { type: 'RecordWebmailHandOver' }>;
 
 const meta = z.object({ requestId: z.string(), actor: z.string(), reason: z.string(), atMs: z.number() });
-/** Two addresses, as the stream's name has them. */
+/** The two addresses, as in the stream name. */
 const pair = z.object({ sender: z.string(), recipient: z.string() });
-/** Written by this program, so that only what tells commands apart is looked at. */
+/** Only this program writes the file, so checking the command type is enough. */
 const typed = <Command extends { readonly type: string }>(type: Command['type']) =>
   z.custom<Command>((value) => (value as Command | null)?.type === type);
 
 /**
- * What may wait in the outbox, and how it is recorded. A storage format: later kinds get another `of`.
+ * The facts that can be buffered. This is a storage format: add new kinds with a new `of`.
  *
- * Only facts that are true whatever else happens: what came with a partner's signed mail, that a partner answered in
- * the portal or signed out there, that the messenger has taken a password.
+ * A fact must hold regardless of other events: data from an external user's signed message, a reply or sign-out in the
+ * portal, or the messenger's acceptance of a password.
  */
 const factSchema = z.discriminatedUnion('of', [
   z.object({

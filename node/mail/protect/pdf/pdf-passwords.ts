@@ -1,8 +1,8 @@
 /**
- * The main thread's answer about the password of one PDF: the one in force, a new one, or what it waits for.
+ * Resolves the password for a PDF on the main thread: the current one, a new one, or the reason to wait.
  *
- * A known pair is answered from the read models: it goes on when the log takes no events. Ids come from the spool id,
- * so a mail that is processed again finds its own.
+ * Known pairs are served from the read models, so they work while the event log is not writable. Request ids derive
+ * from the spool id, which makes reprocessing idempotent.
  */
 
 import type { Language } from '#domain/kernel/language.ts';
@@ -33,7 +33,6 @@ import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { PdfOnline, PdfPasswordRequest, PdfPasswordResponse } from '../pipeline/contracts/requests.ts';
 
-/** Finds or makes the password of a PDF. */
 export type PdfPasswordHandler = (request: PdfPasswordRequest) => Promise<PdfPasswordResponse>;
 
 export interface PdfPasswordPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
@@ -88,7 +87,7 @@ const pairOf = ({ models }: PdfPasswordPorts, request: PdfPasswordRequest): Pair
   recipient: request.recipient,
 });
 
-/** The sender's own, and the partner's choice; that of the sender's domain where there is none. */
+/** The sender's language is that of the mail domain, which is also the default for the recipient. */
 export function languagesOf(
   models: ReadModels,
   sender: string,
@@ -110,7 +109,7 @@ function metaOf(ports: PdfPasswordPorts, what: string, pair: PairName, spoolId: 
   };
 }
 
-/** What the sender ordered in the subject; gives what was wrong with a stated password. */
+/** Applies the sender's subject commands. Returns the problem with a supplied password, if any. */
 async function applyCommands(
   ports: PdfPasswordPorts,
   pair: PairName,
@@ -183,7 +182,10 @@ async function makePassword(
   return result.password;
 }
 
-/** True when the messenger has it; recorded, at once or when the log is back, so that no gateway orders again. */
+/**
+ * Returns true once the messenger has the password. The handover is recorded, through the outbox if necessary, so that
+ * no gateway repeats it.
+ */
 export async function orderMessenger(
   ports: PdfPasswordPorts,
   pair: PairName,
@@ -191,7 +193,7 @@ export async function orderMessenger(
   sender: string,
 ): Promise<boolean> {
   const { messengerUrl } = ports.models.pdf.policy;
-  if (messengerUrl === null) return true; // The policy was changed meanwhile: the notice carries the password instead.
+  if (messengerUrl === null) return true; // The policy has changed, so the notice carries the password instead.
   const stream = pdfPairStream(pair.sender, pair.recipient);
   const { version } = password;
   const meta = metaOf(ports, 'handed to the messenger', pair, `${stream}#${version}`);
@@ -268,7 +270,7 @@ export async function invitationAddress(
   return registrationUrl(portalUrl, token);
 }
 
-/** A copy of what the partner has written is not kept there. */
+/** Copies of the external user's own replies are not stored for online reading. */
 function onlineFor(
   { pdf, webmail }: ReadModels,
   { pairSender, receivedAtMs }: PdfPasswordRequest,
@@ -290,7 +292,7 @@ async function replyTo(
   const token = await sealLink(keys, 'pdf-reply', {
     ...pair,
     writer: sender,
-    messageId: messageId.slice(0, 250), // RFC 5322 has no limit; a longer one is no use in an answer's References.
+    messageId: messageId.slice(0, 250), // RFC 5322 sets no limit, but a longer id is useless in a reply's References.
     subject,
     spoolId,
     sentAtMs: receivedAtMs,

@@ -1,6 +1,7 @@
 /**
- * Mails about PDFs that no mail of a sender brings with it: reminders of invitations, and a notice that an operator
- * asked for once more. Each is recorded first, and sent by whoever recorded it: at most one, from one gateway.
+ * Sends the PDF-related messages that no incoming message triggers: invitation reminders, and password notices that an
+ * operator asked to resend. Each is recorded first and sent by the gateway that recorded it, so it goes out at most
+ * once.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -29,7 +30,7 @@ import {
 import { invitationAddress, languagesOf, type PdfPasswordPorts } from './pdf-passwords.ts';
 
 export interface PdfMailings {
-  /** What is due now. */
+  /** Sends everything that is due. */
   send(): Promise<void>;
 }
 
@@ -57,7 +58,7 @@ export function pdfMailings(ports: MailingPorts): PdfMailings {
 }
 
 const metaOf = (ports: MailingPorts, what: string, stream: string, number: number): CommandMeta => ({
-  // With the node: only the gateway whose event it is sends.
+  // Includes the node, so that only the gateway that recorded the event sends the message.
   requestId: `pdf|${what}|${stream}|${number}|${ports.node}`,
   actor: `node/${ports.node}`,
   reason: what,
@@ -113,7 +114,7 @@ async function remind(
   });
 }
 
-/** To the sender of the pair, who is inside; never for a password of all senders (the decider refuses to ask). */
+/** Goes to the pair's internal sender. The decider refuses this for a password shared by all senders. */
 async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSystemMail): Promise<void> {
   const requested = pair.noticeAsked;
   const current = currentPassword(pair, ports.nowMs());

@@ -1,8 +1,9 @@
 /**
- * What waits for a PDF password goes on by itself: a held mail when its partner has registered, when the invitation has
- * ended, when the log or the messenger is back. Invitations are repeated and ended, and passwords are sent to the sender again on request.
+ * Releases messages that wait for a PDF password once the recipient has registered, the invitation has expired, or the
+ * event log or messenger is available again. Also sends reminders, expires invitations and resends passwords on
+ * request.
  *
- * Whoever records a reminder or a notice sends it: two gateways that look at the same moment send one.
+ * Only the gateway that records a reminder or notice sends it, so concurrent polls produce no duplicates.
  */
 
 import { existsSync } from 'node:fs';
@@ -21,12 +22,12 @@ import type { FinishSystemMail } from '../notices/system-mail.ts';
 import { orderMessenger, type PdfPasswordPorts } from './pdf-passwords.ts';
 import { type PdfMailings, pdfMailings } from './pdf-reminders.ts';
 
-const POLL_MS = 1000; // A partner who has registered finds the mail in the mailbox at once.
+const POLL_MS = 1000; // Short, so that the message arrives right after registration.
 const MESSENGER_MIN_MS = 30_000;
 const MESSENGER_MAX_MS = 3_600_000;
 
 export interface PdfWaitPorts extends PdfPasswordPorts {
-  /** Gives the password of a mailbox to the messenger; false: it was not taken. */
+  /** Sends a mailbox password to the messenger. Returns false if it was not accepted. */
   readonly handMailboxOver: (account: WebmailAccount, sender: string) => Promise<boolean>;
   readonly layout: Layout;
   readonly hostname: string;
@@ -55,14 +56,14 @@ async function runOnce(
   };
   const releaseIfReady = async ({ holdId, pdfWait }: WaitingMessage): Promise<void> => {
     if (!(await isReady(ports, pdfWait, isLogWritable, messengerBackOff))) return;
-    // Where another part of the mail is on its way, the next look tries again.
+    // If another part of the message is being processed, the next poll retries.
     const result = releaseHeld(ports.layout, holdId);
     if (result === 'released')
       ports.log.info({ holdId }, 'released a message that was waiting for a password');
   };
   await runAll([
     ...(await holds.list()).map((held) => () => releaseIfReady(held)),
-    async () => (await isLogWritable()) && mailings.send(), // Each of them is recorded first.
+    async () => (await isLogWritable()) && mailings.send(), // Each must be recorded before it is sent.
   ]);
 }
 
@@ -97,7 +98,7 @@ async function isReady(
   }
 }
 
-/** A mail for a mailbox of the webmail. */
+/** The same check for a message to a webmail mailbox. */
 async function isMailboxReady(
   ports: PdfWaitPorts,
   { why, sender, recipient }: PdfWait,
@@ -124,7 +125,7 @@ interface WaitingMessages {
   list(): Promise<WaitingMessage[]>;
 }
 
-/** The sidecars of held mails that wait for a PDF password; each is read once. */
+/** Lists the held messages that wait for a PDF password. Each sidecar is read only once. */
 function waitingMessages(layout: Layout): WaitingMessages {
   const known = new Map<string, HeldMail | null>();
   return {
@@ -147,7 +148,7 @@ function waitingMessages(layout: Layout): WaitingMessages {
   };
 }
 
-/** Undefined when it has gone meanwhile; null when it is none of ours to read. */
+/** Returns undefined if the file has disappeared, and null if it is not valid JSON. */
 async function readSidecar(path: string): Promise<HeldMail | null | undefined> {
   try {
     return JSON.parse(await readFile(path, 'utf8')) as HeldMail;
@@ -160,7 +161,7 @@ interface BackOff {
   isDue(key: string): boolean;
 }
 
-/** Each try of one key comes twice as long after the one before. */
+/** Exponential backoff per key. */
 function backOff(nowMs: () => number): BackOff {
   const attempts = new Map<string, { atMs: number; waitMs: number }>();
   return {

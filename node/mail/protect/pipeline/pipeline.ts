@@ -54,10 +54,10 @@ import { spoolKeyCache } from './spool-key-cache.ts';
 
 const NOTHING: ReadonlySet<string> = new Set();
 
-/** How the line is through with a mail. */
+/** The pipeline's result for one message. */
 export interface PipelineResult {
   readonly report: MailReport;
-  /** What the decision saw (node/mail/protect/pipeline/plan/decide.ts); null: it is not recorded. */
+  /** The decision record (node/mail/protect/pipeline/plan/decide.ts); null if none is kept. */
   readonly record: string | null;
 }
 
@@ -77,7 +77,7 @@ export function createPipeline(settings: PipelineSettings, ask: Ask, makePdf: Ma
     scratch: settings.layout.scratch,
     hidesInternalHosts: settings.hidesInternalHosts,
   });
-  let queue: OutgoingQueue | null = null; // Made at the first mail: `send` may still be making the queue's key.
+  let queue: OutgoingQueue | null = null; // Created lazily: `send` may still be generating the queue key.
   const askFacts = ruleSetCache(ask);
 
   return {
@@ -201,7 +201,7 @@ async function quarantineUnparsed(
   return { report: { ...report, stages: timer.stages }, record: null };
 }
 
-/** For the trace: one verdict for the mail, the least good of its versions. */
+/** The trace has one verdict per message: the worst of its versions. */
 function worstVerdict(mail: OpenedMail): Verdict {
   const verdicts = [...mail.versions.values()].map((v) => v.verdict);
   const rank = (v: Verdict): number =>

@@ -1,13 +1,12 @@
 /**
- * Opens the keys of spooled mails with one question to `keys` for all mails that `receive` has taken within a second, instead of one
- * for each.
+ * Decrypts spool file keys with one call to `keys` for all messages that `receive` accepted in the same second.
  *
- * What `keys` answers opens these mails only, which all come through here anyway; it is forgotten soon.
+ * The cached secret opens only those messages, which this process handles anyway, and is erased shortly afterwards.
  */
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type BoxSecret, ephemeralOf, openWithSecret } from '#node/storage/spool/sealed-box.ts';
 
-const CACHE_TTL_MS = 5000; // Mails of one second that come later, since others were in front of them, ask again.
+const CACHE_TTL_MS = 5000; // Messages that are processed later than this request the secret again.
 
 export function spoolKeyCache(
   keys: Pick<KeysPort, 'sealedKeySecret'>,
@@ -39,7 +38,7 @@ export function spoolKeyCache(
   };
 }
 
-/** Null: it was asked by the box of another mail, which is damaged. */
+/** Returns null if the shared call failed because another message's box was damaged. */
 function ignoreMalformed(error: Error & { readonly code?: string }): null {
   if (error.code !== 'malformed') throw error;
   return null;

@@ -201,7 +201,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       if (!found) return;
       const stream = pdfPairStream(found.pairSender, found.recipient);
       const set = { type: 'SetPdfLanguage', language, at: nowMs() } as const;
-      // Without a quorum the cookie of the language serves until there is one.
+      // Without a quorum, the language cookie applies in the meantime.
       await execute(ledger, pdfPairDecider, stream, set, metaOf(found.recipient, 'portal')).catch(
         unlessNoQuorum,
       );
@@ -226,7 +226,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
   };
 }
 
-/** Of the log, of the `keys` process, of the disk, of the gateways that take a second copy. */
+/** Covers the event log, the `keys` process, the disk and replication to other gateways. */
 const isUnavailable = (error: unknown): boolean =>
   isLogUnavailable(error) || ['unavailable', 'spool-full', 'not-copied'].includes(errorCode(error) ?? '');
 

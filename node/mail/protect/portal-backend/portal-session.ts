@@ -13,10 +13,10 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 /**
- * Which sessions of the portal are good: not too old, under a password that still counts, and not signed out.
+ * A session is valid if it has not expired, its password is still current and it has not been signed out.
  *
- * A sign-out is a fact in the log, so that a copy of the cookie ends on every gateway; while the log takes no changes it
- * waits in the outbox, and holds here at once.
+ * Sign-outs are recorded in the event log, so that a copied cookie is rejected on every gateway. While the log is not
+ * writable, a sign-out waits in the outbox but takes effect here immediately.
  */
 export interface SessionDeps {
   readonly ledger: Pick<LedgerPort, 'readStream'>;
@@ -27,7 +27,7 @@ export interface SessionDeps {
 
 const requestOf = (session: PortalSession): string => `portal sign-out|${sessionName(session)}`;
 
-/** Null when it has ended. */
+/** Returns null if the session has ended. */
 export async function validSession(deps: SessionDeps, token: string): Promise<PortalSession | null> {
   const nowMs = deps.nowMs();
   const session = await openSession(deps.keys, token, nowMs);
@@ -43,7 +43,7 @@ export async function validSession(deps: SessionDeps, token: string): Promise<Po
   return isSessionValid(pair, opened, nowMs) ? session : null;
 }
 
-/** Also when it has ended already. */
+/** Idempotent. */
 export async function endSession(deps: SessionDeps, token: string): Promise<void> {
   const session = await openSession(deps.keys, token, deps.nowMs());
   if (!session) return;
@@ -61,7 +61,7 @@ export async function endSession(deps: SessionDeps, token: string): Promise<void
   });
 }
 
-const SESSION_IDLE_MS = 2 * 3_600_000; // A long letter, written with interruptions.
+const SESSION_IDLE_MS = 2 * 3_600_000; // Enough to write a long reply with interruptions.
 const SESSION_ABSOLUTE_MS = 12 * 3_600_000;
 
 export const sessionSchema = z.strictObject({
@@ -72,7 +72,7 @@ export const sessionSchema = z.strictObject({
   messageId: z.string(),
   subject: z.string(),
   sentAtMs: z.number(),
-  /** Version of the password it was opened with: another one ends it. */
+  /** The version of the password used to sign in. A password change ends the session. */
   password: z.number().int(),
   formToken: z.string(),
   openedAtMs: z.number(),
@@ -85,18 +85,18 @@ type Tokens = Pick<KeysPort, 'sealToken' | 'openToken'>;
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('base64url');
 
-/** Names the letter in addresses and cookies of the browser: two letters side by side are two sessions. */
+/** Identifies the message in URLs and cookies, so that two messages open side by side have separate sessions. */
 export const messageKeyOf = ({ formToken }: PortalSession): string =>
   digestOf(`letter|${formToken}`).slice(0, 16);
 
-/** The same however often the cookie is renewed. */
+/** Stable across cookie renewals. */
 export const sessionName = ({ formToken, openedAtMs }: PortalSession): string =>
   digestOf(`session|${formToken}|${openedAtMs}`).slice(0, 22);
 
-/** When it ends at the latest. */
+/** The absolute expiry time. */
 const endOfSession = ({ openedAtMs }: PortalSession): number => openedAtMs + SESSION_ABSOLUTE_MS;
 
-/** `link`: as it stands in the address. The token of its forms is the same in every session of the same link. */
+/** `token` is the link as it appears in the URL. All sessions for the same link share a form token. */
 export function newSession(link: PdfLink, token: string, password: number, nowMs: number): PortalSession {
   const { sender: pairSender, recipient, writer, messageId, subject, sentAtMs } = link;
   const formToken = digestOf(`form|${token}`);
@@ -108,7 +108,7 @@ export function sealSession(keys: Tokens, session: PortalSession): Promise<strin
   return keys.sealToken({ purpose: 'pdf-session', data: Buffer.from(JSON.stringify(session)) });
 }
 
-/** Null when it is none, or has ended. */
+/** Returns null if the token is invalid or the session has expired. */
 async function openSession(keys: Tokens, token: string, nowMs: number): Promise<PortalSession | null> {
   const session = await openJsonToken(keys, 'pdf-session', token, sessionSchema);
   return session && nowMs - session.usedAtMs < SESSION_IDLE_MS && nowMs < endOfSession(session)

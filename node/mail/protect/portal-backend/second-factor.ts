@@ -1,8 +1,8 @@
 /**
- * The second proof at the portal: a code, mailed to the partner's address once the password was right.
+ * Two-factor authentication for the portal: after a correct password, a code is emailed to the external user.
  *
- * What is open meanwhile is sealed for the browser, so that any gateway goes on with it. Each try counts in the account's
- * lock-out like a password, and a code is good for one login: a login recorded after it was made ends it.
+ * The pending state is sealed and stored in the browser, so that any gateway can continue. Each attempt counts towards
+ * the account lockout. A code is single-use: any later sign-in invalidates it.
  */
 
 import { createHash, randomInt, timingSafeEqual } from 'node:crypto';
@@ -20,8 +20,8 @@ import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type PortalSession, sessionSchema } from './portal-session.ts';
 
-const CODE_DIGITS = 8; // With the lock-out a day of guessing is about twenty tries.
-const CODE_VALID_MINUTES = 10; // A mail server that asks to try again (greylisting) has done so by then.
+const CODE_DIGITS = 8; // The lockout allows about twenty guesses a day.
+const CODE_VALID_MINUTES = 10; // Long enough for a retry after greylisting.
 
 const pendingSchema = z.strictObject({
   v: z.literal(1),
@@ -43,7 +43,7 @@ export interface SecondFactorDeps {
 const digestOf = (code: string, session: PortalSession): Buffer =>
   createHash('sha256').update(`${code}|${session.formToken}|${session.openedAtMs}`).digest();
 
-/** Mails a code; gives what the browser brings back with it. Resolves when the mail is queued. */
+/** Emails a code and returns the token that the browser must present with it. Resolves once the message is queued. */
 export async function sendCode(
   deps: SecondFactorDeps,
   session: PortalSession,
@@ -63,7 +63,7 @@ export async function sendCode(
     zone: 'outside',
     pieces: (messageId) =>
       buildNotice({
-        from: writer, // A partner knows nobody else here.
+        from: writer, // The only address here that the recipient knows.
         to: recipient,
         subject: t('code.portal.subject'),
         text: t('code.portal.text', {
@@ -82,7 +82,7 @@ export async function sendCode(
 export type CodeResult =
   | { readonly kind: 'in'; readonly session: PortalSession }
   | { readonly kind: 'wrong' }
-  /** Too old, used already, or none of ours. */
+  /** Expired, already used or invalid. */
   | { readonly kind: 'expired' }
   | { readonly kind: 'locked'; readonly untilMs: number };
 
@@ -110,7 +110,7 @@ export async function checkCode(
   return { kind: 'in', session };
 }
 
-/** Whose code it is; null for none of ours. */
+/** The account that a pending code belongs to; null if the token is invalid. */
 export async function accountOfCode(deps: SecondFactorDeps, token: string): Promise<PairName | null> {
   const pending = await openPending(deps, token);
   return pending && { sender: pending.session.pairSender, recipient: pending.session.recipient };

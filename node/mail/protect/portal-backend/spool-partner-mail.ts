@@ -1,4 +1,4 @@
-/** Puts a mail that a partner has written in a browser into the spool, under a header that is made here. */
+/** Spools a message that an external user wrote in a browser, with a spool header generated here. */
 
 import { mkdirSync } from 'node:fs';
 import type { Octets } from '#domain/formats/mime/octets.ts';
@@ -10,23 +10,21 @@ import type { WhileSpooling } from '#node/storage/spool/incoming-mail.ts';
 import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 
-const HEADER_BYTES_MAX = 64 * 1024; // Some addresses of 320 octets and the facts.
+const HEADER_BYTES_MAX = 64 * 1024; // Several addresses of 320 bytes, plus the session data.
 
 export interface PartnerMail {
   readonly header: SpoolHeader;
   readonly octets: Octets;
   readonly messageId: string;
-  /** `portal`, `webmail`: where it was written. */
+  /** Where it was written: `portal` or `webmail`. */
   readonly from: string;
 }
 
-/**
- * The same as often as the mail is sent again.
- */
+/** Stable across resubmissions. */
 export const partnerSpoolId = (copies: Pick<SecondCopy, 'naming'>, id: string): string =>
   `${copies.naming().node}.1.${id}`;
 
-/** `incoming` and `spare`: folders of its own. `lost`: what is not taken any more once a sync has failed. */
+/** `incoming` and `spare` must be dedicated folders. `lost` names what is no longer accepted after a sync failure. */
 export async function partnerSpool(
   { settings, layout, log }: ProcessContext,
   { incoming, spare, lost }: { readonly incoming: string; readonly spare: string; readonly lost: string },
@@ -41,7 +39,7 @@ export async function partnerSpool(
   });
 }
 
-/** Durable when it resolves; rejects as the spool does. */
+/** Durable once it resolves. Rejects with the spool's errors. */
 export async function spoolPartnerMail(
   { spool, hostname }: { readonly spool: SpoolWriter; readonly hostname: string },
   { header, octets, messageId, from }: PartnerMail,

@@ -53,7 +53,7 @@ function serveBackend(socketPath: string, backend: PortalBackend, log: Log): Pro
   });
 }
 
-/** The first lines of the stack without the message, which may quote a stranger. */
+/** The top stack frames, without the error message, which may contain untrusted input. */
 function stackFramesOf(error: unknown): string[] {
   const lines = ((error as Error).stack ?? '').split('\n').map((line) => line.trim());
   return lines.filter((line) => line.startsWith('at ')).slice(0, 3);

@@ -46,7 +46,7 @@ export type SubmitReply = (
 export function submitReply(deps: SubmitDeps): SubmitReply {
   return async (session, form) => {
     const file = `${form.upload}${SPOOL_FILE_SUFFIX}`;
-    if (spoolIdOfFile(file) === null) return { kind: 'ended' }; // Not a name that the portal gives.
+    if (spoolIdOfFile(file) === null) return { kind: 'ended' }; // Not a name that the portal generates.
     const path = join(deps.folder, file);
     const stream = pdfRepliesStream(session.writer, session.recipient);
     const known = foldStream(pdfRepliesDecider, await deps.ledger.readStream(stream));
@@ -61,7 +61,7 @@ export function submitReply(deps: SubmitDeps): SubmitReply {
       const actor = `partner/${session.recipient}`;
       const meta = { requestId, actor, reason: 'answer', atMs: at };
       const pair = { sender: session.writer, recipient: session.recipient };
-      // With a full outbox, too, the answer is on its way: it is missing in the list of earlier ones only.
+      // If the outbox is full, the reply is still sent; it is only missing from the list of earlier replies.
       await deps.outbox.record({ of: 'pdf-reply', pair, command, meta });
     }
     rmSync(path, { force: true });
@@ -122,8 +122,8 @@ function sessionFacts(
 }
 
 /**
- * Of the letter, its pair, the form and what was written in it: sent twice it is the same, and nobody's answer is taken
- * for another one's, nor for an earlier try of the same form that was changed since.
+ * Derived from the message, the pair, the form and its content. A duplicate submission gets the same id; another user's
+ * reply or an edited resubmission does not.
  */
 function replyId(
   { pairSender, recipient, writer, formToken }: PortalSession,

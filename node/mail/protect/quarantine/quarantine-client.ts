@@ -1,4 +1,7 @@
-/** How `web` asks `protect` about held and spooled messages. Rejects with IpcError: the codes of quarantine-server.ts, `disconnected`. */
+/**
+ * The client with which `web` queries `protect` about quarantined and spooled messages. Rejects with an IpcError:
+ * `disconnected`, or a code from quarantine-server.ts.
+ */
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';

@@ -1,9 +1,9 @@
 /**
- * Shows the management the outline of a held mail (domain/mail/mail-outline.ts). The mail is opened and read in a worker of its
- * own, one after the other, since it may be held because it kills workers; only the outline leaves this process.
- * The same socket serves the calls of spool-commands.ts.
+ * Serves the outline of a quarantined message (domain/mail/mail-outline.ts) to the admin API. Messages are parsed one
+ * at a time in a dedicated worker, because they may have been quarantined for crashing workers. Only the outline leaves
+ * this process. The same socket serves the calls in spool-commands.ts.
  *
- * Errors: `unknown`: not held, or not any more. `unreadable`: its file or its structure cannot be read.
+ * Errors: `unknown` if the message is not quarantined, `unreadable` if its file or structure cannot be read.
  */
 import { existsSync } from 'node:fs';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
@@ -14,9 +14,9 @@ import { isHoldId, sealedOf } from '#node/storage/spool/hold-folder.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { JobResult } from '../workers/worker-pool.ts';
 
-/** For a worker. */
+/** A worker job. */
 export interface OutlineJob {
-  /** The sealed file. */
+  /** The path of the sealed file. */
   readonly lookAt: string;
 }
 

@@ -1,9 +1,9 @@
 /**
- * Gives held mails back to the line: when somebody asks for it, and by itself when the key that a mail waits for is here.
+ * Returns held messages to the pipeline, on request or automatically once the key they are waiting for is available.
  *
- * What can have brought a key is an event, so a mail that waits is looked at when the log went on, and now and then
- * besides: a certificate becomes valid and a CRL reachable without an event. A mail without a sidecar lost it in a crash
- * in the middle of its release.
+ * New keys arrive as events, so waiting messages are checked whenever the log advances. They are also checked
+ * periodically, because a certificate can become valid, or a CRL reachable, without an event. A missing sidecar means
+ * that a crash interrupted a release.
  */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
@@ -33,23 +33,23 @@ import { type ProtectContext, withSealedFile } from '../context/context.ts';
 import type { FactsRequest, FactsResponse } from '../pipeline/contracts/requests.ts';
 import { type HoldReason, holdMail } from '../pipeline/enqueue/quarantine.ts';
 
-const POLL_MS = 500; // An operator who asks for a mail sees it move.
+const POLL_MS = 500; // Short, so that an operator sees a release take effect.
 const RECHECK_MS = 5 * 60_000;
 
 export interface ReleasePorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 'log'> {
-  /** Grows with the log, and when recipients are split off to wait for a lookup. */
+  /** Increases with the event log, and when recipients are split off to wait for a lookup. */
   readonly position: () => bigint;
-  /** By which methods this recipient of it can be written to now; `toClient`: so that the own mail program opens it. */
+  /** The methods now available for a recipient. `toClient` restricts them to the keys of the user's own mail client. */
   readonly possible: (
     address: string,
     toClient: boolean,
     held: Pick<HeldMail, 'sender' | 'heldAtMs'>,
   ) => Promise<readonly Method[]>;
-  /** Key servers that are to be asked again have something for this recipient. */
+  /** Whether a key server that is due to be queried again has a result for this recipient. */
   readonly hasNews: (address: string, methods: readonly SignMethod[]) => Promise<boolean>;
-  /** Directories have said what they know of all of these. */
+  /** Whether the directories have responded for all these addresses. */
   readonly areKnown: (addresses: readonly string[]) => Promise<boolean>;
-  /** Writes into the held mail which rule is not to hold it again, or that it goes back. */
+  /** Records in the held message which rule to skip, or that it is to be bounced. */
   readonly applyRequest: (holdId: string, request: ReleaseRequest) => Promise<void>;
 }
 
@@ -69,13 +69,13 @@ export function releaseJob(ports: ReleasePorts): Job {
       const why = held ? await releaseReason(ports, held) : 'an earlier release was interrupted';
       if (why !== null && !release(ports, holdId, why)) allDone = false;
     }
-    seen = allDone ? position : null; // What is busy has its turn at the next look.
+    seen = allDone ? position : null; // Busy messages are retried at the next poll.
   }
 
   return { name: 'release quarantined messages', intervalMs: POLL_MS, run };
 }
 
-/** False: not now, or never. */
+/** Applies the release request. Returns false if that failed, temporarily or permanently. */
 async function isReady(
   { layout, applyRequest: applyReleaseRequest, log }: ReleasePorts,
   holdId: string,
@@ -94,7 +94,7 @@ async function isReady(
   }
 }
 
-/** Null: what it waits for is not here. */
+/** Returns null if the message must keep waiting. */
 async function releaseReason(
   { possible, hasNews, areKnown }: ReleasePorts,
   held: HeldMail,
@@ -115,14 +115,14 @@ async function releaseReason(
   return null;
 }
 
-/** False: it is to be tried again. */
+/** Returns false if the release must be retried. */
 function release({ layout, log }: ReleasePorts, holdId: string, why: string): boolean {
   const result = releaseHeld(layout, holdId);
   if (result === 'released') log.info({ holdId, why }, 'released a quarantined message');
   return result !== 'busy';
 }
 
-/** By which methods a recipient of a held mail can be written to now, asked as the mail line asks it. */
+/** Determines the methods now available for a held message's recipient, with the same request as the pipeline. */
 export const availableMethods =
   (
     { webmail }: Pick<ReadModels, 'webmail'>,
@@ -132,7 +132,7 @@ export const availableMethods =
     const sender = webmail.hasServers() ? writer : null;
     const base = { sender, claim: plainClaim(null), zone: 'inside', receivedAtMs } as const;
     const request: FactsRequest = { ...base, recipients: [address], ruleBooks: [] };
-    // Where nobody says whether a certificate is revoked, the mail goes on waiting.
+    // The message keeps waiting while a certificate's revocation status is unavailable.
     const facts = (await answer('facts', request).catch(nothingWhenUnavailable)) as FactsResponse | null;
     const [known] = facts?.recipients ?? [];
     const keys = toClient ? known?.client : known;
@@ -149,8 +149,8 @@ function nothingWhenUnavailable(error: Error & { readonly code?: unknown }): nul
 }
 
 /**
- * Writes into a held mail what an operator wants of it: which rule it passes from now on (SpoolHeader.pastRules), or that it
- * goes back to its sender (SpoolHeader.sendBack). Durable when resolved.
+ * Records an operator's request in a held message: a rule to skip from now on (SpoolHeader.pastRules), or a bounce
+ * (SpoolHeader.sendBack). Durable once it resolves.
  */
 export async function applyReleaseRequest(
   layout: Layout,
@@ -161,12 +161,12 @@ export async function applyReleaseRequest(
   return withSealedFile(sealedOf(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
     const { octets } = file;
     const { header, why } = withRequest(file.header, request);
-    // The same recipients of the same mail are the same hold: it is put over itself.
+    // The same message and recipients give the same hold id, so this overwrites the hold.
     await holdMail(layout, header, octets, header.envelope.recipients, why);
   });
 }
 
-/** The latest request wins: a mail that was to be returned is not, once somebody wants it to be processed. */
+/** The latest request wins, so a release cancels a pending bounce. */
 function withRequest(
   { sendBack: _, ...header }: SpoolHeader,
   { pastRule, sendBack }: ReleaseRequest,

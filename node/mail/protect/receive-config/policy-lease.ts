@@ -1,11 +1,12 @@
 /**
- * In a cluster: tells `receive` until when it may refuse a recipient for good by what `receive-policy.json` says.
+ * In a cluster, tells `receive` until when it may permanently reject recipients based on `receive-policy.json`.
  *
- * A mail domain can be added on another gateway while this one is off, behind, or cut off. Until it has heard of that, its
- * "no such domain" would send a mail back that the others take; so whom it does not know then is asked to try again later.
- * The time is served on a socket, and a file says that it applies. A single gateway has no such file.
+ * A mail domain can be added elsewhere while this gateway is down, lagging or partitioned. It would then bounce mail
+ * that the other gateways accept, so unknown recipients are deferred once the lease expires. The expiry time is served
+ * on a socket, and a marker file, absent on a single gateway, says that it applies.
  *
- * On any gateway, a request first brings `receive-policy.json` up to date, so that a domain or user that was just added is not rejected.
+ * On any gateway, a request first brings `receive-policy.json` up to date, so that a domain or user that was just added
+ * is not rejected.
  */
 
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,9 +18,9 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 const POLL_MS = 1000;
-const LEASE_MS = 5000; // Some looks; a restart takes about as long.
+const LEASE_MS = 5000; // Several polls, and about as long as a restart.
 
-/** Gives the function that stops it; from then on nothing is refused for good. */
+/** Returns a function that stops renewing the lease, after which no recipient is permanently rejected. */
 export async function servePolicyLease(
   { receivePolicyUntil: path, policyUntilSocket }: Pick<Layout, 'receivePolicyUntil' | 'policyUntilSocket'>,
   models: Pick<ReadModels, 'position'>,
@@ -35,7 +36,7 @@ export async function servePolicyLease(
     const status = await statusOf().catch(() => null);
     if (signal.aborted || status === null) return;
     if (status.mode === 'single') return rmSync(path, { force: true });
-    // Earlier versions read the time in it.
+    // Earlier versions read the expiry time from this file.
     if (!existsSync(path)) writeFileSync(path, '0', { mode: 0o640 });
     if (isUpToDate(status, models.position)) untilMs = atMs + LEASE_MS;
   };

@@ -11,7 +11,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-const CHECK_MS = 500; // What an operator changes counts half a second later.
+const CHECK_MS = 500; // An operator's change takes effect within half a second.
 
 export function receiveConfigJob(
   layout: Layout,
@@ -64,20 +64,18 @@ interface ReceivePolicy {
   readonly v: 1;
   readonly domains: readonly string[];
   readonly checks: Readonly<Record<string, RecipientCheck>>;
-  /** Those of domains where only known people get mail. */
+  /** The users of domains that accept mail only for known users. */
   readonly people: readonly string[];
-  /** Patterns: the recipients that the common rules serve. */
+  /** Patterns for the recipients that the shared rules serve. */
   readonly ruled: readonly string[];
-  /** The same of organisations with rules of their own, whose domains the common ones say nothing about. */
+  /** The same for organisations with their own rules, to whose domains the shared rules do not apply. */
   readonly ownRules: readonly { readonly domains: readonly string[]; readonly ruled: readonly string[] }[];
 }
 
 /**
- * Tells `receive` whose mail it takes from outside.
- *
- * Written anew when something of it changes: our mail domains, how recipients in them are judged, the people where only
- * known ones get mail, and the recipients that rules serve without a mailbox. Whoever else is named from outside is
- * refused before the mail is taken, so that the gateway is no relay and sends no backscatter.
+ * The recipients for which `receive` accepts incoming mail: our mail domains and their recipient checks, the known
+ * users where required, and addresses that rules serve without a mailbox. All others are rejected during the SMTP
+ * session, so that the gateway is not an open relay and sends no backscatter.
  */
 function recipientPolicyOf({
   people,
@@ -91,7 +89,7 @@ function recipientPolicyOf({
   const addresses = new Set<string>();
   if (known.size > 0) {
     for (const { address } of people.people()) addresses.add(address.toLowerCase());
-    // Mail still comes for names of before a marriage, and for colleagues who have left and have a successor.
+    // Mail still arrives for former names, and for former employees who have a successor.
     for (const address of people.formerAddresses()) addresses.add(address.toLowerCase());
     for (const { address } of deputies.all())
       for (const item of [address, ...directory.addressesOfAccount(address).former])
@@ -113,7 +111,7 @@ function recipientPolicyOf({
   };
 }
 
-/** Tells `receive` which devices prove that they are inside, and by what. */
+/** The devices that count as internal, and their credentials. */
 function devicesFileOf({ devices, certificates: known }: ReadModels): DevicesFile {
   const isRevoked = (item: DeviceCertificate): boolean =>
     item.by === 'fingerprint' && known.get(item.sha256)?.status === 'revoked';

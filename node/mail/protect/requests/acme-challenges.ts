@@ -1,6 +1,6 @@
 /**
- * Which order of a certificate a challenge mail belongs to, and what to answer. All of it is in the log, so that it does not
- * matter which gateway the mail comes to; the log also knows that it was answered, so that a second copy is not.
+ * Matches a challenge message to its certificate order and computes the response. All state is in the event log, so any
+ * gateway can handle the message, and a duplicate is not answered again.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -23,11 +23,11 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ProtectContext } from '../context/context.ts';
 
-const RECORD_MS = 15_000; // The mail may be faster than the record of the order that it belongs to.
+const RECORD_MS = 15_000; // The message may arrive before its order is recorded.
 const POLL_MS = 250;
 
 interface ChallengePorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs'> {
-  /** Resolves when the read models show all that is in the log. */
+  /** Resolves when the read models have caught up with the event log. */
   readonly seen: () => Promise<void>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
@@ -43,7 +43,7 @@ type OpenRequest = Waiting & { readonly order: OpenOrder };
 export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   const { models, seen, ledger, node, nowMs } = ports;
 
-  /** Null: nobody waits for an authority that proves addresses by mail. */
+  /** Returns null unless the address has a pending request to an ACME CA. */
   function waiting(address: string): Waiting | null {
     const issuer = issuerOfAddress(models.externalIssuing.issuers, address);
     if (issuer?.protocol !== 'acme') return null;
@@ -65,7 +65,7 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
     }
   }
 
-  /** What became of the mail; false: the order has gone on without it. */
+  /** Records the outcome. Returns false if the order has changed in the meantime. */
   async function record(
     { address, spoolId }: Requests['challengeResponse'][0],
     order: OpenOrder,
@@ -92,7 +92,7 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
       const { order, askAt, resume } = open;
       const { problem, spoolId } = mail;
       if (problem !== null) {
-        // The first one only: anybody can send such mails, each with another fault.
+        // Record only the first problem: anyone can send such messages, each with a different fault.
         if (!order.answered && order.problem === undefined) {
           await record(mail, { ...order, problem }, [resume, askAt]);
         }
@@ -100,7 +100,7 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
       }
       const response = challengeResponse(order, mail.token);
       if (order.answered?.response === response) {
-        // Once more for the same mail, which may not have got to its end the first time.
+        // Respond again for the same message, whose first run may not have completed.
         return order.answered.mail === spoolId ? response : null;
       }
       const { problem: _, ...rest } = order;

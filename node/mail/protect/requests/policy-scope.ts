@@ -1,8 +1,8 @@
 /**
- * Whose rules decide about a mail, where several organisations share the gateway.
+ * Determines whose rules apply to a message when several organisations share the gateway.
  *
- * Mail from inside: the rules of the organisation that it is by, for all recipients; those of another organisation are
- * strangers to it. Mail from outside: for each recipient the rules of his own organisation.
+ * Outgoing mail follows the sending organisation's rules, to which the other organisations are external. Incoming mail
+ * follows the rules of each recipient's organisation.
  */
 import { organisationOfMail } from '#domain/mail/author.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
@@ -15,30 +15,30 @@ import type {
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** The organisation that a listener is bound to by the settings; null: it is for all. */
+/** The organisation that a listener is bound to; null if it is shared. */
 export const listenersOf =
   ({ receive }: Pick<Settings, 'receive'>) =>
   (name: string): string | null =>
     receive.listeners.find((listener) => listener.name === name)?.organisation ?? null;
 
 export interface PolicyScope {
-  /** Of the mail as a whole. */
+  /** The rule set for the message as a whole. */
   readonly ruleBook: DecidingBook;
   readonly newRuleBooks: readonly SentRuleBook[];
   of(recipient: string): DecidingBook;
-  /** The address is in a mail domain of the organisation whose mail it is; from outside, of any of them. */
+  /** Whether the address belongs to the sending organisation or, for incoming mail, to any organisation. */
   isOurs(address: string): boolean;
   readonly owners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'>;
-  /** Mail for this recipient comes in again. */
+  /** Whether mail for this recipient re-enters the gateway. */
   comesBack(recipient: string): boolean;
-  /** The sender is of another organisation than this recipient. */
+  /** Whether the sender belongs to a different organisation than this recipient. */
   isOther(recipient: string): boolean;
 }
 
 const editions = new WeakMap<object, number>();
 let lastEdition = 0;
 
-/** A data centre has thousands of mail domains: they go to a worker when they change, not with each mail. */
+/** A hosting provider has thousands of mail domains, so they are sent to a worker only when they change. */
 function ownersFor({ organisations, people }: ReadModels, request: FactsRequest): PolicyScope['owners'] {
   if (!organisations.areSeveral()) return { domainOwners: {} };
   const owners = people.domainOwners();
@@ -47,7 +47,7 @@ function ownersFor({ organisations, people }: ReadModels, request: FactsRequest)
   return { domainOwners: ownersEdition === request.ownersEdition ? {} : owners, ownersEdition };
 }
 
-/** `boundTo`: the organisation whose mail server alone uses the listener; null: the mail itself tells. */
+/** `boundTo` is the organisation that the listener is bound to; if null, it is derived from the message. */
 export function policyScopeOf(
   models: ReadModels,
   request: FactsRequest,

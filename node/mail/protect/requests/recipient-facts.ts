@@ -1,4 +1,4 @@
-/** All that is known of one recipient: how mail to it can be protected, and how it is spoken to. */
+/** Gathers the facts about one recipient: the available protection methods, and the language and texts for notices. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Language } from '#domain/kernel/language.ts';
@@ -35,7 +35,7 @@ interface RecipientPorts {
   readonly nowMs: () => number;
 }
 
-/** To encrypt to. */
+/** The keys to encrypt to. */
 export const partnerKeysOf = async (
   { models, judge }: Pick<RecipientPorts, 'models' | 'judge'>,
   address: string,
@@ -81,7 +81,7 @@ export async function recipientKeys(
     whyNoOpenPgpKey: openPgp.why,
     ...(isOurs && { client: await clientKeysOf(models, address, ports.judge, nowMs) }),
     keySearch: ports.search.summaryFor(address),
-    // `name+tag@` is the same person: only the keys of others must not open a mail.
+    // `name+tag@` is the same user, so the keys of both names may decrypt.
     decryptCertificates: names.flatMap((name) => decryptCertificates(models, name)),
     decryptOpenPgp: names.flatMap((name) => decryptOpenPgpKeys(models, name)),
     pdf: pdfFacts(models, request, scope, address, nowMs),
@@ -103,7 +103,7 @@ function capabilitiesOf(models: ReadModels, address: string): AlgorithmIdentifie
 export const languageOf = (models: ReadModels, address: string): Language =>
   models.people.domainOf(address)?.settings.language ?? 'en';
 
-/** Never somebody outside whose mail is passed on. */
+/** Never an external sender whose message is being forwarded. */
 const mayReceivePasswords = (sender: string | null, scope: PolicyScope): boolean =>
   sender !== null && !isRewrittenSender(sender) && scope.isOurs(sender);
 
@@ -150,10 +150,7 @@ interface EncryptionKeys {
   readonly openPgp: Found;
 }
 
-/**
- * What is left of the ways to write to a partner whose profile names the only algorithms that may be used.
- * S/MIME alone, with an RSA key that is long enough.
- */
+/** Applies a strict algorithm profile, which allows only S/MIME with a sufficiently long RSA key. */
 function restrictToProfile({ certificate }: EncryptionKeys, profile: ProfileName): EncryptionKeys {
   const none = (cause: 'profileSmimeOnly' | 'profileNeedsRsa'): Found => ({
     found: null,
@@ -166,10 +163,7 @@ function restrictToProfile({ certificate }: EncryptionKeys, profile: ProfileName
   return { certificate: isRight ? certificate : none('profileNeedsRsa'), openPgp };
 }
 
-/**
- * Who reads the mail of an absent colleague, with the keys that it can be protected for.
- * Undefined for whoever is there.
- */
+/** The delegates of an absent user, with their keys. Returns undefined if the user is not absent. */
 export async function absenceOf(
   models: ReadModels,
   address: string,
@@ -182,7 +176,7 @@ export async function absenceOf(
   const { readers, alone } = readersFor(address, receivedAtMs, (absent) =>
     delegateOf(models, absent, receivedAtMs),
   );
-  // A mail domain may have been removed since, or have gone to another organisation.
+  // A delegate's mail domain may since have been removed or moved to another organisation.
   const organisation = people.organisationOf(address);
   const here = readers.filter((reader) => people.organisationOf(reader.address) === organisation);
   if (here.length === 0) return undefined;
@@ -192,26 +186,26 @@ export async function absenceOf(
   };
 }
 
-/** Whichever address of the absent one the deputy was appointed for: a mail may come to an older one, or one with a tag. */
+/** Checks all of the user's addresses, because a message may be sent to a former or tagged one. */
 function delegateOf(models: ReadModels, absent: string, atMs: number): DeputyState {
   const { deputies, directory, reach } = models;
   const found = reach
     .namesOf(absent)
     .flatMap((name) => addressesOfOwner(models, name))
-    // Named before the address went to somebody else: for who had it then.
+    // A delegation from before the address was reassigned belongs to its previous owner.
     .filter((address) => deputies.namedAtMs(address) >= directory.takenAtMs(address))
     .map((address) => deputies.of(address));
   return found.find((item) => item !== null && item.from <= atMs && atMs < item.until) ?? null;
 }
 
-/** Also those from before a rename, and those of somebody who has left. */
+/** Includes addresses from before a rename, and those of users who have left. */
 function addressesOfOwner(
   { directory, people }: Pick<ReadModels, 'directory' | 'people'>,
   address: string,
 ): string[] {
   const listed = directory.addressesOf(address);
   const { present, former } = directory.addressesOfAccount(address);
-  // An operator may have given it to somebody whom no list has.
+  // An operator may have reassigned it to someone who is in no list.
   const isGiven = (item: string): boolean => people.person(item)?.byOperator === true;
   if (former.includes(entryKey(address)) && isGiven(address)) return listed;
   return [...new Set([...listed, ...present, ...former.filter((item) => !isGiven(item))])];

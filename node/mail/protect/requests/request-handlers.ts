@@ -1,4 +1,4 @@
-/** The main thread's answers to what mails ask: facts from the read models, all of one log position. */
+/** Serves the workers' requests on the main thread. All facts for a message come from the same log position. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -36,7 +36,7 @@ import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
 import { absenceOf, languageOf, partnerKeysOf, recipientKeys } from './recipient-facts.ts';
 
 const ALERTS_MAX = 20;
-const COUNTED_MAX = 10_000; // Addresses and rules within the hour; beyond it the oldest begin anew.
+const COUNTED_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
 
 export interface HandlerPorts {
   readonly models: ReadModels;
@@ -50,11 +50,11 @@ export interface HandlerPorts {
   readonly mailbox: MailboxHandler;
   readonly takeBack: (letters: RecallRequest) => Promise<boolean>;
   readonly search: Omit<PartnerKeySearch, 'hasNewKeys' | 'refresh'>;
-  /** Resolves when the read models know them. */
+  /** Resolves when the read models include the keys. */
   readonly keepFound: (found: FoundKeys) => Promise<void>;
   readonly timeStamp: TimeStampProvider;
   readonly challenges: ChallengeHandler;
-  /** The organisation whose mail server alone may use a listener; null: any may. */
+  /** The organisation that a listener is bound to; null if it is shared. */
   readonly organisationOfListener: (listener: string) => string | null;
   readonly nowMs: () => number;
 }
@@ -121,7 +121,7 @@ export function createRequestHandler(
 
 const NOT_FROM_INSIDE: Author = { address: null, whyNot: reason('cause.notFromInside') };
 
-/** Judging a certificate may wait for a CRL; when the log went on meanwhile, the facts are gathered again. */
+/** Certificate validation may wait for a CRL. If the event log advances meanwhile, the facts are gathered again. */
 async function factsOf(ports: HandlerPorts, request: FactsRequest): Promise<FactsResponse> {
   const { models } = ports;
   for (;;) {
@@ -201,10 +201,7 @@ async function availableMethods(ports: HandlerPorts, address: string): Promise<S
 
 const fieldsOfBooks = new WeakMap<RuleSet, readonly string[]>();
 
-/**
- * Header fields that a rule book asks about.
- * A large book takes long enough to be read once only.
- */
+/** The header fields that a rule set tests. Cached, because scanning a large set is slow. */
 function fieldsOf(book: RuleSet | undefined): readonly string[] {
   if (!book) return [];
   const known = fieldsOfBooks.get(book) ?? [...referencedFields(book)];
@@ -213,10 +210,10 @@ function fieldsOf(book: RuleSet | undefined): readonly string[] {
 }
 
 /**
- * How many alerts somebody gets of the same rules within an hour: ten thousand mails of a careless program must not become ten
- * thousand notices. The last one before the pause says so, and until when.
+ * Limits the alerts per recipient and rules within an hour, so that a flood of messages does not cause a flood of
+ * alerts. The last alert before the pause says when it ends.
  *
- * In memory: a restart begins a new hour.
+ * The counters are in memory, so a restart resets them.
  */
 function alertRateLimiter(nowMs: () => number): (to: string, rules: string) => AlertQuota {
   const counted = boundedCache<{ readonly sinceMs: number; count: number }>(COUNTED_MAX);

@@ -1,9 +1,10 @@
 /**
- * Brings each spooled mail to its end: together with others at first, alone after a crash, held after the second one.
+ * Processes each spooled message to completion: first in a shared worker, alone after a crash, and quarantined after a
+ * second.
  *
- * A crash of a worker proves nothing against the mails that were in it, so each is tried once more alone. To know what
- * brought down the whole process, every mail that was in a worker at an unclean end is tried alone with a mark on disk
- * (`<id>.attempt`) that counts its attempts. Nothing is ever removed from the spool but a settled, held or withdrawn mail.
+ * A worker crash does not show which message caused it, so each is retried alone. After an unclean exit of the whole
+ * process, every message that was in a worker is also retried alone, with an on-disk attempt counter (`<id>.attempt`).
+ * A message leaves the spool only when it is settled, quarantined or withdrawn.
  */
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,14 +13,14 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
 
-const ATTEMPTS_MAX = 2; // Twice is a pattern; once may be a neighbour's fault.
+const ATTEMPTS_MAX = 2; // The first crash may have been another message's fault.
 
-const UNCERTAIN_RETRIES_MAX = 8; // With the waits between them almost a minute: a process that restarts is back by then.
-const GIVE_UP_MS = 600_000; // Time to put the right token in; then the mail is held.
+const UNCERTAIN_RETRIES_MAX = 8; // Almost a minute with backoff, which is enough for a process to restart.
+const GIVE_UP_MS = 600_000; // Time to insert the right HSM token before the message is quarantined.
 const RETRY_MIN_MS = 200;
-const RETRY_MAX_MS = 30_000; // When what was missing is back, mail flows again within half a minute.
+const RETRY_MAX_MS = 30_000; // Mail flows again within 30 seconds of a dependency recovering.
 
-const SMALL_BYTES_MAX = 128 * 1024; // Above it the octets are most of the work.
+const SMALL_BYTES_MAX = 128 * 1024; // Above this, the size dominates the processing time.
 
 export const isSmallMail = ({ sizeBytes = Infinity }: SpooledJob): boolean => sizeBytes <= SMALL_BYTES_MAX;
 
@@ -27,19 +28,19 @@ export interface DispatchPorts<R> {
   readonly pool: Pick<WorkerPool<SpooledJob, R>, 'run' | 'drain'> & {
     dequeue(isMeant: (job: object) => boolean): void;
   };
-  /** Records what was done and drops the mail from the spool. */
+  /** Records the result and removes the message from the spool. */
   settle(job: SpooledJob, report: R): Promise<void>;
-  /** Puts the whole mail aside for a person. */
+  /** Quarantines the whole message. */
   hold(job: SpooledJob, reason: string): Promise<void>;
-  /** False: another gateway has taken the mail over, nothing of it is here any more. */
+  /** False if another gateway has taken the message over. */
   isHere(job: SpooledJob): boolean;
-  /** A mail waits for something that is not its fault; null: not any more. */
+  /** Reports why a message is deferred, or null once it no longer is. */
   onWait(spoolId: string, reason: string | null): void;
   readonly log: Log;
 }
 
 export interface Dispatcher {
-  /** Takes a mail; the same id again is ignored while it is under way. */
+  /** Starts processing a message, unless it is already in progress. */
   take(job: SpooledJob): void;
   has(spoolId: string): boolean;
   /** Ends the message's pause between two attempts. */
@@ -49,14 +50,14 @@ export interface Dispatcher {
    * finishes the message or outlasts `timeoutMs`; `end` never runs then.
    */
   withdraw(job: SpooledJob, timeoutMs: number, end: () => Promise<void>): Promise<boolean>;
-  /** Resolves when nothing is under way. */
+  /** Resolves when no message is in progress. */
   idle(): Promise<void>;
-  /** Takes no more, ends waits; mails under way may still be settled. */
+  /** Stops accepting messages and ends all pauses. Messages in progress may still be settled. */
   stop(): void;
   readonly underWay: number;
 }
 
-/** `marks` is the folder for attempt marks; `suspects` were under way when the last run ended uncleanly. */
+/** `marks` is the folder for attempt counters. `suspects` were in progress at the last unclean exit. */
 export function dispatcher<R>(
   ports: DispatchPorts<R>,
   marks: string,
@@ -89,7 +90,7 @@ export function dispatcher<R>(
       const tried = again ? { ...job, again } : job;
       const result = await (together ? ports.pool.run(tried, 'together') : alone(tried, crashes + 1));
       again = true;
-      // Also while stopping: its copies are queued, and would be queued again at the next start.
+      // Settle even while stopping: the copies are queued, and the next start would queue them again.
       if (result.kind === 'done') {
         await ports.settle(job, result.report);
         if (marked) rmSync(markOf(job), { force: true });
@@ -129,13 +130,13 @@ export function dispatcher<R>(
     rmSync(markOf(job), { force: true });
   }
 
-  /** The attempt was none. */
+  /** Restores the counter, because this attempt does not count. */
   function forget(job: SpooledJob, crashes: number): void {
     if (crashes === 0) rmSync(markOf(job), { force: true });
     else writeFileSync(markOf(job), String(crashes));
   }
 
-  /** One after the other: whoever is alone in a worker that dies is the culprit. */
+  /** Runs one message at a time in its own worker, so that a crash identifies the culprit. */
   function alone(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
     const next = aloneChain.then(async (): Promise<JobResult<R>> => {
       if (stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
@@ -146,7 +147,7 @@ export function dispatcher<R>(
     return next;
   }
 
-  /** Ends early when the process stops; the mail stays spooled. */
+  /** Ends early on shutdown, leaving the message in the spool. */
   function wait(spoolId: string, ms: number): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {

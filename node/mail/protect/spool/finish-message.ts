@@ -1,8 +1,8 @@
 /**
- * How a mail leaves the spool when the line is through with it.
+ * Removes a processed message from the spool.
  *
- * On a gateway of its own its file ends. In a cluster the sealed original is kept until everything that was made of the
- * mail has left, so that another copy can be made of it when its holder is lost, and `peer` learns what to wait for.
+ * A single gateway discards the file. A cluster keeps the sealed original until all resulting copies have been sent, so
+ * that it can be replicated again if its replica's holder is lost, and tells `peer` what to wait for.
  */
 
 import { existsSync, mkdirSync } from 'node:fs';
@@ -20,7 +20,7 @@ import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 
 export interface MessageFinisher {
-  /** Rejects when the mail is still spooled. */
+  /** Rejects if the message is still in the spool. */
   end(job: SpooledJob, report: Pick<MailReport, 'recipients' | 'reports'>): Promise<void>;
   close(): Promise<void>;
 }
@@ -34,7 +34,7 @@ export function messageFinisher(layout: Layout, spares: SpareKeeper, log: Log): 
 
   async function keep({ spoolId, path }: SpooledJob): Promise<void> {
     const kept = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
-    // One is there when a held part was released: that is the whole mail, this one has fewer recipients.
+    // It exists if a held part was released. That file has all recipients, whereas this one has only some.
     if (existsSync(kept)) return spares.end(path);
     mkdirSync(layout.spoolKept, { recursive: true, mode: FOLDER_MODE });
     await rename(path, kept).catch((error: NodeJS.ErrnoException) => {
@@ -54,7 +54,7 @@ export function messageFinisher(layout: Layout, spares: SpareKeeper, log: Log): 
         recipients: recipients.map(({ recipient, end, copies: own }) => ({
           recipient,
           copies: own.map(({ queueId, deliverTo }) => ({ queueId, deliverTo })),
-          // Who gets it back needs the report, which is a queued copy of its own.
+          // A bounced recipient stays open until the report, a separate queued copy, is sent.
           open: end === 'hold' || end === 'back-to-sender',
         })),
         queued: [...new Set([...copies, ...(reports ?? [])])],

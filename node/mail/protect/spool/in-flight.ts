@@ -1,21 +1,22 @@
 /**
- * Which mails are in a worker at this moment, in a file: after an unclean end these, and only these, are suspects.
+ * Records which messages are currently in a worker, so that only these are suspected after an unclean exit.
  *
- * One line a place, written over in the page cache (a few microseconds) and never synced: it has to survive the process,
- * not the machine; after a power cut nobody is suspected, and the attempt marks of the dispatcher still count.
+ * Each slot is one line, overwritten in the page cache (a few microseconds) and never synced. The file must survive a
+ * process crash, not a power failure: after one, nothing is suspected, but the dispatcher's attempt counters still
+ * apply.
  */
 
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 
-const LINE_OCTETS = 128; // A spool id has at most 80 octets of node name and 43 more.
+const LINE_OCTETS = 128; // A spool id is a node name of up to 80 bytes, plus 43.
 
 export interface InFlight {
-  /** Those of an earlier run that did not end cleanly. */
+  /** The messages that were in progress at the last unclean exit. */
   readonly suspects: ReadonlySet<string>;
-  /** The mail begins; the result ends it. */
+  /** Records a message. The returned function removes it. */
   begin(spoolId: string): () => void;
-  /** A clean end: nobody is suspected at the next start. */
+  /** Marks a clean exit, so that nothing is suspected at the next start. */
   close(): void;
 }
 
@@ -29,7 +30,7 @@ export function openInFlight(path: string): InFlight {
     try {
       writeSync(fd, `${text.padEnd(LINE_OCTETS - 1)}\n`, place * LINE_OCTETS, 'latin1');
     } catch {
-      // A full disk. No mail waits for a hint: the spool and the queue tell what is wrong.
+      // The disk is full. This file is only a hint, and the spool and the queue report the problem.
     }
   };
   return {

@@ -1,6 +1,6 @@
 /**
- * What is waiting in the pipeline, published to `web` in a small file, since it cannot be seen from outside: mails that something
- * else than themselves keeps from going on, by reason, and facts that wait for the log.
+ * Publishes the pipeline's backlog to `web` in a small file: deferred messages by reason, and facts that wait for the
+ * event log.
  */
 
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ const REASON_CHARS_MAX = 200;
 
 const stateSchema = z.object({
   v: z.literal(1),
-  /** Facts in the outbox. */
+  /** The number of facts in the outbox. */
   facts: z.number().int().nonnegative(),
   waits: z.array(z.object({ reason: z.string(), mails: z.number().int().positive() })),
 });
@@ -22,7 +22,7 @@ export type PipelineState = Omit<z.infer<typeof stateSchema>, 'v'>;
 
 export interface PipelineStateWriter {
   facts(count: number): void;
-  /** A mail waits because of this; null: it does not any more. */
+  /** Sets why a message is deferred; null if it no longer is. */
   mail(spoolId: string, reason: string | null): void;
   /** By spool id. */
   readonly reasons: ReadonlyMap<string, string>;

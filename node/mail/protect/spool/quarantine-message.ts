@@ -1,8 +1,8 @@
 /**
- * Holds a mail that the line could not finish, with all its recipients, and takes it out of the spool.
+ * Quarantines a message that the pipeline could not process, for all its recipients, and removes it from the spool.
  *
- * A file that cannot be read goes aside as it is: nothing of it is lost, an administrator is alerted, and it is not tried for
- * ever. When the disk was mended or a key is back, it can be released like any other.
+ * An unreadable file is moved unchanged, so that it is neither lost nor retried forever, and an administrator is
+ * alerted. It can be released as usual once the disk is repaired or the key is restored.
  */
 
 import { renameSync, statSync } from 'node:fs';
@@ -33,7 +33,7 @@ export async function quarantineMessage(job: SpooledJob, reason: string, ports: 
   let file: OpenedFile<SpoolHeader> | null = null;
   try {
     file = await openSealedFile<SpoolHeader>(job.path, (box) => keys.openSealedKey({ box }));
-    // One that could not even be returned is processed again when somebody wants that.
+    // If even the bounce failed, a later release processes the message normally.
     const { sendBack: _, ...header } = pendingHeader(layout, file.header);
     const { octets } = file;
     await holdMail(layout, header, octets, header.envelope.recipients, { reason, waitsFor: [] });
@@ -55,7 +55,7 @@ export function pendingHeader(layout: Layout, header: SpoolHeader): SpoolHeader 
   return recipients.length === 0 ? header : { ...header, envelope: { ...header.envelope, recipients } };
 }
 
-/** Not readable, whoever reads it: the file itself, or the box in front of it. */
+/** Whether the file or its key box is corrupt, as opposed to temporarily unreadable. */
 function isDamage(error: unknown): error is Error {
   return error instanceof SealedFileError || (error as { code?: unknown }).code === 'malformed';
 }

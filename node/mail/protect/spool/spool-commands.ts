@@ -89,7 +89,7 @@ export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
       if (!isHere() || untilMs <= Date.now()) return false;
       return dispatch.withdraw(job, untilMs - Date.now(), async () => {
         const recipients = (await headerOf(spoolId)).envelope.recipients.map(({ address }) => address);
-        dropStaleHolds(layout, spoolId, recipients, new Set()); // Of an attempt that failed halfway.
+        dropStaleHolds(layout, spoolId, recipients, new Set()); // Left by an attempt that failed halfway.
         await (act === 'hold' ? ports.hold(job, STOPPED) : ports.ending.end(job, { recipients: [] }));
         syncFolder(layout.spoolReady);
       });

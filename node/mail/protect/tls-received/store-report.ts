@@ -1,7 +1,7 @@
 /**
- * Reports on TLS that others send us (RFC 8460): read while the mail passes, and kept for the page. The mail goes on as any other.
+ * Stores incoming TLS reports (RFC 8460) for the admin UI. The message itself is delivered as usual.
  *
- * Where DKIM is checked, a report without a good signature is ignored (§3); elsewhere it is marked as unproven.
+ * If DKIM is checked, a report without a valid signature is ignored (§3). Otherwise it is marked as unverified.
  */
 
 import { createHash } from 'node:crypto';
@@ -16,23 +16,23 @@ import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
-const REPORT_BYTES_MAX = 10 * 1024 * 1024; // §5.2: what receivers commonly take.
+const REPORT_BYTES_MAX = 10 * 1024 * 1024; // The common limit according to §5.2.
 const POLICIES_MAX = 100;
 const FAULTS_MAX = 100;
 
 const PART = /^application\/tlsrpt\+(?:gzip|json)$/;
 const PART_BYTES_MAX = 10 * 1024 * 1024;
-const REPORTS_MAX = 2_000; // Of a year, from those who write most.
+const REPORTS_MAX = 2_000; // A year of reports from the most frequent senders.
 
 export interface StoredReport extends TlsReport {
   readonly receivedAtMs: number;
-  /** Its DKIM signature is good. */
+  /** It has a valid DKIM signature. */
   readonly isProven: boolean;
 }
 
 const receivedFolder = (layout: Layout): string => join(layout.trace, 'tls-reports');
 
-/** Never throws: no mail waits for a report, and the report itself is in the mail. */
+/** Never throws: a report must not delay its message, which still contains it. */
 export function storeTlsReport(mail: ClassifiedMail, layout: Layout, nowMs: number): void {
   if (mail.entity.contentType.value !== 'multipart/report' || mail.header.session.zone !== 'outside') return;
   try {
@@ -52,17 +52,17 @@ function reportIn({ entity, octets, checked }: ClassifiedMail): TlsReport | null
 }
 
 function write(report: StoredReport, folder: string): void {
-  // The same report that comes twice counts once.
+  // Deduplicates repeated reports.
   const id = createHash('sha256').update(`${report.organisation}\n${report.id}`).digest('hex').slice(0, 32);
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  // The day in front, so that the oldest are the first.
+  // The date prefix makes the oldest sort first.
   const day = new Date(report.toMs).toISOString().slice(0, 10);
   writeFileSync(join(folder, `${day}.${id}.json`), JSON.stringify(report), { mode: FILE_MODE });
   for (const old of readdirSync(folder).sort().slice(0, -REPORTS_MAX))
     rmSync(join(folder, old), { force: true });
 }
 
-/** Of days that end after `sinceMs`. */
+/** The reports for days that end after `sinceMs`. */
 export function storedTlsReports(layout: Layout, sinceMs: number): StoredReport[] {
   const folder = receivedFolder(layout);
   const since = new Date(sinceMs).toISOString().slice(0, 10);
@@ -70,7 +70,7 @@ export function storedTlsReports(layout: Layout, sinceMs: number): StoredReport[
   try {
     names = readdirSync(folder).filter((name) => name >= since);
   } catch {
-    return []; // None has come.
+    return []; // No report has arrived yet.
   }
   return names.flatMap((name) => {
     try {
@@ -117,7 +117,7 @@ const reportSchema = z.object({
 
 export interface ReportedPolicy {
   readonly type: string;
-  /** Of ours: a mail domain, or for DANE a mail server. */
+  /** One of our mail domains or, for DANE, mail servers. */
   readonly domain: string;
   readonly succeeded: number;
   readonly failed: number;
@@ -132,10 +132,7 @@ export interface TlsReport {
   readonly policies: readonly ReportedPolicy[];
 }
 
-/**
- * What another mail system reports on TLS with our servers (RFC 8460 §4.4). A stranger wrote it: texts are cut, limits hold.
- * Null: it is none.
- */
+/** Parses an untrusted TLS report (RFC 8460 §4.4), truncating its texts and lists. Returns null if it is invalid. */
 export function readTlsReport(file: Uint8Array): TlsReport | null {
   try {
     const isPacked = file[0] === 0x1f && file[1] === 0x8b;

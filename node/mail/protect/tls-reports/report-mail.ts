@@ -1,4 +1,4 @@
-/** The mail that carries a report (RFC 8460 §5.3): a line for people, and the report for programs. */
+/** Builds a TLS report and the message that carries it (RFC 8460 §4.4, §5.3). Pure. */
 
 import { dateText } from '#domain/formats/mime/date-text.ts';
 import { addressField, structuredField } from '#domain/formats/mime/header.ts';
@@ -11,7 +11,7 @@ export interface ReportMail {
   readonly to: string;
   readonly nowMs: number;
   readonly messageId: string;
-  /** By gzip. */
+  /** The gzipped report. */
   readonly packed: Uint8Array;
 }
 
@@ -54,20 +54,17 @@ export function reportMail({ facts, to, nowMs, messageId, packed }: ReportMail):
 }
 
 export interface ReportFacts {
-  /** That the mails were for. */
+  /** The recipient domain. */
   readonly domain: string;
   readonly day: string;
   readonly results: readonly PolicyResults[];
   readonly organisation: string;
   readonly contact: string;
-  /** Of this gateway: each one reports its own connections. */
+  /** This gateway. Each one reports its own connections. */
   readonly node: string;
 }
 
-/**
- * The report itself (RFC 8460 §4.4), and how it is named. Pure.
- * Domain of the contact, which a report names as the one who submits it (§5.3).
- */
+/** The contact's domain, which is the report's submitter (§5.3). */
 export const submitterOf = ({ contact }: Pick<ReportFacts, 'contact'>): string =>
   contact.slice(contact.lastIndexOf('@') + 1).toLowerCase();
 

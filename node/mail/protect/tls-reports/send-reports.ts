@@ -1,8 +1,8 @@
 /**
- * Once a day: tells other domains how TLS with their mail servers went, where they ask for it (RFC 8460).
+ * Sends daily TLS reports to the domains that request them (RFC 8460).
  *
- * Each gateway reports its own connections of the day before, some hours into the new day. A mail with a report leaves even
- * where TLS fails, since it may be about that, and is counted in no report.
+ * Each gateway reports its own connections of the previous day, a few hours after midnight. A report is delivered even
+ * if TLS fails, since that may be its subject, and its own delivery is not counted.
  */
 
 import { createHash } from 'node:crypto';
@@ -23,7 +23,7 @@ import type { ProtectContext } from '../context/context.ts';
 import { type ReportFacts, reportBody, reportMail, submitterOf } from './report-mail.ts';
 
 const POLL_MS = 600_000;
-const SPREAD_MS = 4 * 3_600_000; // §4.1: not all at midnight.
+const SPREAD_MS = 4 * 3_600_000; // §4.1: avoids a peak at midnight.
 const RETRY_WINDOW_MS = DAY_MS; // §5.5
 const LIFETIME_MS = DAY_MS;
 const CONCURRENCY = 8;
@@ -47,7 +47,7 @@ export function tlsReportsJob(ports: TlsReportPorts): Job {
   return { name: 'send TLS reports', intervalMs: POLL_MS, run, runAtStart: true, detached: true };
 }
 
-/** Those of yesterday that are due and not sent yet. */
+/** Sends yesterday's reports that are due and not yet sent. */
 export async function sendTlsReports(ports: TlsReportPorts): Promise<void> {
   const { settings, layout, nowMs } = ports;
   const day = dayOf(nowMs() - DAY_MS);
@@ -74,7 +74,7 @@ function ownFacts({ node, send }: Settings): Pick<ReportFacts, 'organisation' | 
   return { contact, organisation: organisation ?? submitterOf({ contact }), node };
 }
 
-/** The same at every look. */
+/** A pseudo-random delay that is stable across polls. */
 export function delayOf(node: string, day: string): number {
   return createHash('sha256').update(`${node} ${day}`).digest().readUInt32BE() % SPREAD_MS;
 }
@@ -88,7 +88,7 @@ function readDone(layout: Layout, day: string): Set<string> {
   }
 }
 
-/** False: try again later. */
+/** Returns false if the report must be retried. */
 async function report(ports: TlsReportPorts, facts: ReportFacts): Promise<boolean> {
   const result = await ports.fetch.askDns({
     name: `_smtp._tls.${facts.domain}`,
@@ -99,7 +99,7 @@ async function report(ports: TlsReportPorts, facts: ReportFacts): Promise<boolea
   const uris = reportUris(result.records.map((text) => Buffer.from(text).toString()));
   if (uris.length === 0) return true;
   const packed = await promisify(gzip)(reportBody(facts));
-  for (const uri of uris) if (await submit(ports, facts, uri, packed)) return true; // §3: one of them will do.
+  for (const uri of uris) if (await submit(ports, facts, uri, packed)) return true; // §3: one successful delivery is enough.
   return false;
 }
 
@@ -135,10 +135,7 @@ export type ReportUri =
   | { readonly kind: 'mail'; readonly address: string }
   | { readonly kind: 'https'; readonly url: string };
 
-/**
- * Where a domain wants reports on TLS: the record `_smtp._tls` (RFC 8460 §3). Pure.
- * `records`: each with its strings joined. Empty: it wants none.
- */
+/** Parses a domain's `_smtp._tls` records (RFC 8460 §3), each with its strings joined. Empty if it wants no reports. */
 export function reportUris(records: readonly string[]): readonly ReportUri[] {
   const [record, ...others] = records.filter((text) => /^v=TLSRPTv1\s*;/.test(text));
   if (record === undefined || others.length > 0) return [];
@@ -155,6 +152,6 @@ function uriIn(text: string): ReportUri | null {
     const mailbox = parseMailbox(decodeURIComponent(pathname));
     return mailbox.ok ? { kind: 'mail', address: mailbox.address.text } : null;
   } catch {
-    return null; // Wrongly encoded.
+    return null; // Invalid percent-encoding.
   }
 }

@@ -1,9 +1,9 @@
 /**
- * What becomes of webmail accounts without a mail: the servers learn of a new password, of a second step that was removed, of an account that was closed, or of one whose
- * partner is to choose a password; the partner gets a mail about it. Invitations are repeated, and end.
+ * Publishes webmail account changes to the servers and emails the account's owner: a new password, removed two-factor
+ * authentication, a closed account or an invitation. Also sends reminders and expires invitations.
  *
- * One gateway does it. A change is recorded as published once it is queued: after a crash in between it is sent again, which changes
- * nothing at the servers.
+ * One gateway runs this job. A change is recorded as published after it is queued; a crash in between sends it again,
+ * which is harmless.
  */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
@@ -47,7 +47,7 @@ export interface ChangePorts
   readonly layout: Layout;
   readonly hostname: string;
   readonly finish: FinishSystemMail;
-  /** Whether it is this gateway's turn. */
+  /** Whether this gateway is the one that runs the job. */
   readonly leads: () => Promise<boolean>;
 }
 
@@ -63,7 +63,6 @@ interface DueAccount {
   readonly what: Due;
 }
 
-/** What is due now. */
 export async function publishAccountChanges(ports: ChangePorts): Promise<void> {
   const { models, ledger, leads } = ports;
   const { webmail } = models;
@@ -116,7 +115,7 @@ async function record(
   await catchUp({ ledger, feed });
 }
 
-/** The record goes first: a link leads to a mailbox that is there. */
+/** The mailbox record is delivered first, so that the link in the notice works. */
 async function notify(ports: ChangePorts, account: WebmailAccount, isReminder: boolean): Promise<void> {
   const { models, layout, node } = ports;
   const language = partnerLanguageOf(models, account, account.sender);
@@ -143,7 +142,7 @@ async function mailFor(
   const mail: SystemMail = {
     id: `webmail ${isReminder ? `reminder ${reminders + 1}` : 'change'} ${unpublished ?? password} ${address}`,
     spoolId: spoolId === '' ? `${ports.node}.0.webmail-account` : spoolId,
-    // The sender of a mail that waits learns that the partner cannot be reached.
+    // A bounced invitation goes to the sender of the waiting message.
     ...(isInvitation && isKnown ? { kind: 'mail', sender } : { kind: 'notice', sender: null }),
     to: address,
     zone: 'outside',

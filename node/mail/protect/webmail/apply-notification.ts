@@ -1,4 +1,4 @@
-/** What follows from a note of a webmail server: a change of the account, or a line in the trace of the mail that it is about. */
+/** Applies a notification from a webmail server: changes the account, or adds to the trace of the message concerned. */
 
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import {
@@ -30,7 +30,7 @@ interface Ports extends SenderPorts {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
 }
 
-/** Rejects as the log does; the same note again changes nothing. */
+/** Idempotent. Rejects with the event log's errors. */
 export function noteHandler(ports: Ports): NoteHandler {
   const { ledger, keys, models } = ports;
   return async (note, account) => {
@@ -60,7 +60,7 @@ export function noteHandler(ports: Ports): NoteHandler {
         if (about && wantsReceipt(about, models)) await notifySender(ports, letter, 'read');
         return trace(ports, note, address);
       case 'ended':
-        // Whoever sent it believes that it arrived: as with a bounce, nobody is asked whether he wants to know.
+        // The sender believes that the message arrived, so this is sent unconditionally, like a bounce.
         await notifySender(ports, letter, 'ended');
         return trace(ports, note, address);
       case 'recalled':
@@ -84,9 +84,8 @@ function trace(
 }
 
 /**
- * Mails the code that a webmail server asks for behind a password: it sends nothing itself. One that is older than it is good for is
- * forgotten: the gateways were away, and its reader has signed in anew.
- * Resolves when it is queued.
+ * Emails a two-factor code for a webmail server, which cannot send mail itself. Resolves once the message is queued. An
+ * expired code is dropped: the gateways were unreachable, and the user must sign in again.
  */
 async function mailCode(
   { write, models, node, nowMs }: Pick<SenderPorts, 'write' | 'models' | 'node' | 'nowMs'>,
@@ -96,7 +95,7 @@ async function mailCode(
   const expiresAtMs = atMs + CODE_MINUTES * 60_000;
   if (nowMs() >= expiresAtMs) return;
   const [domain = ''] = [...models.people.domains()].map((item) => item.domain).sort();
-  // A partner knows nobody else here; and every domain has a postmaster (RFC 5321 §4.5.1).
+  // The sender is the only address here that the recipient knows. Every domain has a postmaster (RFC 5321 §4.5.1).
   const from = sender === '' ? `postmaster@${domain}` : sender;
   const t = noticeTexts(language);
   await write({

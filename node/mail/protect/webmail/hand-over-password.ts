@@ -1,4 +1,4 @@
-/** Hands the password of a webmail account to the messenger, where the policy has one (docs/guides/pdfmail.md); recorded once. */
+/** Sends a webmail account's password to the messenger, if the policy has one (docs/guides/pdfmail.md), and records that once. */
 
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
@@ -27,7 +27,7 @@ export interface HandOverPorts extends AccountPorts {
   readonly log: Log;
 }
 
-/** False: the messenger has not taken it. True also where there is nothing to hand over. */
+/** Returns false if the messenger did not accept it, and true if it did or there is nothing to send. */
 export async function handOverPassword(
   ports: HandOverPorts,
   account: WebmailAccount,

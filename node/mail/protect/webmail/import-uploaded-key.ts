@@ -1,9 +1,9 @@
 /**
- * Keeps the certificate or OpenPGP key that a partner has uploaded in webmail, so that rules which prefer it can use it.
+ * Imports a certificate or OpenPGP key that an external user uploaded in webmail, for rules that prefer it.
  *
- * Trust: whoever signs in there was given the password by the person who writes to her, which says more than a key that came by mail. So the
- * key is trusted when it names her address and no other; one that names further people waits for an operator, as do keys from mails.
- * What an operator distrusts, or what is revoked, stays so. The log says who brought it and how, and she is notified in her own mailbox.
+ * Signing in requires the password from the sender, which is stronger evidence than a key sent by email. The key is
+ * therefore trusted if it contains only the user's address; otherwise it awaits an operator's review. Distrusted and
+ * revoked keys stay so. The upload is recorded in the event log, and the user is notified by email.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -24,7 +24,7 @@ import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';
 import { noticePieces, type WriteSystemMail } from '../notices/system-mail.ts';
 
-const KEYS_MAX = 20; // A person's own, and the authorities above it.
+const KEYS_MAX = 20; // The user's own certificates and their issuers.
 
 interface Ports extends Pick<ProtectContext, 'node' | 'models' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
@@ -34,7 +34,7 @@ interface Ports extends Pick<ProtectContext, 'node' | 'models' | 'nowMs'> {
 
 type MetaOf = (what: string) => CommandMeta;
 
-/** Rejects as the log does; the same `id` again records nothing. */
+/** Idempotent for the same `id`. Rejects with the event log's errors. */
 export async function importUploadedKey(
   ports: Ports,
   account: WebmailAccount,
@@ -58,7 +58,7 @@ export async function importUploadedKey(
   });
 }
 
-/** In her own mailbox: whoever had her password can have uploaded it. */
+/** Sent to the user's regular mailbox, because anyone with the password could have uploaded the key. */
 async function notifyOwner(
   { models, write, node, nowMs }: Ports,
   { address, language }: WebmailAccount,
@@ -96,7 +96,7 @@ async function importCertificates(
   const facts = certificates.map((certificate) => factsOfCertificate(certificate, null));
   const hasAddress = (addresses: readonly string[]): boolean =>
     addresses.some((item) => addressKey(item) === addressKey(address));
-  // Authorities first, so that the leaf is never without its path.
+  // CAs first, so that the leaf never lacks its path.
   for (const item of facts.toSorted(
     (a, b) => Number(b.usages.includes('ca')) - Number(a.usages.includes('ca')),
   )) {

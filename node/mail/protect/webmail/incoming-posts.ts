@@ -1,9 +1,10 @@
 /**
- * Takes what webmail servers had for the gateways (node/mail/send/webmail/courier.ts): answers of partners go into the mail line as mail
- * from outside, on a listener of their own; notes change accounts or are written to the trace.
+ * Imports the items fetched from webmail servers (node/mail/send/webmail/courier.ts). Replies enter the pipeline as
+ * incoming mail on their own listener; notifications change accounts or are written to the trace.
  *
- * Nothing that a server says is believed but whose mailbox it was: sender, session and id are made here, and mail goes to our own
- * domains only. A post that is taken is marked, and removed when its server has removed its own; one that cannot be read is put aside.
+ * A server is trusted only to identify the mailbox: sender, session and id are generated here, and mail goes only to
+ * our own domains. An imported item is marked, and removed once its server has deleted its copy. An unreadable one is
+ * set aside.
  */
 
 import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
@@ -36,14 +37,14 @@ import { type ProtectContext, withSealedFile } from '../context/context.ts';
 import type { NoteHandler } from './apply-notification.ts';
 import { importUploadedKey } from './import-uploaded-key.ts';
 
-/** Name of the listener that answers come from, for rules and the trace. */
+/** The listener name for replies, as rules and the trace see it. */
 const WEBMAIL_LISTENER = 'webmail';
 
 const POLL_MS = 500;
-const UNKNOWN_MS = 86_400_000; // A gateway that is cut off from the log knows nothing of an account that another one has opened.
-/** Of the `keys` process, the disk, or the gateways that take a second copy. */
+const UNKNOWN_MS = 86_400_000; // A partitioned gateway does not know about accounts that another has created.
+/** Errors of the `keys` process, the disk or replication. */
 const TRANSIENT_CODES = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);
-/** Notes that are obeyed without the log: a code to sign in with is of no use when the log is back. */
+/** Notifications that are handled without the event log. A sign-in code would have expired by the time it is back. */
 const WITHOUT_LOG: ReadonlySet<Note['note']> = new Set(['code', 'waiting', 'ending', 'answered']);
 const NOTE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
 
@@ -57,13 +58,13 @@ export interface PostPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'm
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
-/** Gives the function that stops it. */
+/** Returns a function that stops the import. */
 export function startPostImport(ports: PostPorts): () => Promise<void> {
   const folder = ports.layout.webmailPosts;
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let lastFault = '';
 
-  /** What was seen to need the log while that takes no changes. */
+  /** Items known to need the event log, which are skipped while it is not writable. */
   const needLog = new Set<string>();
 
   async function importAll(stopped: AbortSignal): Promise<void> {
@@ -82,7 +83,7 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
       } catch (error) {
         const { code = '', message, syscall } = error as NodeJS.ErrnoException;
         if (code === 'too-early') continue;
-        // Nothing is wrong with the post: it is tried again.
+        // The item is not at fault, so it is retried.
         if (isLogUnavailable(error) || TRANSIENT_CODES.has(code) || syscall !== undefined) {
           if (message !== lastFault) ports.log.warn({ name, error: message }, 'import from webmail deferred');
           lastFault = message;
@@ -90,7 +91,7 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
             isUnavailable = true;
             needLog.add(name);
           } else if (syscall === undefined) return;
-          continue; // Perhaps it is this file alone; and answers need no log.
+          continue; // Only this file may be affected, and replies do not need the event log.
         }
         ports.log.error({ name, error: message }, 'import from webmail rejected');
         end = 'refused';
@@ -106,7 +107,7 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
   );
 }
 
-/** Throws for a mailbox that no account has; `too-early` as long as another gateway may have opened it just now. */
+/** Throws for an unknown mailbox, with `too-early` while another gateway may only just have created it. */
 function accountOf({ models, nowMs }: PostPorts, mailbox: string, path: string): WebmailAccount {
   const account = models.webmail.accountNamed(mailbox);
   if (account) return account;
@@ -158,7 +159,8 @@ async function importReply(
       sizeBytes: octets.sizeBytes,
       messageIdMade: null,
     };
-    // The same on each gateway: should two of them take it (docs/guides/webmail.md), mailboxes can tell that it is one mail.
+    // Identical on all gateways, so that mailboxes can deduplicate the message if two import it
+    // (docs/guides/webmail.md).
     const domain = recipients[0]?.split('@').at(-1);
     const mail = { header, octets, messageId: `<${id}@${domain}>`, from: 'webmail' };
     await spoolPartnerMail(ports, mail, ports.secondCopy.whileSpooling(spoolId));

@@ -1,6 +1,6 @@
 /**
- * The main thread's answer about the mailbox of one recipient: the one there is, a new one, or what it waits for. A known one is
- * answered from the read models, so that its mail goes on when the log takes no events.
+ * Resolves a recipient's webmail mailbox on the main thread: the existing one, a new one, or the reason to wait.
+ * Existing mailboxes are served from the read models, so they work while the event log is not writable.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -15,7 +15,6 @@ import type { MailboxRequest, MailboxResponse, RecallRequest } from '../pipeline
 import { type HandOverPorts, handOverPassword } from './hand-over-password.ts';
 import { announceAt } from './notify-recipient.ts';
 
-/** Finds the mailbox of a partner, or opens one. */
 export type MailboxHandler = (request: MailboxRequest) => Promise<MailboxResponse>;
 
 export function mailboxHandler(ports: HandOverPorts): MailboxHandler {
@@ -56,7 +55,7 @@ export function mailboxHandler(ports: HandOverPorts): MailboxHandler {
   };
 }
 
-/** Opened where there is none. Rejects with the log's errors. */
+/** Creates the account if there is none. Rejects with the event log's errors. */
 async function accountFor(
   ports: HandOverPorts,
   { spoolId, sender, recipient, reset }: MailboxRequest,
@@ -78,14 +77,14 @@ async function accountFor(
     await catchUp(ports);
     return account;
   }
-  // A partner who is still invited when nobody is invited any more is given a password instead.
+  // If self-registration has been turned off, an invited user gets a generated password instead.
   const isOver = known.invitedUntil !== null && !policy.selfRegistration;
   if ((!reset && !isOver) || known.spoolId === spoolId) return known;
   const why = reset ? 'asked for by the sender' : 'partners do not register any more';
   const request = { by: 'sender', spoolId, sender, reopen: false } as const;
   const result = await resetPassword(ports, recipient, policy, request, metaOf(why));
   await catchUp(ports);
-  // Closed just now: asked again, another one is opened.
+  // The account was just closed, so a retry creates a new one.
   return result.kind === 'done'
     ? result.account
     : accountFor(ports, { spoolId, sender, recipient, reset: false });
@@ -95,7 +94,10 @@ interface Ports extends Pick<ProtectContext, 'layout' | 'node' | 'models' | 'now
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
-/** Takes back the letters that their sender has named; false when none is in a mailbox. Rejects as the log does: the answer waits then, as any mail. */
+/**
+ * Recalls the given messages; returns false if none is in a mailbox. Rejects with the event log's errors, which defers
+ * the request.
+ */
 export const recallHandler =
   (ports: Ports) =>
   async ({ spoolId, sender, letters }: RecallRequest): Promise<boolean> => {

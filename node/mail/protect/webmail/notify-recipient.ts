@@ -1,6 +1,7 @@
 /**
- * Tells a partner by mail that letters wait in the mailbox, several together, or that unread ones will go. Recorded first, so that of
- * several gateways one tells it; while the log takes no changes it is sent anyway: better twice than never.
+ * Emails an external user that messages are waiting in their mailbox, or that unread ones are about to expire. The
+ * notice is recorded first, so that only one gateway sends it. While the event log is not writable it is sent anyway,
+ * at the risk of a duplicate.
  */
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import {
@@ -18,11 +19,11 @@ import type { SenderPorts } from './notify-sender.ts';
 
 type Reminder = Extract<Note, { note: 'waiting' | 'ending' }>;
 
-const ENDING_EVERY_MS = 86_400_000; // Two servers may say it about different letters.
+const ENDING_EVERY_MS = 86_400_000; // Two servers may each report different messages.
 
 /**
- * When a letter that comes now is announced; null: at once. Of those that come before the time is over the webmail server says then
- * whether they are still unread.
+ * When to announce a message that arrives now; null for immediately. At that time, the webmail server reports whether
+ * it is still unread.
  */
 export async function announceAt(
   { ledger, models, node, nowMs }: Pick<SenderPorts, 'ledger' | 'models' | 'node' | 'nowMs'>,
@@ -55,7 +56,7 @@ export async function announceAt(
   }
 }
 
-/** The time between two announcements is not over; to be obeyed again later. */
+/** The interval between announcements has not elapsed, so the notification is retried later. */
 class TooEarly extends Error {
   readonly code = 'too-early';
 }
@@ -78,7 +79,7 @@ export async function notifyRecipient(
   await write({
     id: `webmail ${note.note} ${note.item}`,
     spoolId: `${ports.node}.0.webmail-news`,
-    kind: 'mail', // The sender learns that it does not arrive.
+    kind: 'mail', // A failure bounces to the sender.
     sender,
     to: address,
     zone: 'outside',
@@ -90,7 +91,7 @@ export async function notifyRecipient(
   });
 }
 
-/** Whether this gateway tells it. */
+/** Returns true if this gateway is to send the notification. */
 async function claimNotification(
   ports: SenderPorts,
   note: Reminder,

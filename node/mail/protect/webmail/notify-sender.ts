@@ -1,6 +1,6 @@
 /**
- * Tells the sender of a letter what became of it in the mailbox: read, never read, taken back or not. Recorded first, and sent by the
- * gateway that recorded it, once; a second try gives the same mail.
+ * Notifies the sender that a webmail message was read, expired unread, or was or was not recalled. The notice is
+ * recorded first and sent only by the gateway that recorded it. A retry produces the same message.
  */
 
 import { parseHeader } from '#domain/formats/mime/header.ts';
@@ -30,10 +30,10 @@ export interface SenderPorts extends Pick<ProtectContext, 'node' | 'hostname' | 
 
 type Recalled = Extract<Note, { note: 'recalled' }>;
 
-/** What a server has answered to a recall, for its sender and for the trace. */
+/** Maps a server's response to a recall to the result shown to the sender and in the trace. */
 export const RECALL_RESULTS = { unread: 'taken-back', read: 'was-read', gone: 'was-gone' } as const;
 
-/** `about`: null where the servers do not know it. */
+/** `about` is null if the servers have no metadata for the message. */
 export interface WebmailMessage {
   readonly item: string;
   readonly recipient: string;
@@ -41,7 +41,7 @@ export interface WebmailMessage {
   readonly about: MessageMetadata | null;
 }
 
-/** Whether the sender wants to know that it is read. */
+/** Whether the sender gets a read receipt. */
 export const wantsReceipt = (about: MessageMetadata, { webmail }: Pick<ReadModels, 'webmail'>): boolean =>
   about.receipt === 'asked' || (about.receipt === 'by-policy' && webmail.policy.readReceipts);
 

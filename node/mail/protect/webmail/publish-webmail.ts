@@ -1,4 +1,7 @@
-/** Tells `send` the webmail servers, who the gateways are there, and what the servers are to know: a file sealed to the queue's key. */
+/**
+ * Publishes the webmail servers, the gateways' credentials and the shared settings to `send`, in a file encrypted to
+ * the queue key.
+ */
 
 import { existsSync } from 'node:fs';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -18,7 +21,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { NamedWebmailServer } from '#projections/webmail.ts';
 import { openSecret } from '../context/context.ts';
 
-const CHECK_MS = 500; // As for mail domains.
+const CHECK_MS = 500; // The same interval as for mail domains.
 
 interface Ports {
   readonly layout: Pick<Layout, 'queueWebmail' | 'queuePublicKey' | 'spoolPublicKey'>;
@@ -33,11 +36,11 @@ export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job
 
   async function publish(): Promise<void> {
     const servers = models.webmail.servers();
-    // Who never had one needs no file.
+    // No file is needed if no webmail server was ever configured.
     if (servers.length === 0 && !existsSync(layout.queueWebmail)) return;
     const spoolKey = readIfExists(layout.spoolPublicKey);
     const sealedTo = readIfExists(layout.queuePublicKey);
-    if (!spoolKey || !sealedTo) return; // They are still being made.
+    if (!spoolKey || !sealedTo) return; // The keys are still being generated.
     const keysNow = Buffer.concat([spoolKey, sealedTo]).toString('base64');
     if (position === models.position && published?.startsWith(keysNow)) return;
     const { position: seen } = models;

@@ -1,4 +1,4 @@
-/** What `protect` does for webmail: it tells `send` the servers, and takes what comes from them. */
+/** Starts the webmail tasks of `protect`: publishing the servers to `send`, and importing what they return. */
 
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
 import { type FinishSystemMail, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
@@ -21,7 +21,7 @@ export interface WebmailDeps {
   readonly keys: KeysPort;
   readonly pdfKeys: PdfKeysPort;
   readonly journal: Journal;
-  /** The last step of the gateway's own mails. */
+  /** Signs the messages that the gateway generates. */
   readonly finish: FinishSystemMail;
   readonly nowMs: () => number;
 }

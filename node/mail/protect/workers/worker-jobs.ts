@@ -1,4 +1,4 @@
-/** A worker thread's side of `worker-pool.ts`: takes jobs, asks the main thread, tells how each job ended. */
+/** The worker side of `worker-pool.ts`: receives jobs, sends requests to the main thread and reports results. */
 import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';

@@ -1,16 +1,15 @@
 /**
- * Worker threads that mails run in: killable, with a budget of memory and time.
+ * A pool of killable worker threads with memory and time limits.
  *
- * Several mails share a worker while all goes well. When a worker dies or a mail exceeds its time, every mail that was
- * in it ends as `crashed`, and the caller decides; a mail that may be the culprit is run `alone`, in a worker of its own.
- * Errors: `run` never rejects.
+ * Several messages normally share a worker. If it dies or a message times out, all of its jobs end as `crashed` and the
+ * caller decides what to do; a suspect can be run `alone`, in a dedicated worker. `run` never rejects.
  */
 import { Worker } from 'node:worker_threads';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
 import { isCodeMissing } from './fault.ts';
 
 const SMALL_PER_LARGE = 4;
-/** A worker full of ordinary mails is through with each in a fraction of it. */
+/** A worker full of ordinary messages finishes each in a fraction of this. */
 const QUICK_MS_MAX = 1000;
 const RECENT_MS = 200;
 
@@ -19,50 +18,50 @@ const NEVER_MS = Number.NEGATIVE_INFINITY;
 export interface PoolOptions<J> {
   readonly entry: URL;
   readonly workers: number;
-  /** Mails at once in one worker: they wait for fsync and signatures most of the time. */
+  /** Concurrent messages per worker. They spend most of their time waiting for fsync and signatures. */
   readonly perWorkerMax: number;
-  /** Several such jobs count as one (see `chooseWorker`); absent: none is. */
+  /** Several small jobs count as one (see `chooseWorker`). By default, no job is small. */
   readonly isSmall?: (job: J) => boolean;
   readonly memoryMb: number;
   readonly timeoutMs: number;
   readonly workerData: unknown;
-  /** Called when a job enters a worker; the result is called when it has left it. Neither throws. */
+  /** Called when a job enters a worker; the returned function is called when it leaves. Neither may throw. */
   readonly onEnter?: (job: J) => () => void;
-  /** Answers what a mail asks of the main thread (facts at a log position). */
+  /** Handles a worker's request on the main thread. */
   readonly answer: (request: string, params: unknown) => Promise<unknown>;
 }
 
 export type JobResult<R> =
   | { readonly kind: 'done'; readonly report: R }
-  /** What it needs is not there now (keys, ledger, disk): nobody's fault, to be tried again. */
+  /** A dependency (keys, ledger, disk) is unavailable, so the job is to be retried. */
   | {
       readonly kind: 'later';
       readonly reason: string;
-      /** It may be the mail after all: not for ever. */
+      /** The message may be at fault after all, so retries are limited. */
       readonly doubtful: boolean;
-      /** It may never come. */
+      /** The dependency may never return. */
       readonly forEver?: boolean;
     }
   | { readonly kind: 'crashed'; readonly reason: string };
 
 export interface WorkerPool<J, R> {
   run(job: J, mode: 'together' | 'alone'): Promise<JobResult<R>>;
-  /** Mails under way. */
+  /** The number of running jobs. */
   readonly busy: number;
-  /** Begins no more: what waits for a place ends as `later`, what is in a worker goes on. */
+  /** Stops starting jobs. Queued ones end as `later`; running ones continue. */
   drain(): void;
-  /** Ends a job that waits for a place as `later`. */
+  /** Ends a queued job as `later`. */
   dequeue(isMeant: (job: J) => boolean): void;
   stop(): Promise<void>;
 }
 
-/** Thread → main; those of one turn of the event loop travel as one list, in both directions. */
+/** Worker to main thread. In both directions, messages are batched per event loop turn. */
 export type FromWorker =
   | { done: number; report: unknown }
   | { ask: number; question: string; params: unknown }
   | { later: number; reason: string; doubtful: boolean; forEver?: boolean }
   | { failed: number; reason: string };
-/** Main → thread. */
+/** Main thread to worker. */
 export type ToWorker =
   | { job: number; input: unknown }
   | { answer: number; value?: unknown; error?: { code?: string | undefined; text: string } };
@@ -151,7 +150,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
     return slot;
   }
 
-  /** Gives places to those who wait, in their order. */
+  /** Assigns queued jobs to workers, in order. */
   function admit(): void {
     for (let first = waiting[0]; first !== undefined; first = waiting[0]) {
       const slot = freeSlot(first.isSmall);
@@ -162,7 +161,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
     }
   }
 
-  /** Null: none any more. */
+  /** Resolves to null if the pool is draining or the job is dequeued. */
   async function place(job: J, mode: 'together' | 'alone', isSmall: boolean): Promise<Slot | null> {
     if (draining) return null;
     if (mode === 'alone') return open(true);
@@ -172,7 +171,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
     });
   }
 
-  /** It takes no more from here on: its end comes some time later. */
+  /** The worker gets no more jobs from now on, although it exits later. */
   function kill(slot: Slot): void {
     if (slot.isKilled) return;
     slot.isKilled = true;
@@ -240,28 +239,29 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
   };
 }
 
-/** Places are counted at once: a job is entered a moment after it got its own. */
+/** A job is counted as soon as it is assigned, slightly before it starts. */
 export interface WorkerLoad {
   small: number;
   large: number;
-  /** When its last job ended, if that had taken QUICK_MS_MAX at most. */
+  /** When its last job ended, if that took at most QUICK_MS_MAX. */
   quickAtMs: number;
 }
 
 interface Wanted {
   readonly isSmall: boolean;
-  /** Of large mails, and of all in a worker that is not quick. */
+  /** The limit for large messages, and for all messages in a worker that is not quick. */
   readonly perWorkerMax: number;
   readonly nowMs: number;
 }
 
 /**
- * Which worker a mail goes to. Pure.
+ * Chooses the worker for a job and returns its index, or null if all are full. Pure.
  *
- * Small mails stay together in a worker that gets through them quickly: there they take each step together, which costs each far less
- * (node/platform/runtime/batch.ts). All others go where there is least to do. A small mail can be much work, too, as one to many recipients
- * of a PDF is, and the time of a mail runs while it shares its worker.
- * Its number; null: all are full. Null among the `workers`: not started, which it is only when no other one is idle.
+ * Small messages are grouped in a worker that is finishing jobs quickly, because batching makes each much cheaper
+ * (node/platform/runtime/batch.ts). All others go to the least loaded worker. Speed matters because a small message can
+ * be expensive too, such as PDFs for many recipients, and timeouts keep running in a shared worker.
+ *
+ * A null entry in `workers` has not been started, and is chosen only if no other worker is idle.
  */
 export function chooseWorker(
   workers: readonly (WorkerLoad | null)[],

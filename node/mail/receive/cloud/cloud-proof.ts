@@ -1,9 +1,10 @@
 /**
- * Whose mail it is that comes from a cloud, by what the cloud or the customer's own rule has written into its header. Pure.
+ * Identifies the tenant of a message from a cloud provider, by header fields that the provider or the customer's rule
+ * added. Pure.
  *
- * Exchange Online removes such fields from what its customers send and writes its own: the tenant's GUID, and whether one of
- * its people wrote the mail (`AuthAs: Internal`). At Google the customer's rule writes a secret word. What stands there
- * twice proves nothing. Anyone can write these fields, so that they are read on a connection from the cloud only.
+ * Exchange Online strips such fields from submitted mail and adds its own: the tenant's GUID, and `AuthAs: Internal` if
+ * one of its users wrote the message. With Google, the customer's rule adds a shared secret. A duplicated field proves
+ * nothing. Anyone can write these fields, so they are read only on connections from the provider.
  */
 
 import { createHash, timingSafeEqual } from 'node:crypto';
@@ -13,7 +14,7 @@ import type { CloudOrigin, SessionFacts } from '#domain/formats/smtp/envelope.ts
 import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CloudPeer } from './cloud-servers.ts';
 
-/** What Exchange Online shows, whatever authority issued it. */
+/** The name in Exchange Online's client certificate, whichever CA issued it. */
 const EXCHANGE_NAME = 'mail.protection.outlook.com';
 
 const NONE: CloudRecognition = { kind: 'none' };
@@ -26,19 +27,19 @@ const OUTGOING = MARKS.outgoing.toLowerCase();
 const INCOMING = MARKS.incoming.toLowerCase();
 const SECRET = new Set([FROM_INSIDE, FROM_OUTSIDE, OUTGOING, INCOMING]);
 
-const MARK_CHARS_MAX = 200; // Ours are shorter.
-const OWN_ROUNDS_MAX = 6; // In, forwarded out, and each of them once again.
+const MARK_CHARS_MAX = 200; // Our own marks are shorter.
+const OWN_ROUNDS_MAX = 6; // Incoming, forwarded out, and a second pass of each.
 
 export interface CloudProof {
-  /** Null: it is from nobody whom we know. */
+  /** Null if the message is not from a known tenant. */
   readonly origin: CloudOrigin | null;
-  /** The header without the fields that only we and the customer's rules may see. */
+  /** The header without the secret fields. */
   readonly header: Buffer;
-  /** It has been here too often. */
+  /** The message has passed through this gateway too often. */
   readonly isLoop: boolean;
 }
 
-/** `header`: all lines up to the empty one. `hostname`: ours, as in our `Received` fields. */
+/** `header` is everything before the empty line. `hostname` is ours, as in our `Received` fields. */
 export function proveCloudMail(header: Buffer, connection: CloudConnection, hostname: string): CloudProof {
   const parsed = parseHeader(header, 0);
   if (parsed === null) return { origin: null, header, isLoop: false };
@@ -62,7 +63,7 @@ function originOf(header: Header, { peers, isUnverified }: CloudConnection): Clo
   return { ...only, ...(marks.out && { outMark: marks.out }), ...(marks.in && { inMark: marks.in }) };
 }
 
-/** The value of a field that stands there once; else null. */
+/** The value of a field that occurs exactly once; otherwise null. */
 function onlyValue(header: Header, name: string): string | null {
   const [only, ...others] = fieldsNamed(header, name);
   return only && others.length === 0 ? only.value : null;
@@ -78,13 +79,13 @@ function byGoogle(header: Header, { proofs }: CloudPeer): CloudOrigin['by'] | nu
   const [only, ...others] = [...(inside ?? []), ...(outside ?? [])];
   if (!only || others.length > 0) return null;
   const digest = createHash('sha256').update(only.value).digest();
-  // Each is compared to its end: the time tells nothing.
+  // Compares all of them in constant time.
   const isProven = proofs.map((proof) => proof.length === digest.length && timingSafeEqual(proof, digest));
   if (!isProven.includes(true)) return null;
   return only.key === FROM_INSIDE ? 'tenant' : 'stranger';
 }
 
-/** The keyed mark behind the secret words, for who can check it. */
+/** Extracts the MAC that follows the shared secrets. `protect` verifies it. */
 function markOf(header: Header, name: string): string | null {
   const mark = /(?:^|\s)(v1\.[\w.-]+)$/.exec(onlyValue(header, name) ?? '')?.[1];
   return mark !== undefined && mark.length <= MARK_CHARS_MAX ? mark : null;
@@ -102,23 +103,23 @@ function withoutSecrets(header: Buffer, { fields }: Header): Buffer {
 }
 
 export interface CloudConnection {
-  /** Those of ours that may have sent the mail. */
+  /** Our cloud mail servers that may have sent the message. */
   readonly peers: readonly CloudPeer[];
-  /** From an address of which the cloud says that it has not verified the mail itself. */
+  /** From an address that the provider uses for mail it has not verified. */
   readonly isUnverified: boolean;
 }
 
 type Peer = Pick<SessionFacts, 'peerAddress' | 'tls' | 'clientCertificate'>;
 
-/** `problem`: its address is right, and nothing else; an operator should know. */
+/** `doubtful`: the address matches but the other checks fail, which an operator should know. */
 export type CloudRecognition =
   | { readonly kind: 'cloud'; readonly connection: CloudConnection }
   | { readonly kind: 'doubtful'; readonly server: string; readonly problem: string }
   | { readonly kind: 'none' };
 
 /**
- * Whether a connection comes from a cloud in which one of our mail servers lives. All customers of that cloud share its
- * addresses and its certificate, so that only the mail's header can say whose it is (cloud-proof.ts).
+ * Checks whether a connection comes from a provider that hosts one of our mail servers. All its customers share the
+ * addresses and the certificate, so only the header can identify the tenant (`proveCloudMail`).
  */
 export function recogniseCloud(peers: readonly CloudPeer[], session: Peer): CloudRecognition {
   if (peers.length === 0) return NONE;
@@ -137,7 +138,7 @@ export function recogniseCloud(peers: readonly CloudPeer[], session: Peer): Clou
 }
 
 function whyNot(kind: CloudPeer['kind'], { tls, clientCertificate }: Peer): string | null {
-  if (tls === null) return 'no TLS'; // What follows could be read, and written, on the way.
+  if (tls === null) return 'no TLS'; // The message could be read and altered in transit.
   if (kind === 'google-workspace') return null;
   if (!clientCertificate) return 'no client certificate';
   if (clientCertificate.authority !== 'public') return 'its client certificate is not valid';

@@ -1,7 +1,8 @@
 /**
- * The mail servers in clouds that may prove to be ours, as last published by `protect` (node/mail/protect/cloud/).
+ * The configured cloud mail servers, as published by `protect` (node/mail/protect/cloud/).
  *
- * Looked at again at most every CHECK_MS. Without the file there are none; one that cannot be read changes nothing.
+ * The file is checked at most every CHECK_MS. If it is missing there are none; if it is unreadable, the previous list
+ * stays.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { BlockList, isIPv6 } from 'node:net';
@@ -9,7 +10,7 @@ import { z } from 'zod';
 import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const CHECK_MS = 250; // As for mail domains.
+const CHECK_MS = 250; // The same interval as for mail domains.
 
 const file = z.object({
   v: z.literal(1),
@@ -20,9 +21,9 @@ const file = z.object({
       domains: z.array(z.string()),
       tenantId: z.string().nullable(),
       ranges: z.array(z.string()),
-      /** From here comes mail that the cloud itself could not verify. */
+      /** The ranges that the provider uses for mail it could not verify. */
       unverified: z.array(z.string()),
-      /** SHA-256 of the words that count, base64url. */
+      /** SHA-256 of the valid shared secrets, base64url. */
       proofs: z.array(z.string()),
       mailboxHost: z.object({ host: z.string(), port: z.number() }).nullable().default(null),
     }),
@@ -32,7 +33,7 @@ const file = z.object({
 export interface CloudPeer {
   readonly name: string;
   readonly kind: z.infer<typeof file>['servers'][number]['kind'];
-  /** Mail domains whose mailboxes are there. */
+  /** The mail domains whose mailboxes it hosts. */
   readonly domains: ReadonlySet<string>;
   readonly tenantId: string | null;
   readonly proofs: readonly Buffer[];
@@ -42,7 +43,7 @@ export interface CloudPeer {
   readonly unverified: BlockList;
 }
 
-/** Gives those that there are now; cheap. */
+/** Returns a cheap getter for the current list. */
 export function cloudPeersFrom(path: string, log: Log): () => readonly CloudPeer[] {
   let peers: readonly CloudPeer[] = [];
   let version = '';

@@ -1,8 +1,8 @@
 /**
- * Connections from the addresses of a cloud that do not prove to be from there. They are reported to administrators, since mail of our own people
- * would be refused when the cloud's certificate does not count any more.
+ * Reports connections from a cloud provider's addresses that fail authentication. If its certificate is no longer
+ * accepted, our own users' mail is being rejected.
  *
- * `receive.cloud.json` beside the trace has the last one; `web` makes an alarm of it.
+ * The latest one is written to `receive.cloud.json` in the trace folder, and `web` raises an alert for it.
  */
 
 import { readFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const REPORT_INTERVAL_MS = 60_000; // Once a minute is often enough for a person.
+const REPORT_INTERVAL_MS = 60_000; // Often enough for a human reader.
 const ALERT_MS = 3_600_000;
 
 const unverifiedSchema = z.object({ server: z.string(), problem: z.string(), atMs: z.number() });
@@ -38,12 +38,12 @@ export function unverifiedReporter(layout: Pick<Layout, 'trace'>, log: Log): Rep
   };
 }
 
-/** Null: none in the last hour. */
+/** Returns null if there was none in the last hour. */
 export function lastUnverified(layout: Pick<Layout, 'trace'>, nowMs: number): UnverifiedConnection | null {
   try {
     const connection = unverifiedSchema.parse(JSON.parse(readFileSync(pathIn(layout), 'utf8')));
     return nowMs - connection.atMs < ALERT_MS ? connection : null;
   } catch {
-    return null; // There never was one.
+    return null; // None has been recorded.
   }
 }

@@ -2,7 +2,7 @@
 
 /** The eight groups of an IPv6 address, written in full (RFC 4291 §2.2). */
 export function ipv6Groups(address: string): string[] {
-  const { hostname } = new URL(`http://[${address.replace(/%.*$/, '')}]/`); // Canonical, without an IPv4 address at its end.
+  const { hostname } = new URL(`http://[${address.replace(/%.*$/, '')}]/`); // Canonical, without an embedded IPv4 address.
   const [head = '', tail] = hostname.slice(1, -1).split('::');
   const [before, behind] = [head, tail ?? ''].map((part) => part.split(':').filter(Boolean)) as [
     string[],
@@ -12,6 +12,6 @@ export function ipv6Groups(address: string): string[] {
   return [...before, ...zeros, ...behind].map((group) => group.padStart(4, '0'));
 }
 
-/** True for a name that can stand in a Received field and cannot be read as an IP address. */
+/** Whether a name is safe in a Received field and cannot be mistaken for an IP address. */
 export const isHostName = (name: string): boolean =>
   /^(?=.{1,253}$)[\w-]+(?:\.[\w-]+)*$/.test(name) && !/^[\d.]+$/.test(name);

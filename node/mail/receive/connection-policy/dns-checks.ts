@@ -1,8 +1,8 @@
 /**
- * What DNS says of a client and its mail: yes, no, or nothing.
+ * DNS checks on a client and its envelope. The result is `yes`, `no` or `unsure`; the checks never reject.
  *
- * Errors: never rejects. Only an answer that there is no such name or record is a no; a resolver that is silent, refuses or fails
- *         says nothing, so that a broken resolver turns no mail away.
+ * Only NXDOMAIN or NODATA counts as `no`. A timeout, refusal or failure is `unsure`, so that a broken resolver does not
+ * reject mail.
  */
 
 import { Resolver } from 'node:dns/promises';
@@ -15,24 +15,24 @@ import { ipv6Groups, isHostName } from './client-address.ts';
 
 const QUERY_MS = 1500;
 const TRIES = 2;
-const TIMEOUT_MS = 5000; // For all queries of one question; the client waits meanwhile.
-const NAME_MS = 2000; // A message waits no longer for the name in its Received field.
-const NAMES_MAX = 10; // Of one address: more are not looked at.
+const TIMEOUT_MS = 5000; // For all queries of one check. The client is waiting.
+const NAME_MS = 2000; // The longest a message waits for the name in its Received field.
+const NAMES_MAX = 10; // PTR names checked per address.
 const CACHE_TTL_MS = 300_000;
-const FAILURE_TTL_MS = 30_000; // A silent resolver must not delay every message of a client.
+const FAILURE_TTL_MS = 30_000; // An unresponsive resolver must not delay every message of a client.
 const CACHE_ENTRIES_MAX = 20_000;
 
 type Answer = 'yes' | 'no' | 'unsure';
 type PeerName = { readonly names: readonly string[] } | 'no' | 'unsure';
 
 export interface DnsChecker {
-  /** `about`: an address for `peerName`, else a domain. */
+  /** `subject` is an IP address for `peerName`, otherwise a domain. */
   ask(check: DnsCheck, about: string): Promise<Answer>;
   /** The name of an address, if it resolves to that address again (forward-confirmed reverse DNS). */
   nameOf(address: string): Promise<string | null>;
 }
 
-/** `server`: `address` or `address:port` of a resolver; without an address in it those of the system are asked. */
+/** `server` is a resolver's `address` or `address:port`. Without an IP address, the system's resolvers are used. */
 export function createDnsChecker(server?: string): DnsChecker {
   const resolver = new Resolver({ timeout: QUERY_MS, tries: TRIES });
   const own = server === undefined ? null : parseHost(server);
@@ -59,7 +59,7 @@ export function createDnsChecker(server?: string): DnsChecker {
   const hasAddress = async (name: string): Promise<Answer> =>
     firstYes(await Promise.all([resolver.resolve4(name), resolver.resolve6(name)].map(isPresent)));
 
-  /** RFC 5321 §5.1; a domain with a null MX takes no mail (RFC 7505 §3). */
+  /** RFC 5321 §5.1. A domain with a null MX accepts no mail (RFC 7505 §3). */
   async function acceptsMail(domain: string): Promise<Answer> {
     const servers = await found(resolver.resolveMx(domain));
     if (servers === 'no') return hasAddress(domain);
@@ -92,7 +92,7 @@ export function createDnsChecker(server?: string): DnsChecker {
   };
 }
 
-/** Keeps the result of each lookup for a while; a failed one only for `failureMs`. */
+/** Caches lookup results; failures only for `failureMs`. */
 function cache<T>(failureMs: number): (key: string, lookUp: () => Promise<T>) => Promise<T> {
   const entries = boundedCache<{ readonly result: Promise<T>; untilMs: number }>(CACHE_ENTRIES_MAX);
   return (key, lookUp) => {
@@ -128,7 +128,7 @@ function firstYes(answers: readonly Answer[]): Answer {
 
 const isSame = (a: string, b: string): boolean => a === b || reverseName(a) === reverseName(b);
 
-/** RFC 1035 §3.5, RFC 3596 §2.5. Node's own `reverse` takes a resolver that is not there for a no. */
+/** RFC 1035 §3.5, RFC 3596 §2.5. Node's `reverse` reports an unreachable resolver as "not found". */
 function reverseName(address: string): string {
   if (isIP(address) === 4) return `${address.split('.').reverse().join('.')}.in-addr.arpa`;
   return `${[...ipv6Groups(address).join('')].reverse().join('.')}.ip6.arpa`;

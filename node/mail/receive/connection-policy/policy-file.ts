@@ -1,7 +1,8 @@
 /**
- * The connection rules and the limits for all, as last published by `protect` (node/mail/protect/receive-config/publish-config.ts).
+ * The connection rules and global limits, as published by `protect`
+ * (node/mail/protect/receive-config/publish-config.ts).
  *
- * Without a file there are no rules, and the limits are those of `sealgate.yaml`.
+ * Without the file there are no rules, and the limits come from `sealgate.yaml`.
  */
 import { z } from 'zod';
 import { compileRules, type FindRule } from '#domain/mail/connection-rules/compiled-rules.ts';
@@ -13,7 +14,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { publishedFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-/** Rules and limits were checked when they were set: nothing here may refuse what an older version took. */
+/** Rules and limits were validated when they were saved. This schema must not reject what an older version accepted. */
 const policyFileSchema = z.object({
   v: z.literal(1),
   rules: z.array(z.custom<ConnectionRule>((rule) => typeof rule === 'object' && rule !== null)),
@@ -21,17 +22,17 @@ const policyFileSchema = z.object({
 });
 
 export interface PublishedPolicy {
-  /** Null: there are no rules. */
+  /** Null if there are no rules. */
   readonly ruleFor: FindRule | null;
   readonly limits: ReceiveLimits;
-  /** Those of this machine, with the limits in them. */
+  /** This machine's settings, with the limits applied. */
   readonly settings: Settings;
 }
 
 export interface PolicySource {
-  /** Another object after each change. */
+  /** Returns a new object after each change. */
   current(): PublishedPolicy;
-  /** Rules are there and cannot be read: who may connect is not known. */
+  /** The rules exist but cannot be read, so it is unknown who may connect. */
   isUnreadable(): boolean;
 }
 
@@ -51,7 +52,7 @@ export function openPolicyFile(
   const published = publishedFile(
     path,
     (text) => {
-      isUnreadable = true; // Until it was read.
+      isUnreadable = true; // Stays set if parsing throws.
       const policy = read(text);
       isUnreadable = false;
       return policy;

@@ -1,13 +1,11 @@
-/**
- * How often a client does something: so many times in a minute, and evenly so from then on.
- */
+/** A token bucket per client and limit. It allows a burst of one minute's quota and refills continuously. */
 
 import { isIPv6 } from 'node:net';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { ipv6Groups } from './client-address.ts';
 
-const CACHE_ENTRIES_MAX = 100_000; // Then the client that was silent for the longest time is forgotten.
+const CACHE_ENTRIES_MAX = 100_000; // Beyond this, the least recently seen client is evicted.
 
 interface Allowance {
   readonly left: number;
@@ -22,7 +20,7 @@ export class RateLimiter {
     this.#nowMs = nowMs;
   }
 
-  /** Counts it, and is true, when it is not too much. `what`: the limit that is asked about. */
+  /** Takes a token, or returns false if none is left. `limitName` identifies the bucket. */
   take(what: string, peer: string, perMinute: number): boolean {
     const key = `${what} ${networkOf(peer)}`;
     const atMs = this.#nowMs();

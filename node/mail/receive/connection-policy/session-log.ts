@@ -1,7 +1,7 @@
 /**
- * What the operational log has about one session, where an operator wants it: how it went, or each command and reply.
+ * Optional logging of an SMTP session: a summary, or every command and reply.
  *
- * Never a password: of commands that are not known to be without one, only that they were there.
+ * Passwords are never logged. Any command that could contain one is replaced with a placeholder.
  */
 import type { Log } from '#node/platform/runtime/log.ts';
 

@@ -1,14 +1,11 @@
-/**
- * XCLIENT, by which a proxy says for whom it speaks (an extension of Postfix, described in its XCLIENT_README): line → attributes.
- * Pure.
- */
+/** Parses Postfix's XCLIENT command (see its XCLIENT_README), with which a proxy identifies the original client. Pure. */
 import { isIP } from 'node:net';
 import { isHostName } from './client-address.ts';
 
-/** As EHLO names them. */
+/** As advertised in the EHLO reply. */
 export const XCLIENT_ATTRIBUTES = ['NAME', 'ADDR', 'PORT', 'PROTO', 'HELO', 'LOGIN', 'DESTADDR', 'DESTPORT'];
 
-/** Null: not available. Absent: not said, so that it stays as it is. */
+/** Null means unavailable. An absent attribute keeps its current value. */
 export interface NamedClient {
   readonly address?: string | null;
   /** The name that the proxy has verified. */
@@ -24,7 +21,7 @@ export interface NamedClient {
 const VALUE_CHARS_MAX = 255;
 const NOT_AVAILABLE = /^\[(?:UNAVAILABLE|TEMPUNAVAIL)\]$/i;
 
-/** `line` is the whole command. Null when anything in it is wrong: half of it must not count. */
+/** `line` is the whole command. Returns null if any part is invalid, so that it is never applied partially. */
 export function readXclient(line: string): NamedClient | null {
   const words = line.split(' ').filter((word) => word !== '');
   const client: Draft = {};
@@ -80,7 +77,7 @@ function addressIn(value: string): string | undefined {
 const isPort = (value: string | null): boolean =>
   value === null || (/^\d{1,5}$/.test(value) && Number(value) <= 65_535);
 
-/** RFC 3461 §4 `xtext`, undone; null: not available; undefined: no such value. */
+/** Decodes `xtext` (RFC 3461 §4). Returns null for an unavailable value and undefined for an invalid one. */
 function xtextIn(written: string): string | null | undefined {
   if (NOT_AVAILABLE.test(written)) return null;
   const value = written.replace(/\+([0-9A-F]{2})/g, (_, hex: string) =>

@@ -1,9 +1,9 @@
 /**
- * What a TLS client proves by its certificate: names, and who issued it. Whom that lets in is decided elsewhere.
+ * Extracts the names and the root CA from a TLS client certificate. Authorisation is decided elsewhere.
  *
- * OpenSSL judges the chain during the handshake and ends no session for it. Here the authority at its top is found, since
- * "valid" alone would be a certificate that anybody can buy. Public authorities issue no more certificates for clients
- * (extended key usage), so that one for servers counts as well.
+ * OpenSSL validates the chain during the handshake but does not close the session on failure. The root is identified
+ * here, because anyone can buy a merely valid certificate. Public CAs no longer issue the clientAuth extended key
+ * usage, so serverAuth is accepted too.
  */
 import { X509Certificate } from 'node:crypto';
 import { getCACertificates, setDefaultCACertificates, TLSSocket } from 'node:tls';
@@ -17,21 +17,21 @@ const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
 
 interface Authority {
   readonly certificate: X509Certificate;
-  /** `public`, or its fingerprint. */
+  /** `public`, or the CA's fingerprint. */
   readonly name: string;
 }
 
-/** By subject; read when the first client shows a certificate. */
+/** Indexed by subject when the first client certificate arrives. */
 let authorities: Map<string, Authority[]> | null = null;
-/** Those that all the world trusts, as they were before ours came. */
+/** The public CAs: Node's defaults before ours were added. */
 let publicOnes: readonly string[] | null = null;
 let ownOnes: readonly string[] = [];
 
 /**
- * PEM of further authorities, for the handshakes of TLS contexts that are made from now on.
+ * Trusts additional CAs (PEM) in TLS contexts created from now on.
  *
- * They are Node's default ones from then on, since a context with a list of its own would name it to every client, and mail
- * servers that are in no such list show nothing then.
+ * They are added to Node's defaults. A context with its own list would advertise it to every client, and mail servers
+ * whose CA is not listed would then send no certificate.
  */
 export function trustAuthorities(own: readonly string[]): void {
   if (own.join() === ownOnes.join()) return;
@@ -41,15 +41,15 @@ export function trustAuthorities(own: readonly string[]): void {
   authorities = null;
 }
 
-/** Another value: the contexts of TLS are out of date. */
+/** A different array means that the TLS contexts are out of date. */
 export const trustedAuthorities = (): readonly string[] => ownOnes;
 
-/** Null: it showed none, or the connection has no TLS. */
+/** Returns null without TLS or without a client certificate. */
 export function clientCertificateOf(socket: unknown): ClientCertificate | null {
   if (!(socket instanceof TLSSocket)) return null;
   const shown = socket.getPeerX509Certificate();
   if (!shown) return null;
-  // Set by smtp-server from OpenSSL's verdict; a string, whatever the types say.
+  // Set by smtp-server from OpenSSL's result. It is a string, despite the types.
   const problem = socket.authorized ? '' : String(socket.authorizationError ?? 'not verified');
   const isProven = (problem === '' || problem === 'INVALID_PURPOSE') && isForTls(shown);
   const nowMs = Date.now();
@@ -71,7 +71,7 @@ function isForTls({ keyUsage }: X509Certificate): boolean {
   return keyUsage === undefined || keyUsage.includes(CLIENT_AUTH) || keyUsage.includes(SERVER_AUTH);
 }
 
-/** RFC 6125 §6.4.4: the common name counts only when there are no DNS names. Node puts odd ones, which could hold others, in quotes. */
+/** The common name counts only if there are no DNS names (RFC 6125 §6.4.4). Node quotes unusual names, which could embed others. */
 function namesOf({ subjectAltName = '', subject }: X509Certificate): string[] {
   if (subjectAltName.includes('"')) return [];
   const dns = [...subjectAltName.matchAll(/(?:^|, )DNS:([^,\s]+)/g)].map(([, name]) => name!);
@@ -79,7 +79,7 @@ function namesOf({ subjectAltName = '', subject }: X509Certificate): string[] {
   return (dns.length === 0 && common ? [common] : dns).map((name) => name.toLowerCase());
 }
 
-/** Every step is signed, and by an authority. A known one is looked for first: clients also send older ways up. */
+/** Walks up the chain, verifying each link. Known CAs are tried first, because clients also send outdated paths. */
 function authorityOf(shown: X509Certificate): string | null {
   authorities ??= bySubject();
   let certificate = shown;
@@ -115,7 +115,7 @@ function bySubject(): Map<string, Authority[]> {
     const same = found.get(certificate.subject) ?? [];
     found.set(certificate.subject, [...same, { certificate, name: name ?? plainHex(certificate) }]);
   };
-  for (const pem of ownOnes) add(pem, null); // First: an operator named them.
+  for (const pem of ownOnes) add(pem, null); // Configured CAs take precedence.
   for (const pem of publicOnes ?? getCACertificates('default')) add(pem, 'public');
   return found;
 }

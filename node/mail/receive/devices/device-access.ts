@@ -1,4 +1,4 @@
-/** What the sessions share that let devices in. */
+/** The state that all sessions share for authenticating devices. */
 
 import { join } from 'node:path';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -8,7 +8,7 @@ import { type DeviceActivityLog, openDeviceActivity } from './device-activity.ts
 import { type DeviceRegistry, openDeviceRegistry } from './device-registry.ts';
 import { type PasswordCheck, passwordCheck } from './password-check.ts';
 
-/** How many mails each device has brought within an hour: what the last full hour left, weighed, and this one's. */
+/** Counts each device's messages in a sliding hour: the current hour plus a weighted share of the previous one. */
 class HourlyCount {
   readonly #counts = new Map<string, Count>();
 

@@ -1,7 +1,7 @@
 /**
- * When each device last submitted a message, and which clients were rejected: for the page, in a file beside the trace.
+ * Records each device's last submission and recent rejections for the admin UI, in a file in the trace folder.
  *
- * A name that nobody has is not kept: people type their password there.
+ * Unknown user names are not stored, because people mistakenly type passwords there.
  */
 import { writeFileSync } from 'node:fs';
 import { z } from 'zod';
@@ -31,7 +31,7 @@ export type RejectionReason = z.infer<typeof why>;
 const deviceActivitySchema = z.object({
   v: z.literal(1),
   devices: z.record(z.string(), z.object({ atMs: z.number(), peer: z.string(), by: z.string() })),
-  /** The newest last; one for each peer and reason. */
+  /** Newest last; one entry per peer and reason. */
   refused: z.array(
     z.object({
       atMs: z.number(),
@@ -45,7 +45,7 @@ const deviceActivitySchema = z.object({
 });
 export type DeviceActivity = z.infer<typeof deviceActivitySchema>;
 
-/** Null: there are none, or the file was cut off. */
+/** Returns null if the file is missing or truncated. */
 export function parseDeviceActivity(text: string | null): DeviceActivity | null {
   try {
     return text === null ? null : deviceActivitySchema.parse(JSON.parse(text));
@@ -55,7 +55,7 @@ export function parseDeviceActivity(text: string | null): DeviceActivity | null 
 }
 
 export interface DeviceActivityLog {
-  /** Where it was let in last; null: nowhere yet. */
+  /** The address of its last accepted submission; null if there was none. */
   lastPeer(device: string): string | null;
   submitted(device: string, peer: string, by: string): void;
   refused(refused: { peer: string; device: string | null; why: RejectionReason; detail: string }): void;
@@ -100,7 +100,7 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
   };
 }
 
-/** A handshake that failed on a listener for devices, as far as it tells what to do about the device. */
+/** Records a failed handshake on a submission listener, if the error shows what to fix on the device. */
 export function recordTlsFailure(
   error: Error & {
     readonly code?: string;
@@ -112,6 +112,6 @@ export function recordTlsFailure(
   const description = `${error.code ?? ''} ${error.meta?.message ?? ''} ${error.message}`;
   const why = TOO_OLD.test(description) ? 'old-tls' : NO_TRUST.test(description) ? 'no-trust' : null;
   const peer = error.remoteAddress ?? (error.meta as { remoteAddress?: string } | undefined)?.remoteAddress;
-  // What only breaks off is a port scan, or a device that was switched off.
+  // A plain disconnect is a port scan or a device that was switched off.
   if (why !== null && peer) marks.refused({ peer, device: null, why, detail: '' });
 }

@@ -1,4 +1,7 @@
-/** Devices that prove that they are inside, as last published by `protect` (node/mail/protect/receive-config/publish-config.ts). */
+/**
+ * The devices that can authenticate as internal, as published by `protect`
+ * (node/mail/protect/receive-config/publish-config.ts).
+ */
 import { z } from 'zod';
 import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';
@@ -29,7 +32,7 @@ const devicesFile = z.object({
       certificates: z.array(certificate),
     }),
   ),
-  /** PEM, beside those that all the world trusts. */
+  /** CAs trusted in addition to the public ones, PEM. */
   authorities: z.array(z.string()),
 });
 
@@ -46,18 +49,18 @@ export interface RegisteredDevice {
   readonly certificates: readonly z.infer<typeof certificate>[];
 }
 
-/** The passwords that count now. */
+/** The verifiers of the currently valid passwords. */
 export const validVerifiers = ({ passwords }: RegisteredDevice): ScramVerifier[] =>
   passwords.filter(({ untilMs }) => untilMs === null || Date.now() < untilMs).map(({ verifier }) => verifier);
 
 export interface DeviceRegistry {
-  /** Null: there is none of this name now, or not from this peer. */
+  /** Returns null if no such device is active or it is not allowed from this peer. */
   named(name: string, peer: string): RegisteredDevice | null;
-  /** For the operator: what keeps it away, if it is not its password. */
+  /** For operators: why authentication failed. */
   whyNot(name: string, peer: string): { device?: RegisteredDevice; why: 'elsewhere' | 'ended' | 'password' };
   withCertificate(shown: ClientCertificate, peer: string): RegisteredDevice | null;
   withAddress(peer: string): RegisteredDevice | null;
-  /** Some device proves itself by a certificate. */
+  /** Whether any device authenticates with a certificate. */
   wantCertificates(): boolean;
 }
 
@@ -94,7 +97,7 @@ export function openDeviceRegistry(path: string, log: Log): DeviceRegistry {
   };
 }
 
-/** A fingerprint needs no authority; the end of a certificate counts all the same. */
+/** A pinned fingerprint needs no CA, but the validity period still applies. */
 const isProvenBy = ({ certificates }: RegisteredDevice, shown: ClientCertificate): boolean =>
   certificates.some((item) =>
     item.by === 'fingerprint'
@@ -109,7 +112,7 @@ function read(text: string): Snapshot {
     ({ senders, peers, passwords, ...device }): RegisteredDevice => ({
       ...device,
       mayWriteAs: compilePatterns(senders, 'address'),
-      // One that is none holds nobody, and stops no other device.
+      // An invalid range matches nobody and does not affect other devices.
       isAllowedFrom: peers.length === 0 ? () => true : peersIn(peers.filter(isRange)),
       passwords: passwords.map(({ verifier, untilMs }) => ({ verifier: readVerifier(verifier), untilMs })),
     }),

@@ -1,9 +1,9 @@
 /**
- * Whether a device gave its password: slowed and locked out as the other sign-ins, for the address that guesses alone, so
- * that no stranger locks out a printer.
+ * Verifies device passwords. Failures are throttled and locked out as for other sign-ins, but only per source address,
+ * so that an attacker cannot lock out a printer.
  *
- * A device that sends a mail a second signs in each time. What was right from its address is remembered as a digest under
- * a key of this process, and costs nothing the next time, also while somebody else there guesses.
+ * A busy device authenticates for every message. A correct password is therefore cached as a keyed digest per address,
+ * and stays cheap to check even while someone else at that address is guessing.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -20,14 +20,14 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { type DeviceRegistry, type RegisteredDevice, validVerifiers } from './device-registry.ts';
 
-const RUNNING_MAX = 2; // Of the thread pool, where mails are synced to disk.
-const WAITING_MAX = 100; // Some 100 ms. A flood of guesses gets "later".
+const RUNNING_MAX = 2; // Hashing shares the thread pool with syncing messages to disk.
+const WAITING_MAX = 100; // A few hundred milliseconds of work. A flood of guesses gets a temporary failure.
 const CACHE_ENTRIES_MAX = 5000;
 
-/** `wait`: not looked at now. */
+/** `wait`: throttled, so the password was not checked. */
 export type Checked = RegisteredDevice | 'wrong' | 'wait';
 
-/** What SCRAM tells a client before it knows anything of it. */
+/** The parameters that SCRAM sends before the client has authenticated. */
 export interface Salted {
   readonly salt: Buffer;
   readonly rounds: number;
@@ -36,18 +36,18 @@ export interface Salted {
 export interface PasswordCheck {
   byPassword(name: string, password: string, peer: string): Promise<Checked>;
   saltFor(name: string, peer: string): Salted;
-  /** `fits`: the client proved that it knows the password with this verifier. */
+  /** `matches` tests the client's proof against a verifier. */
   byProof(name: string, peer: string, fits: (verifier: ScramVerifier) => boolean): Checked;
 }
 
-/** `usualPeer`: where a device was let in last, also before this process began. */
+/** `usualPeer` returns the address of a device's last submission, including before a restart. */
 export function passwordCheck(
   devices: DeviceRegistry,
   usualPeer: (device: string) => string | null,
 ): PasswordCheck {
   const guard = createLockout();
   const secret = randomBytes(32);
-  /** Digests of what was right: device, network, password. Without a password: something was, there. */
+  /** Digests of successful sign-ins: device, network and password. An empty password stands for any success. */
   const right = boundedCache<true>(CACHE_ENTRIES_MAX);
   const inFlight = new Map<string, Promise<Checked>>();
   const limit = concurrencyLimit(RUNNING_MAX);
@@ -56,8 +56,8 @@ export function passwordCheck(
 
   const placeOf = (name: string, peer: string): string => `${name.toLowerCase()} ${networkOf(peer)}`;
   /**
-   * Failures count for the device at this network, and for the network as a whole: but not for a device that is there since
-   * long, or one printer with an old password would lock out all others of a branch office.
+   * Failures count against the device on this network and against the whole network. A device on its usual network is
+   * exempt from the latter, or one printer with an old password would lock out a whole branch office.
    */
   const guarded = (name: string, peer: string): [string, string] => {
     const place = placeOf(name, peer);
@@ -65,7 +65,7 @@ export function passwordCheck(
     return [place, usual !== null && networkOf(usual) === networkOf(peer) ? place : peer];
   };
   const digestOf = (device: RegisteredDevice, peer: string, password: string): string => {
-    // With the verifiers: a password that was changed is forgotten.
+    // Includes the verifiers, so that a password change invalidates the entry.
     const keys = validVerifiers(device).map(({ storedKey }) => storedKey.toString('hex'));
     return hmac(secret, [placeOf(device.name, peer), ...keys, password].join('\n')).toString('hex');
   };
@@ -102,7 +102,7 @@ export function passwordCheck(
       const verifiers = device ? validVerifiers(device) : [];
       const digest = device && digestOf(device, peer, password);
       if (digest && right.has(digest)) return device;
-      // An application that opens ten connections at once has tried once.
+      // Concurrent attempts with the same password count once.
       const same = digest && inFlight.get(digest);
       if (same) return same;
       if (pending >= RUNNING_MAX + WAITING_MAX || guard.attempt(...guarded(name, peer), Date.now()) > 0)
@@ -114,7 +114,7 @@ export function passwordCheck(
     saltFor(name, peer) {
       const device = devices.named(name, peer);
       const [verifier] = device ? validVerifiers(device) : [];
-      // An unknown name has a salt as well, and always the same.
+      // An unknown name gets a stable salt too.
       const salt = hmac(secret, name.toLowerCase()).subarray(0, SALT_BYTES);
       return verifier ?? { salt, rounds: ROUNDS };
     },
@@ -128,7 +128,7 @@ export function passwordCheck(
   };
 }
 
-/** Nothing fits it; it costs as much as another one. */
+/** Matches no password, but takes as long to check as a real verifier. */
 const DUMMY_VERIFIER: ScramVerifier = {
   rounds: ROUNDS,
   salt: randomBytes(SALT_BYTES),

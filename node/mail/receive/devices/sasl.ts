@@ -1,8 +1,8 @@
 /**
- * How a client signs in with AUTH (RFC 4954): what it says, turn by turn → a challenge, or who it is. No I/O.
+ * The SASL exchanges for AUTH (RFC 4954). Each client response yields a challenge or the result. No I/O.
  *
- * PLAIN (RFC 4616), LOGIN (never a standard, and all that many printers know), SCRAM-SHA-256 (RFC 5802, RFC 7677), where the
- * password does not leave the device.
+ * The mechanisms are PLAIN (RFC 4616), LOGIN (never standardised, but all that many printers support) and SCRAM-SHA-256
+ * (RFC 5802, RFC 7677), with which the password never leaves the device.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { hmac, type ScramVerifier, sha256 } from '#node/platform/auth/scram.ts';
@@ -16,7 +16,7 @@ export type SaslStep =
   | { readonly name: string; readonly checked: Checked }
   | 'malformed';
 
-/** `said`: what the client answered; null where it has said nothing yet. */
+/** `response` is null if the client sent no initial response. */
 export type Exchange = (response: Buffer | null) => SaslStep | Promise<SaslStep>;
 
 export function exchangeOf(mechanism: Mechanism, check: PasswordCheck, peer: string): Exchange {
@@ -30,7 +30,7 @@ const plain =
     if (response === null) return { challenge: '' };
     const [authzid, name, password, ...more] = response.toString('utf8').split('\0');
     if (password === undefined || more.length > 0) return 'malformed';
-    // Some devices fill in the first name alone, which says for whom they act: nobody acts for another here.
+    // Some devices send only the authorisation identity. Acting as another identity is not allowed.
     const own = name || authzid || '';
     if (authzid !== '' && authzid !== own) return { name: own, checked: 'wrong' };
     return { name: own, checked: await check.byPassword(own, password, peer) };
@@ -58,7 +58,7 @@ function scram(check: PasswordCheck, peer: string): Exchange {
   let done: SaslStep | null = null;
   return (response) => {
     if (response === null) return { challenge: '' };
-    if (done !== null) return done; // It has seen our proof (RFC 4954 §4: that cannot stand beside the success).
+    if (done !== null) return done; // The client has received our proof, which cannot be sent with the success reply (RFC 4954 §4).
     const text = response.toString('utf8');
     if (begun === null) {
       const [, header = '', authzid, bare = '', written = '', clientNonce = ''] =

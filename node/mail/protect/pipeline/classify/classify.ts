@@ -1,4 +1,4 @@
-/** Stage `classify`: gathers everything that the rules may ask about a message, its sender and its recipients. */
+/** Stage `classify`: gathers everything that the rules can test about a message, its sender and its recipients. */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';

@@ -1,9 +1,9 @@
 /**
- * Looks for keys of recipients that a rule asks for and that are not known, before the mail is decided.
+ * Looks up missing recipient keys that a rule requires, before the policy decision.
  *
- * What servers give is read here, in a worker that may be killed, and recorded by the main thread. For each recipient the
- * sources are asked in their order until there is a key to encrypt with, all recipients at the same time, and no longer than
- * the limit that is set. A source that fails or is not reached in that time is reported, never taken for one without a key.
+ * Server responses are parsed here, in a worker that can be killed, and recorded by the main thread. All recipients are
+ * looked up concurrently, within the configured timeout; for each, the sources are tried in order until one has an
+ * encryption key. A failure or timeout is reported as such and never treated as "no key".
  */
 import type { FailedLookup, SignMethod } from '#domain/policy/facts.ts';
 import { keyOfAddress } from '#node/formats/crypto/openpgp/filter-user-ids.ts';
@@ -20,7 +20,7 @@ import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FoundKeys, KeyUpdateJob, MailName } from '../contracts/discovered-keys.ts';
 import type { Ask } from '../contracts/requests.ts';
 
-const KEYS_MAX = 10; // Of one person at one server: old ones and the present one.
+const KEYS_MAX = 10; // Per user and server: the current key and older ones.
 
 interface SearchResult {
   /** The facts about the recipients may be out of date. */
@@ -29,7 +29,7 @@ interface SearchResult {
   readonly failed: ReadonlyMap<string, FailedLookup>;
 }
 
-/** `wanted`: by address, the methods that would help. */
+/** `wanted` maps each address to the methods for which a key would help. */
 export async function findKeys(
   wanted: ReadonlyMap<string, readonly SignMethod[]>,
   mail: MailName,
@@ -103,7 +103,8 @@ async function readOpenPgp(
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
     for (const { fingerprint, publicKey } of keys.slice(0, KEYS_MAX)) {
       const ours = known.find((item) => item.fingerprint === fingerprint);
-      // A server's copy may be older than ours, or lack a part. Of a new one only this address is believed.
+      // A server's copy may be stale or incomplete, so it is merged with ours. A new key is accepted for this address
+      // only.
       const counts = ours
         ? await mergeKey(ours.publicKey, publicKey, atMs)
         : keyOfAddress(publicKey, address);
@@ -121,9 +122,9 @@ function certificatesIn(files: readonly Uint8Array[]): Uint8Array[] {
   try {
     return readableCertificates(files.slice(0, KEYS_MAX))
       .map(({ der }) => der)
-      .slice(0, KEYS_MAX * 2); // With their issuers.
+      .slice(0, KEYS_MAX * 2); // Including their issuers.
   } catch (error) {
-    if (error instanceof X509Error) return []; // Material of a stranger.
+    if (error instanceof X509Error) return []; // Untrusted input.
     throw error;
   }
 }

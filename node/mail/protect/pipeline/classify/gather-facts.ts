@@ -1,6 +1,6 @@
 /**
- * What is decided about a mail before anything is done with it: the stages parse, classify and plan. The mail line runs them,
- * and so does the dry run, so that it cannot say anything else. They change nothing anywhere.
+ * Gathers the facts on which the policy decision is based. The pipeline and the dry run share this code, so they cannot
+ * disagree. It has no side effects.
  */
 
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
@@ -18,7 +18,7 @@ import { wellFormed } from '../content/content.ts';
 import { filesAndPackages, hasWinmail, unpacked } from '../content/winmail.ts';
 import type { AskFacts, PolicyContext } from '../contracts/requests.ts';
 
-/** Has directories asked about these people; what they say is in the next facts. */
+/** Queries the directories for these addresses. The next facts response includes the results. */
 export type AskPeople = (addresses: readonly string[]) => Promise<unknown>;
 
 interface Classified<Book> extends PolicyContext<Book> {
@@ -32,7 +32,7 @@ export async function classify<Book extends { readonly book: CompiledRuleSet }>(
 ): Promise<Classified<Book>> {
   const { header, octets, entity } = parsed;
   const repaired = header.session.zone === 'inside' ? wellFormed(parsed, true) : parsed;
-  // What Outlook has packed is judged as what it is.
+  // Rules see the contents of a `winmail.dat`.
   const inspected = hasWinmail(repaired) ? { ...repaired, ...unpacked(repaired).mail } : repaired;
   const request = {
     sender: header.envelope.sender,
@@ -45,7 +45,7 @@ export async function classify<Book extends { readonly book: CompiledRuleSet }>(
   const own = header.envelope.recipients.map((r) => r.address);
   let others: readonly string[] = [];
   const lookedUp = new Set<string>();
-  // Most mails are asked for once: again for people whom only their rules name, or only a directory knows.
+  // Usually one pass. More are needed for addresses that only the rules mention, and for directory lookups.
   for (;;) {
     const known = await askFacts({ ...request, recipients: [...own, ...others] });
     const commands = effectiveCommands(known.policy.book.book.commands);
@@ -68,19 +68,19 @@ export async function classify<Book extends { readonly book: CompiledRuleSet }>(
     const hidden = repaired === parsed ? [] : encodedMultiparts(entity);
     const attachments = [...files, ...hidden];
     const isCalendar = classified.facts.isCalendar && hidden.length === 0;
-    // What leaves untouched leaves as it came.
+    // Keep the original bytes, so that an untouched message leaves unmodified.
     const mail = { ...classified, facts: { ...classified.facts, attachments, isCalendar }, octets, entity };
     return { ...known, mail };
   }
 }
 
-/** Mending turns these into text, but some clients decode them and show their files. */
+/** MIME repair turns these into text, but some clients decode them and show their files. */
 const encodedMultiparts = (root: MimeEntity): AttachmentFacts[] =>
   [...entitiesOf(root)]
     .filter(({ defects }) => defects.includes('encoded-composite') && defects.includes('no-parts'))
     .map(({ contentType }) => ({ name: '', type: contentType.value, isOpaque: true }));
 
-/** Whom a directory has to be asked about, since a rule depends on it. */
+/** The addresses that a rule needs a directory lookup for. */
 function peopleIn({ header, facts, recipientFacts }: ClassifiedMail, bookOf: RuleSetFor): string[] {
   const recipients = header.portalCopy ? [] : header.envelope.recipients;
   const people = recipients.flatMap(({ address }) => {
@@ -92,7 +92,7 @@ function peopleIn({ header, facts, recipientFacts }: ClassifiedMail, bookOf: Rul
   return [...new Set(people)];
 }
 
-/** Whom the rules of this mail name beside its recipients. */
+/** The addresses other than the recipients that the applicable rules refer to. */
 function namedBy(
   { header, facts, recipientFacts }: ClassifiedMail,
   bookOf: RuleSetFor,
@@ -108,7 +108,7 @@ function namedBy(
   return [...new Set(named)];
 }
 
-/** Recipients whose keys would count for the decision and are not known: by which methods each. */
+/** The recipients whose missing keys would affect the decision, with the relevant methods. */
 export function keysToFind(mail: ClassifiedMail, bookOf: RuleSetFor): Map<string, readonly SignMethod[]> {
   const { header, facts, recipientFacts } = mail;
   const wanted = new Map<string, readonly SignMethod[]>();

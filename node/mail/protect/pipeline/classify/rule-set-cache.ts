@@ -1,6 +1,6 @@
 /**
- * The rule books that one worker knows, by the log position of their publication. Only a book that it lacks is sent to it:
- * with thousands of rules it is larger than most mails. The same holds for the owners of mail domains.
+ * A worker's cache of rule sets, keyed by the log position of their publication. Only missing ones are sent to it,
+ * because a set with thousands of rules is larger than most messages. The owners of mail domains are cached likewise.
  */
 
 import { compileRuleSet } from '#domain/policy/compile.ts';
@@ -14,7 +14,7 @@ export function ruleSetCache(ask: Ask): AskFacts<PolicySnapshot> {
   let latest: PolicyContext = new Map();
   let latestOwners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'> = { domainOwners: {} };
   return async (request) => {
-    // Held here while the question is under way: another mail may bring newer rule books meanwhile.
+    // Take a snapshot: another message may update the cache while this request is in flight.
     const known = latest;
     const { domainOwners, ownersEdition } = latestOwners;
     const answer = await ask('facts', { ...request, ruleBooks: [...known.keys()], ownersEdition });
@@ -36,7 +36,7 @@ export function ruleSetCache(ask: Ask): AskFacts<PolicySnapshot> {
   };
 }
 
-/** Of each owner the newest book only. */
+/** Keeps only the newest rule set of each owner. */
 function withNewer(known: PolicyContext, sent: PolicyContext): PolicyContext {
   const replaced = new Set([...sent.values()].map(({ owner }) => owner));
   return new Map([...[...known].filter(([, { owner }]) => !replaced.has(owner)), ...sent]);

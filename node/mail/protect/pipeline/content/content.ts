@@ -1,6 +1,6 @@
 /**
- * A mail in the form in which it is judged by the rules and leaves: were it mended only after the rules, an attachment that
- * they could not see would go out as they never decided.
+ * The form of a message that the rules evaluate and that is sent. MIME repair must precede the rules, or it could
+ * reveal an attachment that they never saw.
  */
 
 import type { Octets } from '#domain/formats/mime/octets.ts';
@@ -15,16 +15,19 @@ export interface MailContent extends Conversions {
   readonly entity: MimeEntity;
 }
 
-/** A decrypted or unwrapped entity; null when its structure is beyond the limits. */
+/** Parses a decrypted or unwrapped entity. Returns null if it exceeds the MIME limits. */
 export function entityOf(octets: Octets): MailContent | null {
   const parsed = parseMime(octets);
   return parsed.kind === 'continue' ? { octets, entity: parsed.mail } : null;
 }
 
-/** A mended part may show more to mend: a multipart whose boundary is known now. */
+/** One repair can expose another, for example in a multipart whose boundary is now known. */
 const REPAIRS_MAX = 4;
 
-/** What a program of ours wrote wrongly is mended, so that the partner sees all of it; of other mail only the header's end. */
+/**
+ * Repairs malformed MIME from internal senders, so that the recipient sees all of it. In other messages, only a missing
+ * end of header is repaired.
+ */
 export function wellFormed<M extends MailContent>(mail: M, isOurs: boolean): M {
   let current = mail;
   for (let pass = 0; pass < REPAIRS_MAX; pass += 1) {

@@ -1,8 +1,8 @@
 /**
- * The keys of a mail's author as files that partners' programs import.
+ * Exports the author's public keys as files that recipients' mail clients can import.
  *
- * Certificates are one `.p7b` with all their issuers: Windows, macOS, Thunderbird and GnuPG import it as a whole, while
- * Outlook keeps `.cer`, `.crt` and `.der` from its users. An OpenPGP key is an armoured file of its own, of the type that
+ * Certificates go into one `.p7b` with all their issuers: Windows, macOS, Thunderbird and GnuPG import it as a whole,
+ * whereas Outlook blocks `.cer`, `.crt` and `.der`. Each OpenPGP key is an armoured file with the media type that
  * Thunderbird offers to import (RFC 3156 §7).
  */
 
@@ -17,7 +17,7 @@ import type { KeyFiles } from '../contracts/rewritten-mail.ts';
 
 const NONE: KeyFiles = { smime: [], openpgp: [] };
 
-/** Those that the plans ask for. */
+/** The key files that the plans require. */
 export async function keyFilesFor(
   { facts, plans }: PlannedMail,
   ports: Pick<PipelinePorts, 'ask'>,
@@ -48,5 +48,5 @@ export async function keyFilesFor(
 export const filesOfKinds = (files: KeyFiles, kinds: readonly SignMethod[] = []): SmallFile[] =>
   kinds.flatMap((kind) => files[kind]);
 
-/** An address may hold what is no part of a file's name on some systems. */
+/** An address can contain characters that some systems do not allow in file names. */
 const asName = (address: string): string => address.replace(/[^\p{L}\p{N}@.+_-]/gu, '_');

@@ -1,6 +1,4 @@
-/**
- * What a part of a mail is protected by, to be seen without any key; and which parts a mail still has that are protected.
- */
+/** Detects, without any keys, how a MIME part is protected and which parts of a message are still protected. */
 
 import { dispositionOf, fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
 import { latin1Text } from '#domain/formats/mime/text.ts';
@@ -15,11 +13,11 @@ import type { MailContent } from './content.ts';
 
 interface ProtectedPart {
   readonly what: 'encrypted' | 'signed' | 'compressed';
-  /** `file`: a document that is protected by itself, no message. */
+  /** `file`: a protected document rather than a protected message. */
   readonly form: 'multipart' | 'cms' | 'inline' | 'html' | 'file';
 }
 
-/** Null for ordinary content; its children are not looked at. */
+/** Returns null for ordinary content. Child parts are not inspected. */
 export function protectedPart(mail: MailContent): ProtectedPart | null {
   const { octets, entity } = mail;
   const type = entity.contentType.value;
@@ -38,7 +36,7 @@ export function protectedPart(mail: MailContent): ProtectedPart | null {
   return { what, form: 'inline' };
 }
 
-/** A text that is attached, as opposed to the body. Some clients name an inline PGP body `msg.asc`. */
+/** Whether a text part is an attachment rather than the body. Some clients name an inline PGP body `msg.asc`. */
 export function isTextFile(entity: MimeEntity): boolean {
   const name = fileNameOf(entity);
   if (name === '') return dispositionOf(entity) === 'attachment';
@@ -79,7 +77,7 @@ function headOf({ octets, entity }: MailContent, octetsMax: number): string {
   return head;
 }
 
-/** Armoured, or binary: a packet with a session key comes first (RFC 9580 §5.1, §5.3). Keys are neither. */
+/** Detects armoured data, or binary data that starts with a session key packet (RFC 9580 §5.1, §5.3). Key files do not match. */
 function openPgpFile(part: MailContent): ProtectedPart | null {
   const head = headOf(part, HEAD_OCTETS);
   const armour = /^-----BEGIN PGP (MESSAGE|SIGNATURE)-----/m.exec(head)?.[1];
@@ -90,7 +88,7 @@ function openPgpFile(part: MailContent): ProtectedPart | null {
   return armour === 'MESSAGE' || isBinary ? { what: 'encrypted', form: 'file' } : null;
 }
 
-/** As in a text, armour may follow a greeting. */
+/** As in plain text, the armour may follow a greeting. */
 const HTML_OCTETS = 65_536;
 
 function htmlPart(part: MailContent): ProtectedPart | null {
@@ -98,7 +96,7 @@ function htmlPart(part: MailContent): ProtectedPart | null {
   return armour && { what: armour[1] ? 'signed' : 'encrypted', form: 'html' };
 }
 
-/** Markup, also packed by Outlook, that a reader's program may show as one page with the text beside it. */
+/** Whether there is markup, even inside `winmail.dat`, that a mail client might render on one page with adjacent text. */
 export function holdsMarkup(entity: MimeEntity): boolean {
   return [...entitiesOf(entity)].some(
     (part) =>
@@ -111,8 +109,8 @@ export function holdsMarkup(entity: MimeEntity): boolean {
 }
 
 /**
- * What in a mail is still protected, the outermost of each; `why` of all of them, when that is known. The mail that a report
- * returns (RFC 6522 §3) is none of it: the reader wrote it, and it was protected for somebody else.
+ * Lists the outermost parts that are still protected. `why` is the common reason, if known. The original message in a
+ * report (RFC 6522 §3) is excluded: the recipient wrote it, and it was protected for someone else.
  */
 export function leftClosedIn({ octets, entity }: MailContent, why?: LeftClosed['why']): LeftClosed[] {
   const found: LeftClosed[] = [];

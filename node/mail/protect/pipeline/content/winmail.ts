@@ -1,6 +1,6 @@
 /**
- * Outlook's `winmail.dat` on its way through the line: ordinary parts take its place wherever no signature is broken by that
- * which the reader, or a server on the way, still checks.
+ * Replaces Outlook's `winmail.dat` with ordinary MIME parts, unless that would break a signature that the recipient or
+ * a later server still verifies.
  */
 import { lookup } from 'mrmime';
 import { fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
@@ -18,15 +18,15 @@ import { protectedPart } from './protected-part.ts';
 
 interface Unpacked {
   readonly mail: MailContent;
-  /** For the trace: what became of each `winmail.dat`, or why it stays. */
+  /** For the trace: what happened to each `winmail.dat`, or why it was kept. */
   readonly notes: readonly string[];
   readonly hasUnread: boolean;
 }
 
-/** Rules look at a mail, and each of its copies is made of it: it is read once for all of them. */
+/** Cached, because the rules and every copy of the message need the same result. */
 const known = new WeakMap<MimeEntity, Unpacked>();
 
-/** The same mail when it has none. */
+/** Returns the message unchanged if it has no `winmail.dat`. */
 export function unpacked(mail: MailContent): Unpacked {
   const found = known.get(mail.entity) ?? unpack(mail, false);
   known.set(mail.entity, found);
@@ -40,7 +40,7 @@ export function unpackedOnce(mail: MailContent): Pick<Unpacked, 'mail' | 'notes'
   return { mail: { octets, entity }, notes: ['winmail.dat stays as it is: another gateway has unpacked it'] };
 }
 
-/** For a PDF, whose reader checks no signature of the mail in it. */
+/** Also unpacks inside signatures, which the recipient of a PDF cannot verify anyway. */
 export function unpackedForPdf(version: MailContent & Pick<Version, 'unpacked'>): MailContent {
   const { octets, entity } = version;
   return version.unpacked || isUnpackedBefore(entity) ? { octets, entity } : unpack(version, true).mail;
@@ -61,14 +61,14 @@ function unpack({ octets, entity }: MailContent, insideSignatures: boolean): Unp
     : { mail, notes: ['winmail.dat stays as it is: it has too many parts'], hasUnread: true };
 }
 
-/** Outlook may pack a mail that it has signed or encrypted; what is in it is the mail then. */
+/** Outlook may wrap a signed or encrypted message in `winmail.dat`. Returns the inner message in that case. */
 export function withoutWrapping<M extends MailContent>(mail: M): M {
   if (!isWinmail(mail.entity)) return mail;
   const inner = unpacked(mail).mail;
   return protectedPart(inner) === null ? mail : { ...mail, ...inner };
 }
 
-/** For rules, which may ask for a file and for the package that it came in. */
+/** Lists both the files and their containers, because rules can match either. */
 export function filesAndPackages(packed: MailContent): MailFacts['attachments'] {
   const { mail, hasUnread } = unpacked(packed).hasUnread ? unpack(packed, true) : unpacked(packed);
   const packagesIn = ({ entity }: MailContent): MimeEntity[] => [...entitiesOf(entity)].filter(isWinmail);
@@ -85,20 +85,20 @@ export function filesAndPackages(packed: MailContent): MailFacts['attachments'] 
 
 interface CopyContext {
   readonly copy: Copy;
-  /** The mail came from outside. */
+  /** The message is incoming. */
   readonly outside: boolean;
-  /** It goes to our own people only. */
+  /** All recipients are our own users. */
   readonly toOurs: boolean;
   readonly setting: UnpackWinmail | undefined;
 }
 
-/** The copy as it is to leave, before anything is signed. */
+/** Unpacks a copy for delivery, before it is signed. */
 export function unpackedCopy(version: Version, { copy, outside, toOurs, setting }: CopyContext): Version {
   if (copy.untouched || version.unpacked || setting === 'never' || !hasWinmail(version)) return version;
   const { sign, encrypt } = copy.protection;
   const isChanged =
     sign !== null || encrypt !== null || copy.linksFiles || version.opened || setting === 'always';
-  // Our own Outlook reads what it wrote.
+  // Internal mail is left alone, because Outlook reads its own format.
   if (!isChanged && !outside && toOurs) return version;
   if (!isChanged && firstValue(version.entity.header, 'dkim-signature') !== null)
     return { ...version, notes: ['winmail.dat stays as it is: the DKIM signature of the mail covers it'] };

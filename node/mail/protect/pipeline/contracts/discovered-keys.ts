@@ -1,47 +1,47 @@
-/** Keys and certificates that a mail or a key server has brought, on their way from the line to the log. */
+/** Keys and certificates found in a message or on a key server, as the pipeline passes them on for recording. */
 import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 
-/** How the log names a mail that something came with. */
+/** Identifies the source message in the event log. */
 export interface MailName {
   readonly spoolId: string;
-  /** As its sender wrote it; null: it has none. */
+  /** As written by the sender; null if absent. */
   readonly messageId: string | null;
 }
 
-/** What came with a mail whose signature is valid and whose signer is its sender. */
+/** Data from a validly signed message whose signer is its sender. */
 export interface SignerAnnouncement {
   /** Canonical. */
   readonly address: string;
-  /** SMIMECapabilities; null when the mail says nothing of them. */
+  /** SMIMECapabilities; null if the signature has none. */
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
   /** SHA-256 of the signer's certificate, hex. */
   readonly certificate: string;
   readonly signedAtMs: number | null;
-  /** DER of the one to encrypt answers to, and of all that came along; null: none of them serves. */
+  /** The certificate to encrypt replies to and all others in the message, DER; null if none is suitable. */
   readonly forAnswers: { readonly certificate: Uint8Array; readonly others: readonly Uint8Array[] } | null;
-  /** As a file, in a mail that nobody may have signed. */
+  /** It came as an attachment, possibly of an unsigned message. */
   readonly isAttached?: boolean;
   readonly mail: MailName;
 }
 
-/** An OpenPGP key that came with a mail: one that was not known, or a known one with what its owner has added. */
+/** An OpenPGP key from a message: a new key, or a known key with its owner's updates. */
 export interface SentKey {
-  /** From; the key names it. */
+  /** The From address, which is also in the key. */
   readonly address: string;
   readonly fingerprint: string;
   readonly origin: 'mail' | 'autocrypt';
-  /** It made the signature of this mail. */
+  /** This key signed the message. */
   readonly signed: boolean;
-  /** By the mail's own date. */
+  /** From the message's Date field. */
   readonly sentAtMs: number;
   readonly facts: PartnerKeyFacts;
-  /** By its owner. */
+  /** Revoked by its owner. */
   readonly revoked: boolean;
   readonly mail: MailName;
 }
 
-/** For a worker: to read what a source has for an OpenPGP key in use. */
+/** A worker job: parse what a key source returned for an OpenPGP key in use. */
 export interface KeyUpdateJob {
   /** The key's fingerprint. */
   readonly newsOf: string;
@@ -51,20 +51,20 @@ export interface KeyUpdateJob {
   readonly files: readonly Uint8Array[];
 }
 
-/** What a key server or directory has for a partner, read; nothing of it is judged yet. */
+/** The parsed but not yet validated keys that a key server or directory returned for an external user. */
 export interface FoundKeys {
   readonly address: string;
-  /** Name of the source. */
+  /** The source's name. */
   readonly source: string;
-  /** DER, each one certificate. */
+  /** One DER certificate each. */
   readonly certificates: readonly Uint8Array[];
-  /** New ones that name the address and can be encrypted to, and known ones with what their owner added. */
+  /** New encryption keys for the address, and known keys with their owner's updates. */
   readonly openPgp: readonly {
     readonly fingerprint: string;
     readonly facts: PartnerKeyFacts;
-    /** By its owner. */
+    /** Revoked by its owner. */
     readonly revoked: boolean;
   }[];
-  /** That wanted it; null: nobody writes, it is asked now and then. */
+  /** The message that triggered the lookup; null for a periodic refresh. */
   readonly mail: MailName | null;
 }

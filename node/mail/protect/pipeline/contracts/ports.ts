@@ -1,6 +1,4 @@
-/**
- * What the stages of the line reach the world through.
- */
+/** The external dependencies of the pipeline stages. */
 
 import { createHash } from 'node:crypto';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
@@ -12,39 +10,39 @@ import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Ask } from './requests.ts';
 
-/** A mail of the spool that is to be brought to its end. */
+/** A spooled message to process. */
 export interface SpooledJob {
   readonly spoolId: string;
   readonly path: string;
-  /** Of the file; absent: not known. */
+  /** The file size, if known. */
   readonly sizeBytes?: number;
-  /** It was under way before, in this run or an earlier one, and may have left something behind. */
+  /** An earlier attempt, possibly before a restart, may have left partial results. */
   readonly again?: boolean;
 }
 
-/** One mail as one encrypted PDF; its time and memory are the worker's, or the browser's that prints it. */
+/** Renders a message as an encrypted PDF, within the time and memory limits of the worker or the printing browser. */
 export type MakePdf = (request: PdfRequest) => Promise<PdfResult>;
 
-/** What a worker thread is started with. */
+/** The settings passed to a worker thread at startup. */
 export interface PipelineSettings {
-  /** `protect.lookupWaitMs` and `protect.onLookupFailure`. Absent: no wait, and a bounce. */
+  /** `protect.lookupWaitMs` and `protect.onLookupFailure`. The default is to bounce without waiting. */
   readonly lookups?: { readonly waitMs: number; readonly onFailure: 'bounce' | 'follow-rule' };
   readonly layout: Layout;
   readonly node: string;
   readonly hostname: string;
-  /** Names of listeners that take mail from another gateway of ours, with its status. */
+  /** The listeners that receive mail, including its status, from another of our gateways. */
   readonly afterGateway: readonly string[];
-  /** HTML of PDFs is printed by the `render` process. */
+  /** Whether the `render` process prints HTML for PDFs. */
   readonly render: boolean;
-  /** Loaded in each worker before its first mail. */
+  /** Loaded in each worker before its first message. */
   readonly extensions?: ExtensionSettings;
-  /** Received fields of outgoing mail name no internal host. */
+  /** Whether internal hosts are removed from the Received fields of outgoing mail. */
   readonly hidesInternalHosts?: boolean;
-  /** What decisions see is recorded. */
+  /** Whether the inputs of policy decisions are recorded. */
   readonly recordsDecisions: boolean;
 }
 
-/** The queue, with the last step of each copy before it (DKIM, ARC). */
+/** Signs or seals each copy (DKIM, ARC) and queues it. */
 export interface OutgoingQueue {
   write(copies: readonly OutgoingCopy[]): Promise<void>;
 }
@@ -56,11 +54,11 @@ export interface PipelinePorts {
   readonly pdfKeys: PdfKeysPort;
   readonly makePdf: MakePdf;
   readonly queue: OutgoingQueue;
-  /** Queue ids of what has left already, from a gateway that is gone; nearly always empty. */
+  /** Queue ids of the copies that a failed gateway has already sent. Almost always empty. */
   readonly left: ReadonlySet<string>;
 }
 
-/** Message-IDs of the notices about one mail: the same on a second run, so that a mail program shows no second one. */
+/** The Message-ID of a notice about a message. It is stable across retries, so that mail clients suppress duplicates. */
 export function noticeId(
   { header }: Pick<ReceivedMail, 'header'>,
   key: string,

@@ -1,7 +1,7 @@
 /**
- * What the line did with one mail: the trace record of `protect`.
+ * The pipeline's result for one message: the trace record of `protect`.
  *
- * Holds addresses, names of rules, reasons; never a subject, a body or a key.
+ * It contains addresses, rule names and reasons, but never a subject, a body or a key.
  */
 
 import type { Envelope, Zone } from '#domain/formats/smtp/envelope.ts';
@@ -14,15 +14,15 @@ import type { DecidingBook } from './requests.ts';
 export interface RecipientReport {
   readonly recipient: string;
   readonly rule: string | null;
-  /** The rule book that decided; absent: none did. */
+  /** The rule set that made the decision, if any. */
   readonly ruleBook?: DecidingBook;
   readonly reasons: readonly string[];
-  /** The same reasons as codes; absent where the rules did not decide. */
+  /** The same reasons as codes; absent if the rules did not make the decision. */
   readonly reasonCodes?: readonly Reason[];
   readonly end: 'delivered' | 'deleted' | 'hold' | 'back-to-sender';
-  /** Failure or hold reason; empty when delivered. */
+  /** The reason for a failure or quarantine; empty if delivered. */
   readonly why: string;
-  /** The copies that were queued for it. */
+  /** The copies queued for this recipient. */
   readonly copies: readonly {
     readonly queueId: string;
     readonly deliverTo: string;
@@ -35,21 +35,21 @@ export interface MailReport {
   readonly messageId: string;
   readonly sender: string | null;
   readonly sizeBytes: number;
-  /** Where it came from; absent: the line did not get through with it. */
+  /** Where the message came from; absent if the pipeline did not complete. */
   readonly zone?: Zone;
   /**
-   * Log position the decision was made under, and of the rule book for the whole mail. With `position` and the `ruleBook` of a
-   * recipient the decision about him can be replayed.
+   * The log positions of the decision and of the message-level rule set. `position` and a recipient's `ruleBook` are
+   * enough to replay the decision for that recipient.
    */
   readonly position: string;
   readonly ruleBookPosition: string;
   readonly verdict: Verdict;
-  /** What SPF, DKIM, DMARC and ARC said; absent: nothing was checked. */
+  /** The SPF, DKIM, DMARC and ARC results, if checked. */
   readonly checks?: CheckResults;
   readonly recipients: readonly RecipientReport[];
-  /** Queue ids of what was made beside the recipients' copies: reports to the sender. Absent: none. */
+  /** Queue ids of any reports to the sender. */
   readonly reports?: readonly string[];
-  /** Stages in order with the time each took, microseconds. */
+  /** The stages in order, with their durations in microseconds. */
   readonly stages: readonly { readonly stage: string; readonly us: number }[];
 }
 
@@ -77,11 +77,11 @@ export function quarantineReport(
 export interface RecipientResult {
   readonly held: HeldRecipient | undefined;
   readonly returned: ReturnedRecipient | undefined;
-  /** The copies that were planned for this recipient, in their order. */
+  /** The copies planned for this recipient, in order. */
   readonly copies: readonly OutgoingMail[];
 }
 
-/** What became of a mail for each of its recipients, gathered in one pass over its copies. */
+/** Indexes the outcomes of a message by recipient, in one pass over its copies. */
 export function recipientResults(
   mail: Pick<ProtectedMail, 'outgoing' | 'held' | 'returned'>,
 ): (address: string) => RecipientResult {

@@ -1,6 +1,6 @@
 /**
- * What a mail asks of the main thread of `protect`: facts of one snapshot at one log position, and the few things
- * that need the log. Types of both sides; the worker's side is `worker.ts`, the main thread's is `request-handlers.ts`.
+ * The requests that a worker sends to the main thread of `protect`: facts from a single log position, and the few
+ * operations that need the event log. `worker.ts` sends them and `request-handlers.ts` serves them.
  */
 
 import { withAddress } from '#domain/formats/address/address.ts';
@@ -40,24 +40,24 @@ export type AlertQuota =
   | { readonly kind: 'tell' | 'silent' }
   | { readonly kind: 'pause'; readonly count: number; readonly untilMs: number };
 
-/** What one of our people may sign and open with. */
+/** Whether the sender is one of our users, and enrolled. */
 export interface SenderFacts {
   readonly address: string;
   readonly isOurs: boolean;
   readonly enrolled: boolean;
 }
 
-/** The rule book that decides, so that a decision can be repeated. */
+/** Identifies the rule set behind a decision, so that it can be replayed. */
 export interface DecidingBook {
-  /** For whom it decides; it may be the common book. */
+  /** The organisation that it applies to, even if it is the shared rule set. */
   readonly organisation: string;
-  /** Log position of its publication. */
+  /** The log position of its publication. */
   readonly position: string;
 }
 
-/** A rule book that a worker does not know yet. */
+/** A rule set that the worker has not cached yet. */
 export interface SentRuleBook {
-  /** The organisation that it belongs to; null: the common one. A newer one of the same owner replaces it. */
+  /** The owning organisation; null for the shared rule set. A newer set with the same owner replaces it. */
   readonly owner: string | null;
   readonly position: string;
   readonly book: RuleSet;
@@ -66,45 +66,45 @@ export interface SentRuleBook {
 export interface RecipientKeys {
   readonly address: string;
   readonly ruleBook: DecidingBook;
-  /** Of the status and of notices; a stranger's is not known. */
+  /** The language of the status and of notices. It is not known for external recipients. */
   readonly language: Language;
-  /** Notices in the words of the recipient's mail domain; absent: built in. */
+  /** Custom notice texts of the recipient's mail domain, if any. */
   readonly notices?: NoticeTexts | undefined;
-  /** In a mail domain of the organisation whose rules decide. */
+  /** The address is in a mail domain of the organisation whose rules apply. */
   readonly isOurs: boolean;
   readonly enrolled: boolean;
-  /** The sender is of another organisation of this cluster: for this recipient a stranger. */
+  /** The sender belongs to another organisation in this cluster, and so is external to this recipient. */
   readonly senderIsOther?: boolean;
-  /** As the directory of people says. */
+  /** Attributes and groups from the user directory. */
   readonly person: PersonFacts;
-  /** Another organisation of this cluster has the address, and not the one whose rules decide. */
+  /** The address belongs to an organisation in this cluster other than the one whose rules apply. */
   readonly comesBack?: boolean;
-  /** The certificate to encrypt to; already valid by path, time, usage and revocation. */
+  /** The certificate to encrypt to. Its path, validity period, usage and revocation status have been checked. */
   readonly certificate: Uint8Array | null;
   readonly whyNoCertificate: Reason;
   /** Set if a certificate may be usable but could not be validated. */
   readonly failedLookup?: FailedLookup | undefined;
-  /** What the recipient's program reads: announced, or chosen by an operator; null: nothing is known. */
+  /** The algorithms that the recipient's client supports, as announced or set by an operator; null if unknown. */
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
-  /** Of mail to this partner, where an operator chose it. */
+  /** The message format that an operator set for this recipient. */
   readonly form?: MailForm | undefined;
-  /** The profile that an operator chose, when nothing may leave in other algorithms. */
+  /** The algorithm profile that an operator set, if no other algorithms are allowed. */
   readonly exactProfile?: string | undefined;
   readonly openPgpKey: Uint8Array | null;
   readonly whyNoOpenPgpKey: Reason;
-  /** What the own mail program of one of ours opens; absent: not one of ours. */
+  /** The keys in an internal user's own mail client; absent for external recipients. */
   readonly client?: ClientKeys | undefined;
-  /** Whose mail goes to a deputy now. */
+  /** Set while the recipient's mail goes to delegates. */
   readonly absent?:
     | { readonly readers: readonly (RecipientKeys & Reader)[]; readonly alone: boolean }
     | undefined;
-  /** What key servers said lately, each with its name; empty: none was asked. */
+  /** Recent key server results, with the servers' names; empty if none was queried. */
   readonly keySearch: Reason;
-  /** Keys that may open mail for this recipient, retired ones too; never another's. */
+  /** This recipient's decryption keys, including retired ones. Never another user's. */
   readonly decryptCertificates: readonly OwnCertificate[];
   readonly decryptOpenPgp: readonly OwnOpenPgpKey[];
   readonly pdf: PdfFacts;
-  /** Absent: there is no webmail server. */
+  /** Absent if there is no webmail server. */
   readonly webmail?: WebmailFacts | undefined;
 }
 
@@ -113,102 +113,102 @@ export interface FactsRequest {
   readonly sender: string | null;
   readonly claim: AuthorClaim;
   readonly zone: Zone;
-  /** That took the mail; absent: none. */
+  /** The listener that accepted the message, if any. */
   readonly listener?: string;
   readonly cloud?: CloudOrigin;
   readonly receivedAtMs: number;
   readonly recipients: readonly string[];
-  /** Positions of the rule books that the worker has; they are not sent again. */
+  /** The positions of the rule sets that the worker has cached, which are not sent again. */
   readonly ruleBooks: readonly string[];
-  /** Of the `domainOwners` that the worker has; it gets an empty list in their place. */
+  /** The version of the worker's cached `domainOwners`. If it is current, the response has an empty map. */
   readonly ownersEdition?: number | undefined;
 }
 
 export interface FactsResponse {
-  /** Head of the log these facts are of. */
+  /** The log position at which these facts were read. */
   readonly position: string;
-  /** Another one whenever an earlier verdict on a certificate may not count any more. */
+  /** Changes whenever cached certificate validation results may have become stale. */
   readonly knowledge: string;
-  /** Whose settings for whole mails count, such as commands; each recipient has a `ruleBook` of its own. */
+  /** The rule set for message-level settings, such as commands. Each recipient has its own `ruleBook`. */
   readonly ruleBook: DecidingBook;
   readonly newRuleBooks: readonly SentRuleBook[];
-  /** Mail domain → organisation; empty where there is one organisation only. */
+  /** The organisation of each mail domain; empty if there is only one organisation. */
   readonly domainOwners: Readonly<Record<string, string>>;
-  /** Another one when `domainOwners` change; absent: there is one organisation only. */
+  /** Changes with `domainOwners`; absent if there is only one organisation. */
   readonly ownersEdition?: number | undefined;
-  /** Header fields that drafts of rules ask for, lower case: recorded, so that they can be tried on this mail. */
+  /** The header fields that draft rules test, in lower case. They are recorded so that drafts can be tried on this message. */
   readonly draftFields: readonly string[];
   readonly pdfPolicy: PdfPolicy;
-  /** The word by which a sender has a webmail password set anew; absent: there is no webmail server. */
+  /** The subject command that resets a webmail password; absent if there is no webmail server. */
   readonly webmailReset?: string;
   readonly sender: SenderFacts | null;
   readonly author: Author;
-  /** What the directory of people says of sender and author together. */
+  /** The merged directory facts of the sender and the author. */
   readonly senderPerson: PersonFacts;
-  /** Binary transferable public key, for the mail's header; null where the author has none. */
+  /** The author's binary transferable public key, for the Autocrypt field; null if there is none. */
   readonly authorKey: Uint8Array | null;
-  /** Of the author, else of the sender; only for ours. */
+  /** The author's language, or else the sender's; null if external. */
   readonly senderLanguage: Language | null;
-  /** Notices in the words of that person's mail domain; absent: built in. */
+  /** Custom notice texts of that user's mail domain, if any. */
   readonly senderNotices?: NoticeTemplate | undefined;
-  /** The mail of somebody outside that one of ours passes on; null: it is not one. */
+  /** The original external sender, if one of our users is forwarding the message. */
   readonly stranger: ExternalSender | null;
-  /** Absent: no mail server in a cloud. */
+  /** Absent if no cloud mail server is involved. */
   readonly cloud?: CloudRouting | undefined;
   readonly recipients: readonly RecipientKeys[];
 }
 
-/** The mail by which an authority finds out whether an address is somebody's (RFC 8823 §3.1). */
+/** An ACME challenge message, with which a CA validates an address (RFC 8823 §3.1). */
 export interface ChallengeMail {
-  /** To whom, canonical. */
+  /** The canonical recipient address. */
   readonly address: string;
   readonly from: string;
 }
 
 export interface Requests {
-  /** Whether an order waits for this mail. */
+  /** Whether an order is waiting for this message. */
   challengeExpected: [ChallengeMail, boolean];
   /**
-   * `token`: the part that it brings. `problem`: why it does not count, for operators. Null: it does not, it is answered
-   * already, or it is not expected any more.
+   * `token` is the token part in the message; `problem` tells operators why the message is invalid. The response is
+   * null if it is invalid, already answered or no longer expected.
    */
   challengeResponse: [
     ChallengeMail & { readonly token: string; readonly spoolId: string; readonly problem: string | null },
     { readonly response: string | null },
   ];
   facts: [FactsRequest, FactsResponse];
-  /** Answered when the directories have said what they know of these people, or too late: facts say it then. */
+  /** Looks these addresses up in the directories. Resolves on completion or timeout; the next `facts` has the results. */
   people: [{ addresses: readonly string[] }, null];
   signingKeys: [SigningKeysRequest, SigningKeys];
-  /** Made at first need, like those to sign with. */
+  /** Generated on first use, like signing keys. */
   keysToSend: [{ address: string; kinds: readonly SignMethod[] }, KeysToSend];
   signer: [SignerQuery, SignerResult];
   timeStamp: [TimeStampRequest, TimeStampResponse];
-  /** Answered at once; whether it changed anything is nobody's business here. */
+  /** Resolves immediately, without waiting for anything to be recorded. */
   announced: [SignerAnnouncement, null];
-  /** As `announced`. */
+  /** Resolves immediately, like `announced`. */
   sentKey: [SentKey, null];
-  /** All of them, by SHA-256 or fingerprint, are in the store; waits some seconds for those that are being recorded. */
+  /** Whether all these keys (by SHA-256 or fingerprint) are stored. Waits a few seconds for imports in progress. */
   areKept: [{ ids: readonly string[] }, boolean];
-  /** Who may know a key of this address, in the order to ask, and how long a mail waits for all of them. */
+  /** The sources to query for this address, in order, and the total time that a message waits for them. */
   keySources: [
     { address: string; methods: readonly SignMethod[] },
-    /** `hasKey`: another message has just used the answers, and found a key. */
+    /** `hasKey`: another message has just found a key. */
     { sources: readonly string[]; waitMs: number; hasKey?: boolean },
   ];
   askKeySource: [{ source: string; address: string; withinMs: number }, LookupResult];
-  /** A partner's OpenPGP key in binary form; null: it is unknown or revoked. */
+  /** An external user's OpenPGP key in binary form; null if it is unknown or revoked. */
   partnerKey: [{ fingerprint: string }, Uint8Array | null];
-  /** Answered when they are recorded; `possible`: how the partner can be written to now. */
+  /** Resolves once the keys are recorded. `possible` lists the methods now available for the recipient. */
   foundKeys: [FoundKeys, { possible: readonly SignMethod[] }];
   pdfPassword: [PdfPasswordRequest, PdfPasswordResponse];
   mailbox: [MailboxRequest, MailboxResponse];
   /** Resolves once the recall is recorded for the webmail servers. */
   takeBack: [RecallRequest, boolean];
-  /** Whether an alert is sent; `rules`: their names, as one text. */
+  /** Whether an alert may be sent. `rules` is the rule names, joined. */
   alertTurn: [{ to: string; rules: string }, AlertQuota];
   openPgpSigners: [{ addresses: readonly string[] }, OpenPgpSigners];
-  /** Null: it is still that of this version. */
+  /** Returns null if this version is still current. */
   mailSigning: [{ version: string }, MailSigning | null];
 }
 
@@ -217,26 +217,26 @@ export type Ask = <Q extends keyof Requests>(request: Q, params: Requests[Q][0])
 export const ruleBookOf = ({ recipients, ruleBook }: FactsResponse, recipient: string): DecidingBook =>
   withAddress(recipients, recipient)?.ruleBook ?? ruleBook;
 
-/** Everybody who gets a copy of a mail: its recipients, and the deputies of those who are away. */
+/** Everyone who gets a copy of a message: its recipients, and the delegates of absent ones. */
 export function keysByAddress({ recipients }: Pick<FactsResponse, 'recipients'>): Map<string, RecipientKeys> {
   const deputies = recipients.flatMap(({ absent }) => absent?.readers ?? []);
   return new Map([...deputies, ...recipients].map((item) => [item.address, item]));
 }
 
-/** What the main thread is asked: mails and mailboxes, as the notice names them. */
+/** The messages to recall and their mailboxes, as identified by the notice. */
 export interface RecallRequest {
-  /** The answer. */
+  /** The spool id of the reply that requests the recall. */
   readonly spoolId: string;
   readonly sender: string;
   readonly letters: readonly { readonly item: string; readonly mailbox: string }[];
 }
 
-/** What the line asks of the main thread about one recipient's mailbox in the webmail: that it is there, and what it is. */
+/** Gets a recipient's webmail mailbox, creating it if necessary. */
 export interface MailboxRequest {
   readonly spoolId: string;
   readonly sender: string;
   readonly recipient: string;
-  /** The sender has another password made. */
+  /** The sender requested a password reset. */
   readonly reset: boolean;
 }
 
@@ -244,45 +244,45 @@ export type MailboxResponse = { readonly senderLanguage: Language } & (
   | {
       readonly kind: 'ready';
       readonly record: MailboxRecord;
-      /** Names of the webmail servers; each gets the mail. */
+      /** The names of the webmail servers. Each gets the message. */
       readonly servers: readonly string[];
-      /** Where the password from inside stands, for `keys`. */
+      /** Where `keys` finds the generated password in the event log. */
       readonly stream: string;
       readonly password: number;
       /** Created for this message, so its sender gets the password. */
       readonly isNew: boolean;
-      /** The partner had another one before. */
+      /** The password replaces an earlier one. */
       readonly isRenewed: boolean;
-      /** The partner has chosen a password since. */
+      /** The recipient has since chosen their own password. */
       readonly isChosen: boolean;
-      /** Who tells the partner a password that is not chosen yet; null: a messenger, or an operator has done it. */
+      /** Who gives the recipient the initial password; null if the messenger or an operator does. */
       readonly sharedBy: string | null;
       readonly delivery: 'sender' | 'messenger';
       readonly partnerLanguage: Language;
-      /** Where the partner signs in. */
+      /** The sign-in URL. */
       readonly url: string;
       readonly keepDays: number;
-      /** Others were announced a short while ago: this one is then, if it is still unread; null: at once. */
+      /** If another message was announced recently, when to announce this one if it is still unread; null for immediately. */
       readonly announceAtMs: number | null;
     }
   | {
-      /** For the partner to choose a password; for the log, or the messenger, to be back. */
+      /** Waiting for the recipient to choose a password, or for the event log or the messenger to become available. */
       readonly kind: 'waits';
       readonly why: 'registration' | 'quorum' | 'messenger';
-      /** Registration: when it ends. */
+      /** When the registration period ends. */
       readonly untilMs: number;
     }
 );
 
 /**
- * What the line asks of the main thread about one recipient's PDF: the password, and what goes with it. The answer
- * names where the password stands; the worker gets it from `keys` by itself.
+ * Gets the password and related settings for one recipient's PDF. The response only refers to the password; the worker
+ * fetches it from `keys`.
  */
 export interface PdfPasswordRequest {
   readonly spoolId: string;
   readonly sender: string;
   readonly recipient: string;
-  /** Of a pair that is known already: an address, or `*`; null = as the policy says for this sender. */
+  /** The sender of an existing pair (an address or `*`); null to derive it from the policy. */
   readonly pairSender: string | null;
   readonly receivedAtMs: number;
   readonly messageId: string;
@@ -291,20 +291,20 @@ export interface PdfPasswordRequest {
 }
 
 export interface PdfOnline {
-  /** Names of the webmail servers. */
+  /** The names of the webmail servers. */
   readonly servers: readonly string[];
-  /** Where partners find them. */
+  /** Their public URL. */
   readonly url: string;
-  /** How long the letter is there: as long as it can be answered. */
+  /** The message is kept for as long as replies are accepted. */
   readonly untilMs: number;
 }
 
 interface PdfLanguages {
-  /** Of the sender, for notices. */
+  /** For notices to the sender. */
   readonly senderLanguage: Language;
-  /** Of the partner, for the PDF and the mails around it. */
+  /** For the PDF and the messages that accompany it. */
   readonly partnerLanguage: Language;
-  /** What was wrong with the password that the subject stated; it was not used. */
+  /** Why the password given in the subject was not used. */
   readonly stated: PasswordProblem | null;
 }
 
@@ -313,46 +313,46 @@ export type PdfPasswordResponse = PdfLanguages &
     | {
         readonly kind: 'ready';
         readonly stream: string;
-        /** Version of the event that carries the password. */
+        /** The version of the event that holds the password. */
         readonly version: number;
         readonly origin: PdfPasswordOrigin;
         /** Generated for this message, so its sender is notified. */
         readonly isNew: boolean;
-        /** How a made password gets to the partner. */
+        /** How a generated password reaches the recipient. */
         readonly delivery: 'sender' | 'messenger';
         readonly template: TemplateRecord;
-        /** Behind the reply button; null = there is none. */
+        /** The target of the reply button; null if there is none. */
         readonly reply: { readonly address: string; readonly untilMs: number } | null;
-        /** The letter is read on the webmail servers, too; null = it is not. */
+        /** Set if the message can also be read on the webmail servers. */
         readonly online: PdfOnline | null;
       }
     | {
-        /** For the partner to choose one; for the log, or the messenger, to be back. */
+        /** Waiting for the recipient to choose a password, or for the event log or the messenger to become available. */
         readonly kind: 'waits';
         readonly why: 'registration' | 'quorum' | 'messenger';
-        /** Registration: when it ends. */
+        /** When the registration period ends. */
         readonly untilMs: number;
-        /** Registration: where the partner chooses; null when this mail does not send the invitation. */
+        /** The registration link; null if this message does not trigger the invitation. */
         readonly invitationLink: string | null;
       }
   );
 
 export interface PolicyContext<Book> {
   readonly facts: FactsResponse;
-  /** Of the organisation whose mail it is: what it says about whole mails counts. */
+  /** The policy of the organisation that owns the message. Its message-level settings apply. */
   readonly policy: Book;
-  /** The one that decides about a recipient. */
+  /** The policy that applies to a recipient. */
   policyOf(recipient: string): Book;
 }
 
-/** Policy and keys of everyone in the envelope, all of one log position. */
+/** Gets the policy and keys for everyone in the envelope, all from the same log position. */
 export type AskFacts<Book> = (request: Omit<FactsRequest, 'ruleBooks'>) => Promise<PolicyContext<Book>>;
 
 export interface PolicySnapshot {
   readonly book: CompiledRuleSet;
   readonly position: string;
-  /** What senders write in braces, lower case. */
+  /** The subject commands (written in braces), in lower case. */
   readonly commands: ReadonlySet<string>;
-  /** Header fields that its rules ask for, lower case. */
+  /** The header fields that its rules test, in lower case. */
   readonly fields: ReadonlySet<string>;
 }

@@ -1,4 +1,4 @@
-/** What the stage `stamp` gives to those that sign and encrypt. */
+/** What the `rewrite` stage passes to signing and encryption. */
 
 import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
@@ -11,54 +11,54 @@ import type { MailboxResponse, PdfPasswordResponse, RecipientKeys } from './requ
 
 export type KeyFiles = Readonly<Record<SignMethod, readonly SmallFile[]>>;
 
-/** The answer about one recipient, and the password where there is one. */
+/** The main thread's response for one recipient, and the password if there is one. */
 export interface PdfAccess {
   readonly answer: PdfPasswordResponse;
   readonly password: string | null;
-  /** Where the letter is read online; absent: nowhere. */
+  /** The mailbox for reading the message online, if any. */
   readonly mailbox?: PdfMailbox;
 }
 
-/** The answer about one recipient, and the password from inside if the sender is to receive it. */
+/** The main thread's response for one recipient, and the generated password if the sender is to receive it. */
 export interface MailboxAccess {
   readonly answer: MailboxResponse;
   readonly password: string | null;
 }
 
-/** Each group of recipients with its mail as it is to leave, but for signature and encryption. */
+/** The final message for each group of recipients, before signing and encryption. */
 export interface RewrittenMail extends PlannedMail {
-  /** By recipient, for those that are to get a PDF. Those whose answer waits are in no group. */
+  /** By recipient, for those who get a PDF. Recipients who have to wait are in no group. */
   readonly passwords: ReadonlyMap<string, PdfAccess>;
-  /** The same for those whose mail goes into a mailbox of the webmail. */
+  /** The same for recipients whose message goes to a webmail mailbox. */
   readonly mailboxes: ReadonlyMap<string, MailboxAccess>;
   readonly groups: readonly CopyGroup[];
-  /** Of the author, for plans that want them. */
+  /** The author's keys, for plans that attach them. */
   readonly keyFiles: KeyFiles;
 }
 
-/** Protects one group's mail with one technology: S/MIME, OpenPGP, PDF, webmail. */
+/** The webmail copy of a message that is sent as a PDF. */
 export interface OnlineCopy {
-  /** Of the copy for the mailbox, among those of the mail. */
+  /** Its index among the message's copies. */
   readonly index: number;
   readonly pieces: Iterable<Uint8Array>;
   readonly sevenBit: boolean;
   readonly mailbox: MailboxCopy;
 }
 
-/** The octets of one outgoing mail, or why it cannot be. */
+/** The bytes of one outgoing message, or the reason why it could not be protected. */
 export type Protected =
   | {
       readonly pieces: Iterable<Uint8Array>;
       readonly sevenBit: boolean;
       readonly mailbox?: MailboxCopy;
-      /** The same for a mailbox, beside it. */
+      /** An additional copy for a webmail mailbox. */
       readonly online?: OnlineCopy;
-      /** For the trace: not quite as it was asked for. */
+      /** For the trace: how the result differs from what was requested. */
       readonly note?: Reason;
     }
   | { readonly failure: FailureName; readonly detail: string };
 
-/** Signs and encrypts for one technology; keeps what several groups of one mail share. */
+/** Protects a group's message with one technology (S/MIME, OpenPGP, PDF or webmail), caching work that groups share. */
 export type Protector = (
   version: Version,
   group: CopyGroup,

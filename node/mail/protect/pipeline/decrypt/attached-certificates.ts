@@ -1,9 +1,9 @@
 /**
- * Certificates that a partner attaches to a mail, as people do when they are asked for theirs: his own and his authority's,
- * in files as Windows, macOS and OpenSSL make them.
+ * Finds certificates that an external user has attached to a message, in the file formats of Windows, macOS and
+ * OpenSSL.
  *
- * Anybody can attach anything, so that a certificate counts only when it names the one From address; the main thread keeps it
- * when it has a path to an authority that is trusted here, and it never replaces one that is in use.
+ * Anyone can attach anything, so a certificate counts only if it contains the From address. The main thread imports it
+ * only if it chains to a trusted CA, and it never replaces a certificate in use.
  */
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { gather } from '#domain/formats/mime/text.ts';
@@ -18,8 +18,8 @@ import type { MailContent } from '../content/content.ts';
 import type { OpenContext } from './layer.ts';
 import { announce } from './report-signer.ts';
 
-const FILES_MAX = 8; // His certificate and those above it, each as a file of its own.
-const FILE_BYTES_MAX = 64 * 1024; // A chain of four with long keys has 10 KB.
+const FILES_MAX = 8; // The sender's certificate and its issuers, each in a separate file.
+const FILE_BYTES_MAX = 64 * 1024; // A chain of four with long keys takes 10 KB.
 
 const TYPES = /^application\/(?:pkix-cert|x-x509-\w+-cert|x-pkcs7-certificates|x-pem-file)$/;
 const NAMES = /\.(?:cer|crt|der|pem|p7b|p7c)$/i;
@@ -51,11 +51,11 @@ export const isCertificateFile = (part: MimeEntity): boolean =>
 
 interface CertificateFile {
   readonly certificates: readonly X509Certificate[];
-  /** Something else is in it, too, or cannot be read. */
+  /** The file also has other or unreadable content. */
   readonly hasMore: boolean;
 }
 
-/** Without certificates for what is something else: a name promises nothing. */
+/** Returns no certificates if the content is something else, whatever the file name suggests. */
 export function certificateFile(file: Uint8Array): CertificateFile {
   const unreadable = { certificates: [], hasMore: true };
   if (file.length > FILE_BYTES_MAX) return unreadable;

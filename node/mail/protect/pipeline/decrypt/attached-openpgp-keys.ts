@@ -26,12 +26,12 @@ import type { Ask, Requests } from '../contracts/requests.ts';
 import type { OpenContext, Opened } from './layer.ts';
 import { openLayers } from './unwrap-layers.ts';
 
-const ATTACHED_MAX = 4; // People attach one.
-const KEY_BYTES_MAX = 256 * 1024; // Ten times a key with many subkeys; signatures of others are dropped anyway.
+const ATTACHED_MAX = 4; // One is usual.
+const KEY_BYTES_MAX = 256 * 1024; // Ten times the size of a key with many subkeys. Third-party signatures are dropped anyway.
 
-/** What a key that came along can change; `expired`: it may have been prolonged. */
+/** The problems that an included key can resolve. An `expired` key may have been extended. */
 const KEY_WANTED: readonly (SignatureProblem | undefined)[] = ['signer-key-unknown', 'expired'];
-/** The octets are right, and by this key. */
+/** The problems that still imply a cryptographically correct signature by this key. */
 const PROVEN: readonly (SignatureProblem | undefined)[] = [
   'not-trusted',
   'expired',
@@ -39,10 +39,10 @@ const PROVEN: readonly (SignatureProblem | undefined)[] = [
   'revoked',
 ];
 
-/** A key with all that is known of it and came along. */
+/** A key, merged from the stored copy and the one in the message. */
 type Found = OpenPgpKeyDescription & Pick<SentKey, 'origin'> & { readonly trusted: boolean };
 
-/** As `openLayers`. */
+/** Like `openLayers`, but also uses and reports the keys in the message. */
 export async function openWithSentKeys(mail: MailContent, context: OpenContext): Promise<Opened> {
   const opened = await openLayers(mail, context);
   const { from } = context;
@@ -54,7 +54,7 @@ export async function openWithSentKeys(mail: MailContent, context: OpenContext):
     ? await reopenWithKeys(updates, opened, mail, context)
     : opened;
   const signature = signatureOf(result);
-  // A mail that somebody changed on its way brings no key.
+  // Keys from a message that was altered in transit are ignored.
   if (signature && signature.outcome === 'not-verified' && !PROVEN.includes(signature.problem)) return result;
   for (const key of updates) {
     const { fingerprint, origin, status } = key;
@@ -88,7 +88,7 @@ type Signature = Extract<LayerReport, { kind: 'signed' }>;
 const signatureOf = ({ layers }: Opened): Signature | undefined =>
   layers.findLast((layer): layer is Signature => layer.kind === 'signed' && layer.technology === 'openpgp');
 
-/** Known keys first: what an operator said of one counts. */
+/** Adds the message's keys after the known ones, so that an operator's trust decision takes precedence. */
 function withExtraKeys(ask: Ask, updates: readonly Found[]): Ask {
   return async (request, params) => {
     const answer = await ask(request, params);
@@ -103,7 +103,7 @@ function withExtraKeys(ask: Ask, updates: readonly Found[]): Ask {
   };
 }
 
-/** Keys that are not known, and known ones with what the copy adds. */
+/** Returns the unknown keys, and known keys merged with their updates. */
 export async function updatesIn(
   sent: readonly (OpenPgpKeyDescription & Pick<SentKey, 'origin'>)[],
   from: string,
@@ -123,7 +123,7 @@ export async function updatesIn(
   return updates;
 }
 
-/** Outlook and web mail send it as any file; what is in it decides. */
+/** Outlook and webmail clients send keys with a generic media type, so the content decides. */
 const KEY_FILE_NAME = /\.(?:asc|gpg|pgp)$/i;
 
 export const isOpenPgpKeyFile = (part: MimeEntity): boolean =>
@@ -147,20 +147,20 @@ async function keysIn(
     const { keys } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: true });
     for (const key of keys) {
       const names = key.addresses.some((item) => addressKey(item) === addressKey(from));
-      // The attached one comes first: it is whole, while the field has the smallest form.
+      // An attached key takes precedence: it is complete, whereas Autocrypt has a minimal form.
       if (names && !found.has(key.fingerprint)) found.set(key.fingerprint, { ...key, origin });
     }
   }
   return [...found.values()];
 }
 
-/** By a program, which says nothing of what its owner uses (Autocrypt Level 1 §2.3). */
+/** Automatic replies say nothing about the user's own mail client (Autocrypt Level 1 §2.3). */
 function isReply({ entity }: MailContent): boolean {
   const submitted = firstValue(entity.header, 'auto-submitted') ?? '';
   return entity.contentType.value === 'multipart/report' || /^auto-replied\b/i.test(submitted);
 }
 
-/** As its sender says, but never later than it came. */
+/** The time in the Date field, but no later than the time of arrival. */
 function sentAt({ entity }: MailContent, receivedAtMs: number): number {
   const claimed = Date.parse(firstValue(entity.header, 'date') ?? '');
   return Number.isNaN(claimed) ? receivedAtMs : Math.min(claimed, receivedAtMs);

@@ -1,8 +1,8 @@
 /**
- * Stage `open`: decrypts and verifies what comes from outside, for each recipient with that recipient's keys only.
+ * Stage `decrypt`: decrypts and verifies incoming messages, using only each recipient's own keys.
  *
- * Recipients who read the same plaintext share one version. What cannot be opened stays as it came, and the verdict
- * says why.
+ * Recipients with the same plaintext share one version. Anything that cannot be decrypted is left unchanged, and the
+ * verdict gives the reason.
  */
 
 import { createHash } from 'node:crypto';
@@ -32,7 +32,7 @@ import { withSignedOriginals } from './payload.ts';
 import { senderOf } from './signer-validation.ts';
 import { newBudget, openLayers } from './unwrap-layers.ts';
 
-/** What the rule book says about all mails. */
+/** The message-level settings of the rule set. */
 export interface OpenPolicy {
   readonly weakCiphers?: readonly WeakCipher[] | undefined;
   readonly unpackWinmail?: UnpackWinmail | undefined;
@@ -69,7 +69,7 @@ export async function openMail(
   const budget = newBudget();
   let forAll: Version | null = null;
   for (const recipient of facts.recipients) {
-    // Inside mail is protected, not opened: nobody outside gets a decryption out of the gateway.
+    // Outgoing mail is never decrypted, so the gateway cannot serve outsiders as a decryption oracle.
     const isRetry = mail.facts.zone === 'inside' && recipient.isOurs && asksForRetry(mail, recipient.address);
     if ((mail.facts.zone === 'inside' && !isRetry) || !recipient.isOurs) {
       versions.set(recipient.address, asReceived);
@@ -100,8 +100,8 @@ export async function openMail(
     const opened = await (isRetry ? openLayers : openWithSentKeys)(mail, context);
     if (!isRetry) await reportAttachedCertificates(opened.content ?? mail, context);
     const version = versionOf(mail, opened, asWritten, { ports, unpacks: unpackWinmail !== 'never' });
-    if (!opened.layers.some((layer) => layer.kind === 'encrypted')) forAll = version; // Nobody's keys were needed.
-    const key = facts.recipients.length > 1 ? keyOf(version) : ''; // It reads the whole mail.
+    if (!opened.layers.some((layer) => layer.kind === 'encrypted')) forAll = version; // No private key was needed.
+    const key = facts.recipients.length > 1 ? keyOf(version) : ''; // Reads the whole message.
     const same = shared.get(key) ?? version;
     shared.set(key, same);
     byCacheKey.set(cacheKey, same);
@@ -110,7 +110,7 @@ export async function openMail(
   return { ...given, versions };
 }
 
-/** All of a recipient that opening depends on. It is the same for those who have only the keys of their mail domain, or none. */
+/** Hashes everything about a recipient that affects decryption. Recipients with only domain keys, or none, share a key. */
 function cacheKeyOf({ decryptCertificates, decryptOpenPgp }: RecipientKeys, policy: OpenPolicy): string {
   const hash = createHash('sha256').update(JSON.stringify(policy));
   for (const { keyId, certificate } of decryptCertificates)
@@ -119,7 +119,7 @@ function cacheKeyOf({ decryptCertificates, decryptOpenPgp }: RecipientKeys, poli
   return hash.digest('base64');
 }
 
-/** What From says must be the same. */
+/** Reports a message as written in the portal or webmail only if From matches the signed-in user. */
 function withWriter({ from, header: { session } }: ClassifiedMail): Verdict {
   const written = writtenIn(session);
   const isOwn = written !== null && from !== null && addressKey(from) === addressKey(written.address);
@@ -137,7 +137,7 @@ function versionOf(
   const layerVerdict = verdictOf(layers, left);
   const { scratch } = ports.settings.layout;
   if (!opened.content) {
-    // A next hop without BINARYMIME could not take a signed binary part.
+    // A next hop without BINARYMIME could not accept a signed binary part.
     const isBinary = mail.header.envelope.body === 'BINARYMIME';
     const encoded = isBinary ? forTransport(mail, scratch, false) : null;
     return {
@@ -147,7 +147,7 @@ function versionOf(
     };
   }
   const { octets, entity } = opened.content;
-  // Inner fields replace outer ones only as RFC 9788 says.
+  // Inner fields replace outer ones only as RFC 9788 specifies.
   const signers = layerVerdict.signature === 'valid' ? (layerVerdict.signer?.addresses ?? []) : [];
   const restored = restoreHeader(mail.entity.header, entity, signers);
   const verdict = withFrom(layerVerdict, restored.fromMismatch?.inner ?? null, signers);
@@ -158,10 +158,10 @@ function versionOf(
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const hasUntrustedParts = encrypted.length > 1 || encrypted.some(({ whole }) => whole === false);
   const restoredMail = unsent && forTransport(unsent, scratch, hasUntrustedParts);
-  // Before HTML is disarmed: `winmail.dat` may hold some.
+  // Unpack before disarming, because `winmail.dat` may contain HTML.
   const readable = restoredMail && unpacks ? unpackedOnce(restoredMail) : { mail: restoredMail, notes: [] };
-  // Of several ciphertexts one may be a stranger's own: its HTML must not take the text of another along.
-  // An OpenPGP file is decrypted beside any HTML, and may turn out to be a `winmail.dat`.
+  // One of several ciphertexts may be an attacker's, whose HTML must not exfiltrate the plaintext of another. An
+  // OpenPGP file is decrypted even next to HTML, and may turn out to be a `winmail.dat`.
   const isMixed = encrypted.length > 1 || (hasUntrustedParts && encrypted[0]?.technology === 'openpgp');
   const isFresh = readable.mail !== null && readable.notes.length > 0;
   const harmless =
@@ -181,12 +181,12 @@ function versionOf(
   return { ...asReceived, verdict: verdictOf(layers.map(notShown), left) };
 }
 
-/** A server on the way may have written a word in front of one that was not hidden. */
+/** Whether the subject was hidden. A relay may have prefixed a tag to a visible one, hence the substring test. */
 const isHidden = (outer: MimeEntity, inner: MimeEntity, layers: Verdict['layers']): boolean =>
   layers.some(({ kind }) => kind === 'encrypted') &&
   !subjectOf(outer.header).includes(subjectOf(inner.header));
 
-/** Another From inside (`''` = not exactly one) than outside is reported, unless the signer is the inner one. */
+/** Reports an inner From (`''` if not exactly one) that differs from the outer, unless it is the signer's address. */
 function withFrom(verdict: Verdict, inner: string | null, signers: readonly string[]): Verdict {
   const bound = inner !== null && signers.some((signer) => addressKey(signer) === addressKey(inner));
   if (inner === null || (inner !== '' && bound)) return verdict;
@@ -196,8 +196,8 @@ function withFrom(verdict: Verdict, inner: string | null, signers: readonly stri
 }
 
 /**
- * From here on, nothing has a bare CR or LF. Returns null if the result exceeds the MIME limits, or if decrypted parts stand
- * beside a stranger's and the new line ends could reveal HTML that was not seen when they were decrypted.
+ * Removes bare CR and LF for all later stages. Returns null if the result exceeds the MIME limits, or if decrypted
+ * parts are mixed with untrusted ones and the new line endings could reveal HTML that was hidden during decryption.
  */
 function forTransport(
   mail: MailContent,
@@ -213,7 +213,7 @@ function forTransport(
   return whole && { ...whole, ...(originals.length > 0 && { signatureRemoved: true }) };
 }
 
-/** Versions with the same octets and verdict are one. */
+/** A hash for deduplicating versions with the same bytes and verdict. */
 function keyOf(version: Version): string {
   const hash = createHash('sha256').update(JSON.stringify(version.verdict));
   if (version.opened) for (const piece of version.octets.chunks()) hash.update(piece);

@@ -1,8 +1,8 @@
 /**
- * What was decrypted without proof that nobody changed it has its HTML disarmed before a reader sees it.
+ * Disarms the HTML in decrypted content that has no integrity protection.
  *
- * Proof is authenticated encryption, or a valid signature inside the encryption; one around it proves nothing of the
- * plaintext, since anyone can sign a ciphertext that he has altered.
+ * Integrity protection means authenticated encryption, or a valid signature inside the encryption. A signature around
+ * it does not count, because anyone can sign a ciphertext that they have altered.
  */
 
 import { withFiles } from '#domain/formats/mime/attach-files.ts';
@@ -13,7 +13,7 @@ import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 
-/** The same mail when there is nothing to disarm; null when it cannot be read again. */
+/** Returns the message unchanged if there is nothing to disarm, and null if the result cannot be parsed. */
 export function disarmUnproven(
   mail: MailContent,
   layers: readonly LayerReport[],
@@ -24,8 +24,8 @@ export function disarmUnproven(
 }
 
 /**
- * Without anything in its HTML that loads or sends, and with the original HTML attached as plain text.
- * `staysPacked`: whether a part is a `winmail.dat` that no later step unpacks. Outlook would show its HTML.
+ * Removes everything from the HTML that could load or send data, and attaches the original HTML as plain text.
+ * `staysPacked` tells whether a part is a `winmail.dat` that no later step unpacks; Outlook would show its HTML.
  */
 export function disarmed(
   mail: MailContent,

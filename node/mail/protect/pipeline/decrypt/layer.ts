@@ -1,6 +1,4 @@
-/**
- * One layer of protection while a mail is opened: what goes in, what comes out.
- */
+/** The input and output of unwrapping one layer of protection. */
 
 import { gather } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
@@ -15,31 +13,31 @@ import type { MailContent } from '../content/content.ts';
 import type { MailName } from '../contracts/discovered-keys.ts';
 import type { Ask, RecipientKeys } from '../contracts/requests.ts';
 
-/** As it stands in the mail. In a larger one the entries of a thousand recipients are a fifth at most. */
+/** The encoded size. In a larger message, the entries of a thousand recipients make up a fifth at most. */
 const CACHED_BYTES_MAX = 4 * 1024 * 1024;
 
-/** What one layer gave: its report, and what is inside. */
+/** The result of one layer: its report and its content. */
 export interface LayerResult {
   readonly layers: readonly LayerReport[];
-  /** The entity inside; null = nothing further to look at. */
+  /** The inner entity; null if there is nothing more to inspect. */
   readonly inside: MailContent | null;
-  /** True when `inside` replaces what the reader gets; false when it only is looked into. */
+  /** True if `inside` replaces the delivered content; false if it is only inspected. */
   readonly unwraps: boolean;
-  /** Given: all that is inside was looked at, and this was left as it came. */
+  /** If set, the content has been fully inspected and these parts remain protected. */
   readonly left?: readonly LeftClosed[];
 }
 
 export interface Opened {
   readonly layers: readonly LayerReport[];
-  /** What the reader gets instead of the content as it came; null when it stays. */
+  /** The content to deliver instead of the original; null if it is unchanged. */
   readonly content: MailContent | null;
   readonly left: readonly LeftClosed[];
 }
 
-/** Opens all layers of one entity, from the outermost inwards. */
+/** Unwraps all layers of an entity, outermost first. */
 export type Open = (mail: MailContent, context: OpenContext) => Promise<Opened>;
 
-/** What opening needs of the line's ports. */
+/** The pipeline ports that decryption needs. */
 export interface OpeningPorts {
   readonly settings: { readonly layout: Pick<Layout, 'scratch'> };
   readonly ask: Ask;
@@ -49,31 +47,33 @@ export interface OpeningPorts {
 export interface OpenContext {
   readonly recipient: RecipientKeys;
   readonly ports: OpeningPorts;
-  /** The one From address, canonical; null when there is none or several. */
+  /** The canonical From address; null unless there is exactly one. */
   readonly from: string | null;
-  /** Where the log says that a certificate or a key came from. */
+  /** Recorded as the origin of imported certificates and keys. */
   readonly mail: MailName;
-  /** The one address in Sender (RFC 5322 §3.6.2); null when there is none, or it is the one in From. */
+  /** The Sender address (RFC 5322 §3.6.2); null if absent or the same as From. */
   readonly sender: string | null;
   readonly atMs: number;
-  /** What verdicts on signers go by (facts.ts); null: without a log, nothing is remembered. */
+  /** The state version for cached signer validations (facts.ts); null disables caching. */
   readonly knowledge: string | null;
   readonly budget: DecompressionBudget;
-  /** Weak S/MIME ciphers that the rule book lets us read. */
+  /** The weak S/MIME ciphers that the rule set allows for decryption. */
   readonly weakCiphers: readonly WeakCipher[];
-  /** Signatures are judged, nothing is opened: for a part that stands beside HTML of a stranger. */
+  /** Verify signatures but decrypt nothing. Set for a part next to untrusted HTML. */
   readonly onlyVerifies?: boolean;
-  /** How many attached messages enclose the entity; absent: none. */
+  /** The number of attached messages that enclose the entity; 0 if absent. */
   readonly attachedDepth?: number;
 }
 
-/** Null: it was asked for once. */
+/** Null marks a body that has been requested only once. */
 const bodies = new WeakMap<MimeEntity, Uint8Array | null>();
 
 /**
- * The decoded body of an encrypted part that is opened for several of our people, each with their own keys. It grows with their
- * number, so decoding it for each would cost the square. Ciphertext only: nothing that came out of a key is kept.
- * The same array each time, which nobody may change. Null for the first who asks, as most mails have no second, and when it is large.
+ * Caches the decoded body of an encrypted part that is decrypted separately for several users. The body grows with
+ * their number, so decoding it for each would take quadratic time. Only ciphertext is cached, and callers must not
+ * modify it.
+ *
+ * Returns null on the first call, since most messages have no second, and for large bodies.
  */
 export function cachedBody({ octets, entity }: MailContent): Uint8Array | null {
   if (entity.end - entity.bodyStart > CACHED_BYTES_MAX) return null;

@@ -1,6 +1,4 @@
-/**
- * OpenPGP layers of an incoming mail: PGP/MIME encrypted and signed, and inline armour in a text body.
- */
+/** Unwraps the OpenPGP layers of an incoming message: PGP/MIME encryption and signatures, and inline armour in a text body. */
 
 import { multipart } from '#domain/formats/mime/compose.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
@@ -23,7 +21,7 @@ import { cachedBody, type LayerResult, type OpenContext } from './layer.ts';
 import { fileEntity, hasExtension, insideOf, payloadOf, signedPart, textEntity } from './payload.ts';
 import { markedUnchecked, signedBySender } from './signer-validation.ts';
 
-/** Keys known for the addresses in From and Sender: a signature of anyone else is not the author's. */
+/** Finds the keys of the From and Sender addresses. A signature by anyone else is not the author's. */
 function signersOf(context: OpenContext): FindSigners {
   return async () => {
     const { from, sender } = context;
@@ -47,7 +45,7 @@ function requestOf(message: Uint8Array, context: OpenContext): OpenRequest {
 const messageIn = (part: MailContent): Uint8Array =>
   cachedBody(part) ?? gather(decodedBody(part.octets, part.entity));
 
-/** RFC 3156 §4: the version part first, the message in the second. */
+/** The first part holds the version, the second the message (RFC 3156 §4). */
 export async function openPgpEncrypted(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const part = mail.entity.children[1];
   if (!part || mail.entity.children.length !== 2) {
@@ -56,7 +54,7 @@ export async function openPgpEncrypted(mail: MailContent, context: OpenContext):
   return openPgpMessage({ ...mail, entity: part }, context);
 }
 
-/** A part whose body is an encrypted message that holds an entity, or a file. */
+/** Decrypts a part whose body is an OpenPGP message containing an entity or a file. */
 export async function openPgpMessage(part: MailContent, context: OpenContext): Promise<LayerResult> {
   const result = await openOpenPgp(requestOf(messageIn(part), context));
   const layers = result.layers.map((layer) => withAddress(layer, context));
@@ -67,7 +65,7 @@ export async function openPgpMessage(part: MailContent, context: OpenContext): P
   return { layers, inside: payload.mail, unwraps: true };
 }
 
-/** An encrypted file (`offer.pdf.pgp`): it stays a file, whatever is in it, so no text around it meets its content. */
+/** Decrypts a file such as `offer.pdf.pgp`. The result is always an attachment, so it never mixes with surrounding text. */
 export async function openPgpFile(part: MailContent, context: OpenContext): Promise<LayerResult> {
   const message = messageIn(part);
   if (hasTextAroundArmour(message))
@@ -108,10 +106,7 @@ const baseName = (name: string): string =>
     .slice(0, 255)
     .replace(/^(?:_CONSOLE|[-.]*)$/, '');
 
-/**
- * RFC 3156 §5. The part is verified exactly as it stands, then in its canonical form: inside an encryption some programs
- * keep it with LF alone.
- */
+/** RFC 3156 §5. The part is verified as is, then in canonical form, because some clients use bare LF inside encryption. */
 export async function verifyPgpSigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const [content, signature] = mail.entity.children;
   if (!content || !signature) throw new Error('multipart/signed must have two parts');
@@ -133,7 +128,7 @@ export async function verifyPgpSigned(mail: MailContent, context: OpenContext): 
 
 const ARMOUR_MARK = asciiBytes('-----BEGIN PGP ');
 
-/** Armour in a text body; only a body that is nothing else counts as signed or encrypted as a whole. */
+/** Handles armour in a text body. The body counts as wholly signed or encrypted only if it contains nothing else. */
 export async function openInlinePgp(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
   const text = gather(decodedBody(mail.octets, mail.entity));
   if (Buffer.from(text.buffer, text.byteOffset, text.byteLength).indexOf(ARMOUR_MARK) < 0) return null;
@@ -141,7 +136,7 @@ export async function openInlinePgp(mail: MailContent, context: OpenContext): Pr
   const found = await openInline({ ...request, text });
   if (!found) return null;
   const layers: LayerReport[] = [];
-  // An answer that quotes what somebody signed is no mail with a bad signature: as good as one without, and reported without a warning.
+  // A reply that quotes signed text does not have a bad signature. It is treated as unsigned, without a warning.
   const protectedPieces = found.pieces.filter((piece) => piece.kind !== 'text');
   if (!found.whole && protectedPieces.every(isOfUnknownSigner))
     return { layers, inside: null, unwraps: false, left: [{ what: 'signed', why: 'quoted' }] };
@@ -158,7 +153,7 @@ export async function openInlinePgp(mail: MailContent, context: OpenContext): Pr
       ? inlineEntity(piece, piece.charset ?? declared, found.whole)
       : textEntity(charsetFor(piece.text, declared), [piece.text]),
   );
-  // What was decrypted is an entity of its own, never joined with the text around it.
+  // Decrypted content becomes a separate entity and is never joined with the surrounding text.
   const [only] = shown;
   if (found.whole && only) return { layers, inside: entityOf(octetsOf(gather(only))), unwraps: true };
   const inside = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), shown);
@@ -194,8 +189,8 @@ const isOfUnknownSigner = ({ layers }: { layers: readonly LayerReport[] }): bool
   layers.every((layer) => layer.kind === 'signed' && layer.problem === 'signer-key-unknown');
 
 /**
- * Armour is ASCII, so the charset of the mail around it says little of the text inside: what is UTF-8 is UTF-8, and
- * other octets above 127 are neither ASCII nor UTF-8, whatever is declared.
+ * Armour is ASCII, so the declared charset says little about the text inside. Valid UTF-8 is taken as UTF-8; other
+ * 8-bit text is neither ASCII nor UTF-8, whatever is declared.
  */
 function charsetFor(text: Uint8Array, declared: string | null): string {
   const found = charsetOf([text]);
@@ -210,7 +205,7 @@ const NO_FIELDS = new Uint8Array(0);
 const withAddress = (layer: LayerReport, context: OpenContext): LayerReport =>
   layer.kind === 'signed' ? signedBySender(layer, context) : layer;
 
-/** The same layer, of a part among others: its signature says nothing of the whole mail. */
+/** Marks a layer as covering only one of several parts, so that its signature does not count for the whole message. */
 export function partOf(layer: LayerReport): LayerReport {
   if (layer.kind === 'compressed') return layer;
   if (layer.kind === 'encrypted') return { ...layer, whole: false };

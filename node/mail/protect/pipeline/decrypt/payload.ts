@@ -1,8 +1,8 @@
 /**
- * What was signed or encrypted, as an entity of which a reader sees every line.
+ * Turns signed or encrypted content into an entity in which the recipient sees every line.
  *
- * It should be a MIME entity (RFC 8551 §3.1, RFC 3156 §4). Scripts sign and encrypt a bare text or a file
- * (`openssl smime -sign -in letter.txt`): its first lines are no header, and whoever takes them for one drops them.
+ * The content should be a MIME entity (RFC 8551 §3.1, RFC 3156 §4), but scripts also protect bare text or files
+ * (`openssl smime -sign -in letter.txt`). Parsing their first lines as a header would drop them.
  */
 
 import { lookup } from 'mrmime';
@@ -26,24 +26,24 @@ import type { LayerResult, OpenContext } from './layer.ts';
 
 export interface Payload {
   readonly mail: MailContent;
-  /** The octets are no entity as they stand: a header was written for them. */
+  /** The content was not a MIME entity, so a header was generated for it. */
   readonly made: boolean;
 }
 
 interface PayloadSettings {
   readonly scratch: string;
   /**
-   * The octets may have been altered (CBC without a signature): null unless they are a well-formed entity or plain text,
-   * which an altered one hardly ever is (EFAIL).
+   * The content may have been altered (CBC without a signature). It is then accepted only if it is a well-formed entity
+   * or plain text, which altered content hardly ever is (EFAIL).
    */
   readonly unproven?: boolean;
-  /** Of what is neither an entity nor text. */
+  /** The name to use if the content is neither an entity nor text. */
   readonly fileName?: string;
   /** The wrapper was named after a file, like `report.csv.p7m`: text in it is that file, not the message body. */
   readonly isFile?: boolean;
 }
 
-/** Null also for a structure beyond the limits. */
+/** Returns null if the content is not accepted or exceeds the MIME limits. */
 export function payloadOf(octets: Octets, settings: PayloadSettings): Payload | null {
   const { scratch, unproven, fileName = '', isFile } = settings;
   const given = entityOf(octets);
@@ -51,7 +51,7 @@ export function payloadOf(octets: Octets, settings: PayloadSettings): Payload | 
   const describes = fields.some(isMimeField);
   if (given !== null && describes && !given.entity.defects.includes('header-malformed'))
     return { mail: given, made: false };
-  // A long table without an empty line is beyond the limits of a header, and no header.
+  // Otherwise, content beyond the header limits is just text, such as a long table without an empty line.
   if (given === null && beginsWithMimeField(octets)) return null;
   const result = (pieces: Iterable<Uint8Array>): Payload | null => {
     const mail = entityOfPieces(pieces, scratch);
@@ -67,7 +67,7 @@ export function payloadOf(octets: Octets, settings: PayloadSettings): Payload | 
     const name = unproven && !PLAIN_DATA.test(fileName) ? `${fileName}.txt` : fileName;
     return result(fileEntity(name, octets.chunks()));
   }
-  // RFC 2046 §5.1: a part may begin with the empty line, and is plain text then.
+  // A part that starts with an empty line is plain text (RFC 2046 §5.1).
   if (given !== null && charset === 'us-ascii' && fields.length === 0 && beginsWithEmptyLine(octets)) {
     return { mail: given, made: false };
   }
@@ -81,7 +81,7 @@ const PLAIN_DATA = /\.(?:txt|csv|tsv|edi|hl7|json|dat|log)$/i;
 
 export const hasExtension = (name: string): boolean => /.\.(?:[a-z][a-z\d]{0,4}|7z)$/i.test(name);
 
-/** For what was inside a CMS or OpenPGP message: a file is called as the message was, without the name of its wrapping. */
+/** The settings for the content of a CMS or OpenPGP message. A file takes the message's name without the wrapper's extension. */
 export function insideOf(mail: MailContent, { ports }: OpenContext): PayloadSettings {
   const name = fileNameOf(mail.entity).replace(/\.(?:p7[mz]|pgp|gpg|asc)$/i, '');
   const fileName = /^(?:smime|encrypted|msg|)$/i.test(name) ? '' : name;
@@ -90,8 +90,8 @@ export function insideOf(mail: MailContent, { ports }: OpenContext): PayloadSett
 }
 
 /**
- * The first part of a multipart/signed, exactly as it stands. It stays for the reader's own program, unless that program
- * would drop lines of it.
+ * Handles the first part of a multipart/signed. The signature is kept for the recipient's client, unless that client
+ * would drop lines of the content.
  */
 export function signedPart(
   signed: MailContent,
@@ -111,9 +111,9 @@ export function unwrapped(signed: MailContent, layer: LayerReport, payload: Payl
   return { layers: [inside ? { ...layer, converted: true } : layer], inside, unwraps: true };
 }
 
-const UTF16_BYTES_MAX = 4 * 1024 * 1024; // Decoded as a whole; a long letter has some hundred KiB.
+const UTF16_BYTES_MAX = 4 * 1024 * 1024; // Decoded in one piece. A long letter is a few hundred KiB.
 
-/** Fields that make a MIME header (RFC 2045 §3, and those that programs write); `Note: do not pay` is none. */
+/** The fields that indicate a MIME header (RFC 2045 §3, plus common ones). `Note: do not pay` does not. */
 const isMimeField = ({ key }: HeaderField): boolean =>
   /^(?:mime-version|content-(?:type|transfer-encoding|disposition|id|description|language|location|class|md5|length))$/.test(
     key,
@@ -122,9 +122,9 @@ const isMimeField = ({ key }: HeaderField): boolean =>
 const beginsWithMimeField = (octets: Octets): boolean =>
   /^(?:mime-version|content-type)[ \t]*:/i.test(latin1Text(octets.slice(0, Math.min(100, octets.sizeBytes))));
 
-/** A line in the header that is no field begins the content: null when no content field stands before it. */
+/** Starts the body at the first header line that is not a field. Returns null if no MIME field precedes it. */
 function splitAtOddLine(octets: Octets, { entity }: MailContent): Octets | null {
-  // Such a line among the fields, or behind them without an empty line.
+  // The line is either among the fields, or follows them without an empty line.
   const start = entity.header.malformed[0]?.start ?? entity.headerEnd;
   const before = entity.header.fields.filter((field) => field.start < start);
   if (!before.some(isMimeField)) return null;
@@ -137,7 +137,7 @@ function beginsWithEmptyLine(octets: Octets): boolean {
   return first === 0x0a || (first === 0x0d && second === 0x0a);
 }
 
-/** An entity of plain text, 7-bit, with whole line ends. */
+/** Builds a 7-bit plain text entity with CRLF line endings. */
 export function textEntity(charset: string, text: Iterable<Uint8Array>): Iterable<Uint8Array> {
   const fields = Buffer.concat([
     structuredField('Content-Type', `text/plain; ${formatParameter('charset', charset)}`),
@@ -160,7 +160,7 @@ function fileTypeOf(name: string): string {
   return isInert && hasExtension(name) ? type : 'application/octet-stream';
 }
 
-/** An attachment: shown as a file, never as a text among others. */
+/** Builds an attachment, which is never displayed inline with other text. */
 export function fileEntity(name: string, content: Iterable<Uint8Array>): Iterable<Uint8Array> {
   const fields = Buffer.concat([
     structuredField('Content-Type', fileTypeOf(name)),

@@ -1,8 +1,9 @@
 /**
- * Protected parts among others: what Exchange, a mailing list or a mail program without MIME encryption makes of a mail.
+ * Handles protected parts inside a multipart, as produced by Exchange, mailing lists and clients without MIME
+ * encryption.
  *
- * Opened are the forms that are known, each part as an entity of its own. Beside HTML of a stranger nothing encrypted is
- * opened: a reader's program may show all parts as one page, whose HTML would send the text away (EFAIL). For an attached
+ * Each part in a known form is unwrapped as a separate entity. Nothing is decrypted next to untrusted HTML, because a
+ * mail client may render all parts as one page and the HTML could exfiltrate the plaintext (EFAIL). For an attached
  * message, that HTML is disarmed instead.
  */
 
@@ -25,18 +26,18 @@ import { disarmed, disarmUnproven } from './disarm.ts';
 import type { LayerResult, Open, OpenContext, Opened } from './layer.ts';
 import { openPgpFile, openPgpMessage, partOf } from './openpgp.ts';
 
-/** Each costs operations with private keys; people send some files with a letter. */
+/** Each part costs private key operations. Enough for a message with several files. */
 const OPENED_MAX = 20;
 
 interface Part {
-  /** As it stands in the mail. */
+  /** The offsets in the message. */
   readonly start: number;
   readonly end: number;
   readonly entity: MimeEntity;
   readonly kind: 'blank' | 'ordinary' | 'left' | 'signed' | 'message' | 'pgp-mime' | 'file' | 'attached';
 }
 
-/** Null when no part is protected. `open`: the way from the outermost layer inwards, for one part. */
+/** Returns null if no part is protected. `open` unwraps all layers of one part. */
 export async function openParts(
   mail: MailContent,
   context: OpenContext,
@@ -50,7 +51,7 @@ export async function openParts(
   const untrusted = [...rest, ...parts.filter(({ kind }) => kind === 'signed')];
   const wrapping = parts.filter((part) => part.kind === 'ordinary' && holdsWrapper(mail, part));
   const marked = new Set([...untrusted.filter(({ entity }) => holdsMarkup(entity)), ...wrapping]);
-  // Beside an attached message these stay closed, so their HTML cannot be disarmed.
+  // These are not unwrapped next to an attached message, so their HTML cannot be disarmed.
   const hasWrappers =
     wrapping.length > 0 || found.some(({ kind }) => kind === 'message' || kind === 'pgp-mime');
   const steps: Steps = { mail, context, open, marked, hasWrappers };
@@ -64,7 +65,7 @@ export async function openParts(
   const contents = new Map<Part, MailContent>();
   for (const [i, part] of found.entries()) {
     const end = i < OPENED_MAX ? await openPart(part, steps) : leaveClosed(part, steps);
-    // A file or text in clear beside it makes it a part; signatures of parts never speak for the whole.
+    // Unencrypted siblings make the encryption partial. Signatures on parts never count for the whole message.
     signers.add(signerOf(end.layers));
     for (const layer of end.layers)
       layers.push(layer.kind === 'encrypted' && rest.length === 0 ? layer : partOf(layer));
@@ -80,7 +81,7 @@ export async function openParts(
   return { layers: inside ? layers : layers.map(notShown), inside, unwraps: inside !== null, left };
 }
 
-/** Fingerprint of the valid signature over a part; `''` without one. */
+/** The fingerprint of a part's valid signer; `''` if there is none. */
 function signerOf(layers: readonly LayerReport[]): string {
   const { signature, signer } = verdictOf(layers);
   return signature === 'valid' ? (signer?.fingerprint ?? '') : '';
@@ -93,7 +94,7 @@ interface Steps {
   readonly mail: MailContent;
   readonly context: OpenContext;
   readonly open: Open;
-  /** Parts with HTML that is not out of an encryption. */
+  /** The parts with HTML that did not come from decryption. */
   readonly marked: ReadonlySet<Part>;
   /** A part is opaque-signed, compressed or encrypted, or contains such a part. */
   readonly hasWrappers: boolean;
@@ -126,7 +127,7 @@ function partsOf(mail: MailContent): Part[] {
   return parts;
 }
 
-/** RFC 3156 §4. Exchange keeps the two parts of an encrypted mail and makes `multipart/mixed` of it. */
+/** Exchange keeps the two parts of a PGP/MIME message (RFC 3156 §4) but changes the type to `multipart/mixed`. */
 function isPgpVersion({ octets, entity }: MailContent): boolean {
   if (entity.contentType.value !== 'application/pgp-encrypted' || entity.end - entity.bodyStart > 200)
     return false;
@@ -147,10 +148,7 @@ function isBlank({ octets, entity }: MailContent): boolean {
   return /^[ \t\r\n]*$/.test(Buffer.from(gather(decodedBody(octets, entity))).toString('latin1'));
 }
 
-/**
- * The armoured text of a `multipart/alternative` whose HTML says nothing else, so that nothing is lost without it. Null for
- * other parts.
- */
+/** Returns the armoured text of a `multipart/alternative` whose HTML has the same content and can be dropped; otherwise null. */
 export function textWithTwin({ octets, entity }: MailContent): MimeEntity | null {
   const [text, html] = entity.children;
   if (
@@ -207,7 +205,7 @@ function leaveClosed(part: Part, steps: Steps): Opened {
   return { layers: [], content: null, left: leftClosedIn({ ...steps.mail, entity: part.entity }, why) };
 }
 
-/** The mail with its opened parts in their places. Of several texts none may hold HTML that takes the next one along. */
+/** Reassembles the message with the unwrapped parts. With several texts, HTML is disarmed so that none can exfiltrate another. */
 function joined(
   parts: readonly Part[],
   contents: ReadonlyMap<Part, MailContent>,
@@ -223,7 +221,7 @@ function joined(
     const original = windowOf(mail.octets, part.start, part.end);
     const opened = contents.get(part);
     const isUnsafe = opened ? texts.length > 1 && part.kind !== 'file' : hasAttached && marked.has(part);
-    // A detached signature is over the file as it was sent.
+    // A detached signature covers the file as it was sent.
     const name = fileNameOf(part.entity);
     if (opened && signatures.some((item) => item.replace(DETACHED, '') === name)) written.push(original);
     const content = opened ?? (isUnsafe ? entityOf(original) : undefined);
@@ -261,7 +259,7 @@ function* withParts({ octets, entity }: MailContent, parts: readonly Octets[]): 
     : [asciiBytes('\r\n')];
 }
 
-/** Only its content fields: a part has no sender and no subject. */
+/** Keeps only the content fields, since a part has no sender or subject. */
 function partOctets({ octets, entity }: MailContent): Octets {
   const header = Buffer.concat([contentFields(entity, null), asciiBytes('\r\n')]);
   return joinOctets([octetsOf(header), windowOf(octets, entity.bodyStart, entity.end)]);

@@ -1,7 +1,6 @@
 /**
- * Tells the main thread what came with a partner's signed mail (what the program can read, where answers are to be
- * encrypted to), not again with each mail: within some minutes the same announcement says nothing new, and one that
- * could not be recorded is repeated after them.
+ * Reports a signer's capabilities and encryption certificate to the main thread. An identical announcement is
+ * suppressed for a few minutes and then repeated, in case it could not be recorded.
  */
 
 import { createHash } from 'node:crypto';
@@ -14,7 +13,7 @@ import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { SignerAnnouncement } from '../contracts/discovered-keys.ts';
 import type { Ask } from '../contracts/requests.ts';
 
-const CACHE_TTL_MS = 5 * 60_000; // A partner that was forgotten meanwhile is known again within five minutes.
+const CACHE_TTL_MS = 5 * 60_000; // A deleted external user is learned again within five minutes.
 const CACHE_ENTRIES_MAX = 1000; // Frequent senders, per thread.
 
 /** The last announcement for each address. */
@@ -39,11 +38,11 @@ function summaryOf({ capabilities, certificate, forAnswers }: SignerAnnouncement
 }
 
 /**
- * Which of the certificates that came with a signed mail answers are encrypted to (RFC 8551 §2.5.3.1).
+ * Picks the certificate to encrypt replies to from those in a signed message (RFC 8551 §2.5.3.1). Trust is not checked
+ * here.
  *
- * The one that the signer names, else the signer's own, else another one of the same subject: people whose CA gives them
- * two, one to sign and one to encrypt, do not always have a program that names the second.
- * `sent`: DER. Whether it is trusted is not judged here.
+ * The preference is the one that the signer names, then the signer's own, then another with the same subject: some
+ * clients do not name a separate encryption certificate. `sent` is DER.
  */
 export function certificateForReplies(
   signer: Pick<SignerReport, 'certificate' | 'encryptionCertificate'>,

@@ -1,7 +1,8 @@
 /**
- * Verdicts on signers' certificates, kept for a moment per thread: the main thread, which judges, is asked once for a
- * partner that sends many mails, not once for each. A verdict counts for one state of knowledge only (facts.ts), so that
- * what an operator distrusts or revokes is seen with the next mail; what a stranger's CA says comes at most CACHE_TTL_MS later.
+ * Validates signer certificates through the main thread, with a short per-thread cache for frequent senders.
+ *
+ * Entries are keyed by the state version (facts.ts), so an operator's distrust or revocation applies to the next
+ * message. A revocation by an external CA is seen at most CACHE_TTL_MS later.
  */
 
 import { createHash } from 'node:crypto';
@@ -17,15 +18,15 @@ import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Ask } from '../contracts/requests.ts';
 import type { OpenContext } from './layer.ts';
 
-const CLOCK_SKEW_MS = 5 * 60_000; // An authority's clock may be ahead of ours; a stamp of tomorrow proves nothing.
+const CLOCK_SKEW_MS = 5 * 60_000; // Allows for a TSA's clock running ahead. A time stamp further in the future proves nothing.
 
 const CACHE_TTL_MS = 10_000;
-const CACHE_ENTRIES_MAX = 500; // Busy partners of a thread; some hundred octets each.
-const TIME_STEP_MS = 60_000; // Mails of the same minute are judged as of the same time.
+const CACHE_ENTRIES_MAX = 500; // Frequent senders per thread; a few hundred bytes each.
+const TIME_STEP_MS = 60_000; // Messages from the same minute share a result.
 
 const cache = new LRUCache<string, SignerResult>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
-/** `knowledge`: of the facts that the mail goes by; null: always asks. */
+/** `knowledge` is the state version from the message's facts; null bypasses the cache. */
 export async function validateSigner(
   ask: Ask,
   request: SignerQuery,
@@ -34,7 +35,7 @@ export async function validateSigner(
   if (knowledge === null) return ask('signer', request);
   const hash = createHash('sha256');
   for (const der of [request.certificate, ...request.others]) hash.update(`${der.length} `).update(der);
-  // Against a revocation a second counts.
+  // A proven signing time is compared with revocation times, so it is not rounded.
   const time = request.isProven ? `at ${request.atMs}` : Math.floor(request.atMs / TIME_STEP_MS);
   const key = `${knowledge} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
   const known = cache.get(key);
@@ -45,11 +46,10 @@ export async function validateSigner(
 }
 
 /**
- * When a signature was made, as a time stamp in it proves (RFC 3161): the certificate is judged as of then, so that a
- * signature outlives it.
+ * Reads the signing time from the first valid RFC 3161 time stamp, so that a signature can outlive its certificate.
+ * Returns null if there is no time stamp.
  *
- * A stamp stands outside of what is signed. Anybody can have added one, so a wrong one says nothing against the signature.
- * Null: it has none. Of several the first that counts.
+ * Time stamps are unsigned attributes that anyone can add, so an invalid one does not invalidate the signature.
  */
 export async function timeStampOf(
   { signature, timeStamps }: Pick<SignerReport, 'signature' | 'timeStamps'>,
@@ -74,10 +74,11 @@ export async function timeStampOf(
 type SignedLayer = Extract<LayerReport, { kind: 'signed' }>;
 
 /**
- * Whose signature it is: the certificate or key must hold the one address in From, or the one in Sender, who then signed
- * on behalf of the other (RFC 8550 §3, RFC 5322 §3.6.2). The gateway of a mail domain signs for all addresses of just that
- * domain, and never as one of them.
- * The layer with the address that counts in front; no longer valid when there is none.
+ * Binds a signature to the sender. The certificate or key must contain the From address, or the Sender address for a
+ * signature on someone's behalf (RFC 8550 §3, RFC 5322 §3.6.2). A domain's gateway signs for all addresses in exactly
+ * that domain, but never as an individual.
+ *
+ * Returns the layer with the matching address first. Without a match, it is no longer valid.
  */
 export function signedBySender(layer: SignedLayer, { from, sender }: OpenContext): SignedLayer {
   if (layer.signer === null) return layer;
@@ -95,7 +96,7 @@ export function signedBySender(layer: SignedLayer, { from, sender }: OpenContext
   const first = addresses[at];
   const named = first === undefined ? addresses : [first, ...addresses.filter((_, i) => i !== at)];
   const known = { ...layer, signer: { ...layer.signer, addresses: named } };
-  // The missing CA certificate could not make it the sender's signature.
+  // Even with the missing CA certificate, this would not be the sender's signature.
   if (layer.problem === 'issuer-unavailable' && bound < 0) return { ...known, problem: 'not-trusted' };
   if (layer.outcome !== 'valid' || bound >= 0) return known;
   const isNamedGateway = from !== null && addresses.some((item) => domainOfKeys(item) === domainOf(from));
@@ -116,7 +117,7 @@ export function withoutRevocationCheck(layer: SignedLayer): SignedLayer {
 export const markedUnchecked = (layer: SignedLayer): SignedLayer =>
   layer.signer ? { ...layer, signer: { ...layer.signer, revocationUnchecked: true } } : layer;
 
-/** `address`: canonical, so that its domain is. */
+/** `address` must be canonical. */
 export const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
 /** The address in Sender; null when there is not exactly one. */

@@ -1,7 +1,7 @@
 /**
- * S/MIME layers of an incoming mail: encrypted, opaque-signed, compressed, clear-signed.
+ * Unwraps the S/MIME layers of an incoming message: encrypted, opaque-signed, compressed and clear-signed.
  *
- * What comes out of decryption goes to a scratch that nobody can read until the outcome is known.
+ * Plaintext goes to encrypted scratch space, where it is unreadable until the outcome is known.
  */
 
 import { inspect, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
@@ -43,7 +43,7 @@ export async function openCms(mail: MailContent, context: OpenContext): Promise<
 
 type Source = () => Iterable<Uint8Array>;
 
-/** An entity is opened once for each recipient of the mail. */
+/** Shared between recipients, since an entity is decrypted once for each. */
 const seenIn = new WeakMap<MimeEntity, SeenRecipients>();
 
 async function openEncrypted(mail: MailContent, cms: Source, context: OpenContext): Promise<LayerResult> {
@@ -106,8 +106,8 @@ async function openOpaque(mail: MailContent, cms: Source, context: OpenContext):
 }
 
 /**
- * RFC 8551 §3.5.3. The first part exactly as it stands is what was signed, or its canonical form (§3.1.1): inside an
- * encryption some programs keep it with LF alone.
+ * RFC 8551 §3.5.3. The first part is verified as is, then in canonical form (§3.1.1), because some clients use bare LF
+ * inside encryption.
  */
 export async function verifyCmsSigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const [content, signature] = mail.entity.children;
@@ -126,7 +126,7 @@ export async function verifyCmsSigned(mail: MailContent, context: OpenContext): 
   return signedPart(mail, await signatureLayer(report, context), octets, context);
 }
 
-/** Mathematically right, trusted now, and of the one From address: only then valid. */
+/** A signature is valid only if it is cryptographically correct, trusted and made by the From address. */
 async function signatureLayer(report: SignedReport, context: OpenContext): Promise<LayerReport> {
   const [signer] = report.signers;
   let problem: SignatureProblem | null = report.problem;
@@ -154,7 +154,7 @@ async function signatureLayer(report: SignedReport, context: OpenContext): Promi
     };
     problem ??= isGateway || isUnchecked ? null : answer.problem;
     problem ??= signer.weak.some(isWeakDigest) ? 'weak-algorithm' : null;
-  } else problem ??= 'signer-certificate-missing'; // Nobody's signature is never a valid one.
+  } else problem ??= 'signer-certificate-missing'; // A signature without a known signer is never valid.
   const layer = signedBySender(
     {
       kind: 'signed',

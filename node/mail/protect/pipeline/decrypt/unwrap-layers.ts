@@ -1,6 +1,6 @@
 /**
- * Walks a mail from its outermost layer inwards: decrypts, verifies, unwraps, until nothing protected is left that may be
- * opened. Whatever remains protected is reported. Nested and triple-wrapped mails are a few turns.
+ * Decrypts, verifies and unwraps a message layer by layer, outermost first, and reports whatever remains protected.
+ * This also covers nested and triple-wrapped messages.
  */
 
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
@@ -17,9 +17,9 @@ import { openParts, textWithTwin } from './protected-parts.ts';
 import { markedUnchecked } from './signer-validation.ts';
 import { openCms, verifyCmsSigned } from './smime.ts';
 
-/** Triple wrapping is three, a mailing list's signature around it a fourth; more is an attack on our time. */
+/** Triple wrapping takes three and a mailing list's signature a fourth. Far more is a denial-of-service attempt. */
 const LAYERS_MAX = 8;
-/** All decompression of one mail together: ten times the largest mail that is usually accepted. */
+/** The total for one message: ten times the usual size limit. */
 const DECOMPRESSED_BYTES_MAX = 500 * 1024 * 1024;
 
 export function newBudget(): DecompressionBudget {
@@ -31,7 +31,7 @@ export async function openLayers(mail: MailContent, context: OpenContext): Promi
   let current: MailContent = mail;
   let content: MailContent | null = null;
   for (let pass = 0; pass < LAYERS_MAX; pass++) {
-    // A signature around the whole mail stays for the reader's own program, unless something encrypted is inside.
+    // A signature around the whole message is kept for the recipient's client, unless it encloses encrypted content.
     const stays = content === null && layers.length > 0;
     if ((pass > 0 && context.onlyVerifies) || (stays && !opensInside(current))) break;
     const result = await openOne(current, context);
@@ -51,8 +51,8 @@ function opensInside(mail: MailContent): boolean {
 }
 
 /**
- * Anybody can sign a ciphertext that he cannot read: such a signature is not the author's. One over a text with an encrypted
- * file speaks for the text alone.
+ * Anyone can sign a ciphertext without being able to read it, so such a signature does not prove authorship. A
+ * signature over a text with an encrypted file covers only the text.
  */
 function aroundOpened(outer: LayerReport, inner: readonly LayerReport[]): LayerReport {
   if (outer.kind !== 'signed') return outer;
@@ -70,7 +70,7 @@ function aroundOpened(outer: LayerReport, inner: readonly LayerReport[]): LayerR
   return encrypted.some((layer) => layer.outcome === 'opened') ? partOf(outer) : outer;
 }
 
-/** Null when the entity is not protected. */
+/** Returns null if the entity is not protected. */
 async function openOne(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
   // Some filters replace the whole body with armour and leave the multipart header in place.
   const { contentType, children } = mail.entity;
@@ -115,7 +115,7 @@ function isSignedDocument(mail: MailContent): boolean {
   return (protectedPart(mail)?.what ?? 'signed') === 'signed';
 }
 
-/** Some gateways lose the type and keep the name (RFC 8551 §3.2.1). */
+/** Some gateways lose the media type but keep the file name (RFC 8551 §3.2.1). */
 async function openFile(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
   if (mail.entity.children.length > 0 || isSignedDocument(mail)) return null;
   const found = protectedPart(mail);

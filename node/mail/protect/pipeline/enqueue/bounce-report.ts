@@ -1,4 +1,4 @@
-/** The report by which a mail goes back to its sender. */
+/** Builds the bounce for a message. */
 import { createHash } from 'node:crypto';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
@@ -14,7 +14,6 @@ import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { queueHeader, withReportedAddress } from './queue-header.ts';
 
-/** What a report to the sender is made of. */
 export interface BouncedMail
   extends Pick<
     ProtectedMail,
@@ -29,18 +28,18 @@ export interface BouncedMail
     | 'domainOwners'
   > {
   readonly facts: Pick<ProtectedMail['facts'], 'author'>;
-  /** Nothing of the mail is to be quoted but its id and date. */
+  /** Quote only the message's id and date. */
   readonly isSecret?: boolean;
 }
 
-/** One report to the sender for all recipients that the mail could not go to (RFC 3464); quotes nothing but headers. */
+/** Builds one report for all failed recipients (RFC 3464). It quotes only header fields. */
 export function buildBounce(mail: BouncedMail, ports: Pick<PipelinePorts, 'settings'>): OutgoingCopy | null {
   const { smtpUtf8, dsn } = mail.header.envelope;
   const sender = mail.header.envelope.sender ?? mail.facts.author;
   const returned = mail.returned.filter((r) => !r.recipient.notify?.includes('NEVER'));
   if (returned.length === 0 || sender === null) return null;
   const about = returned.map((r) => r.recipient.address);
-  // With its recipients: parts of a mail are returned one by one, and mail servers drop a second mail of the same id.
+  // Includes the recipients: a message can bounce in parts, and mail servers drop duplicates by Message-ID.
   const id = createHash('sha256')
     .update(['dsn', mail.header.spoolId, ...about].join('|'))
     .digest('hex')
@@ -57,7 +56,7 @@ export function buildBounce(mail: BouncedMail, ports: Pick<PipelinePorts, 'setti
     messageId: `<${id}@${ports.settings.hostname}>`,
     boundary: `dsn-${id}`,
     original: mail.entity.header,
-    // RFC 8689 §5; and what a partner wrote behind a sign-in is not quoted in her open mailbox.
+    // RFC 8689 §5. Also, what an external user wrote after signing in must not be quoted to their ordinary mailbox.
     opened: mail.isSecret || mail.header.envelope.requireTls || writtenIn(mail.header.session) !== null,
     own: mail.senderNotices && bounceTexts(mail.senderNotices),
     recipients: returned.map((r) => ({
@@ -67,7 +66,7 @@ export function buildBounce(mail: BouncedMail, ports: Pick<PipelinePorts, 'setti
       text: r.text || translations(`failures.${r.failure}`),
     })),
   });
-  // With its recipients: a second run may return the mail for more of them, and that report must not pass for this one.
+  // Includes the recipients: a second run may bounce more of them, and its report must not be taken for a duplicate.
   const queueId = queueIdOf(mail.header.spoolId, mail.outgoing.length, [sender, 'dsn', ...about]);
   const to: EnvelopeRecipient = { address: sender, notify: ['NEVER'] };
   const envelope = {

@@ -1,4 +1,4 @@
-/** Marks the copies that go to a mail server in a cloud, so that they are known when they come round again. */
+/** Marks copies sent to a cloud mail server, so that they are recognised if it routes them back to the gateway. */
 
 import { HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import { type CloudRouting, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
@@ -43,7 +43,7 @@ async function marked(
   return { ...copy, header: { ...copy.header, cloud: { out: ways.out, marks } }, pieces };
 }
 
-/** The header of what is still being made, and all of it again. */
+/** Reads the header from a lazily generated message, and returns it with an iterable over the whole message. */
 function peeked(pieces: Iterable<Uint8Array>): { header: Header | null; pieces: Iterable<Uint8Array> } {
   const rest = pieces[Symbol.iterator]();
   let start = Buffer.alloc(0);

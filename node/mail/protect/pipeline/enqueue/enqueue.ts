@@ -1,6 +1,4 @@
-/**
- * Stage `relay`: queues what leaves, returns what cannot be protected, holds what waits; durable when it resolves.
- */
+/** Stage `enqueue`: queues outgoing copies, bounces what cannot be protected and holds what must wait. Durable once it resolves. */
 
 import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 import type { Envelope, EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
@@ -19,15 +17,15 @@ import { markCopies } from './cloud-marks.ts';
 import { type HoldReason, holdMail } from './quarantine.ts';
 import { queueHeader, withReentry, withReportedAddress } from './queue-header.ts';
 
-const BYTES_MAX = 1024 * 1024; // Each attempt to send the other one reads it.
+const BYTES_MAX = 1024 * 1024; // A follow-up is stored in another copy's queue header, which every delivery attempt reads.
 
 export interface Enqueued {
   readonly recipients: readonly RecipientReport[];
-  /** Queue ids of what goes back to the sender. */
+  /** The queue ids of reports and notices. */
   readonly reports: readonly string[];
 }
 
-/** `again`: an earlier try of this mail may have held what is not held any more. */
+/** `again`: an earlier attempt may have left holds that no longer apply. */
 export async function enqueueMail(
   mail: ProtectedMail,
   again: boolean,
@@ -46,11 +44,11 @@ export async function enqueueMail(
       ...header.envelope,
       recipients: outgoing.recipients.map((recipient) => ({
         ...withReentry(withReportedAddress(recipient, mail, ports), mail, outgoing.plannedFor[0]),
-        // Its sender knows nothing of such a copy, and later servers would tell him where it went (RFC 3461 §4.1).
+        // The sender is unaware of this copy, and a later server's DSN would reveal it (RFC 3461 §4.1).
         ...(outgoing.beside && { notify: ['NEVER'] as const }),
       })),
       body: outgoing.sevenBit ? ('7BIT' as const) : header.envelope.body,
-      // What was opened here must not be quoted in a bounce of a later server (RFC 3461 §4.3).
+      // A later server's bounce must not quote content that was decrypted here (RFC 3461 §4.3).
       dsn:
         mail.facts.zone === 'outside'
           ? { ...header.envelope.dsn, ret: 'HDRS' as const }
@@ -74,7 +72,7 @@ export async function enqueueMail(
     else copies.push(next?.copy ?? copy);
     const served = new Set(addresses);
     for (const planned of outgoing.plannedFor) {
-      // `outgoing.copy` is that of the group's first recipient.
+      // `outgoing.copy` belongs to the group's first recipient.
       const own = plans
         .get(planned)
         ?.copies.find(
@@ -86,13 +84,13 @@ export async function enqueueMail(
       list.push({ queueId, deliverTo, protection: protectionLabel(outgoing.copy) });
     }
   }
-  // A subject that the rule hides from outsiders stands in no notice either.
+  // A subject that the rule hides is also left out of notices.
   const isSecret = mail.plans.some(({ asks }) => asks?.hidesSubject);
   const report = buildBounce({ ...mail, isSecret }, ports);
   const notices = mail.notices.map((notice, i) => noticeCopy(mail, notice, i));
   if (report) notices.push(report);
   copies.push(...notices);
-  // First what can be done twice without anyone noticing: a copy that is queued is soon gone, and would leave again.
+  // Idempotent steps come first: a queued copy is sent right away, and a retry would send it again.
   const { layout } = ports.settings;
   const kept = new Set<string>();
   for (const { recipients, ...why } of heldByReason(mail)) {
@@ -102,7 +100,7 @@ export async function enqueueMail(
     const all = header.envelope.recipients.map((r) => r.address);
     dropStaleHolds(layout, header.spoolId, all, kept);
   }
-  // Of an adopted mail some copies have left already, from the gateway that is gone.
+  // For an adopted message, the failed gateway may already have sent some copies.
   const unsent = unsentCopies(copies, ports.left);
   await ports.queue.write(await markCopies(unsent, mail.cloud, ports.keys));
   const resultOf = recipientResults(mail);
@@ -115,8 +113,8 @@ export async function enqueueMail(
 }
 
 /**
- * One for each webmail server, each followed by the word to its owner, which leaves once. The mail of the first is the sender's:
- * when another server does not take its copy, an administrator is alerted.
+ * Makes one copy per webmail server, each followed by the notification to the mailbox owner, which is sent only once.
+ * Only the first copy can bounce to the sender; a failure on another server alerts an administrator.
  */
 function mailboxCopies(
   { header, pieces }: OutgoingCopy,
@@ -139,8 +137,8 @@ function mailboxCopies(
 }
 
 /**
- * The mail domain that may sign it: of From, when one of ours has written the mail. What came in from outside and is passed
- * on has no author here, whatever its From says (domain/mail/author.ts).
+ * The mail domain that may sign the message: the From domain, if one of our users wrote it. A forwarded external
+ * message has no author here, whatever its From says (domain/mail/author.ts).
  */
 function writerOf({ from, facts: { author } }: ProtectedMail): OutgoingCopy['writtenBy'] {
   if (!from || !author) return null;
@@ -156,11 +154,11 @@ function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
   return notified.size === 0 ? header : { ...header, told: [...notified] }; // legacy name
 }
 
-/** Those who wait for the same thing share one file: a large mail to many is not written once for each. */
+/** Recipients who wait for the same thing share one file, so that a large message is not stored once for each. */
 function heldByReason(mail: ProtectedMail): (HoldReason & { recipients: EnvelopeRecipient[] })[] {
   const groups = new Map<string, HoldReason & { recipients: EnvelopeRecipient[] }>();
   for (const { recipient, ...why } of mail.held) {
-    // What one organisation does with its part is no business of another.
+    // Each organisation manages its own part separately.
     const organisation = mail.recipientFacts.get(recipient.address)?.organisation;
     const key = JSON.stringify([why, organisation]);
     const group = groups.get(key) ?? { ...why, organisation, recipients: [] as EnvelopeRecipient[] };
@@ -179,7 +177,7 @@ function protectionLabel(copy: ProtectedMail['outgoing'][number]['copy']): strin
   return sign ? `${sign} signed` : 'clear';
 }
 
-/** Behind the copies in number, so that no name meets another. */
+/** Notices are numbered after the copies, so that queue ids cannot collide. */
 function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number): OutgoingCopy {
   const { key, kind, sender, to, zone, pieces } = notice;
   const queueId = queueIdOf(mail.header.spoolId, mail.outgoing.length + 1 + index, [to, key]);
@@ -200,7 +198,7 @@ function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number):
   };
 }
 
-/** What was not quite as it was asked for, once each. */
+/** The distinct notes on how the copies differ from what was requested. */
 function notesOn(copies: RecipientResult['copies']): Reason[] {
   return uniqueReasons(copies.flatMap(({ note }) => (note === undefined ? [] : [note])));
 }
@@ -219,14 +217,14 @@ function recipientReport(
 }
 
 /**
- * `TLS-Required: No` (RFC 8689 §4.1, §5): its sender wants a mail to arrive also where the recipient's domain has a fault in its TLS.
- * The field counts for nothing in a mail that came with REQUIRETLS.
+ * `TLS-Required: No` (RFC 8689 §4.1, §5) requests delivery even if the recipient domain's TLS is broken. It is ignored
+ * if the message came with REQUIRETLS.
  */
 function needsNoTls(header: Header, { requireTls }: Pick<Envelope, 'requireTls'>): boolean {
   return !requireTls && firstValue(header, 'tls-required')?.trim().toLowerCase() === 'no';
 }
 
-/** Whether a copy is small enough to wait in the header of another one in the queue; it can be read once more either way. */
+/** Whether a copy is small enough to be stored in another's queue header. The returned copy is readable in either case. */
 function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {
   const pieces = copy.pieces[Symbol.iterator]();
   const held: Uint8Array[] = [];
@@ -245,8 +243,8 @@ function* allOf(held: readonly Uint8Array[], rest: Iterator<Uint8Array>): Genera
 }
 
 /**
- * Of an adopted mail some copies have left already, from the gateway that is gone. What was to follow one of them may not have: then it
- * leaves by itself.
+ * Drops the copies of an adopted message that the failed gateway has already sent. Their unsent follow-ups are queued
+ * on their own.
  */
 export function unsentCopies(copies: readonly OutgoingCopy[], left: ReadonlySet<string>): OutgoingCopy[] {
   if (left.size === 0) return [...copies];

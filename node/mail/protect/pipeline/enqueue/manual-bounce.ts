@@ -1,8 +1,9 @@
 /**
- * Returns a held mail to its sender, as an operator wants it (SpoolHeader.sendBack).
+ * Bounces a quarantined message on an operator's request (SpoolHeader.sendBack).
  *
- * Only its header is read: a mail that no stage survives can be returned, too. The report quotes nothing but id and date.
- * Who has no address, or wants no reports (RFC 3461 §4.1), cannot be notified: such a mail is held again, not lost.
+ * Only the header is read, so this also works for a message that crashes other stages. The report quotes only the id
+ * and date. If the sender is null or declined reports (RFC 3461 §4.1), the message is quarantined again rather than
+ * lost.
  */
 
 import { firstValue, HEADER_BYTES_MAX } from '#domain/formats/mime/header.ts';
@@ -61,7 +62,7 @@ export async function bounceMail(
   const named = new Set(bounced);
   const others = recipients.filter((recipient) => !named.has(recipient));
   const why = sender === null ? NO_SENDER : NOT_WANTED;
-  // First what can be done twice without anyone noticing.
+  // The idempotent step comes first.
   if (others.length > 0) {
     const { sendBack: _, ...rest } = header;
     await holdMail(ports.settings.layout, rest, octets, others, { reason: why, waitsFor: [] });
@@ -87,7 +88,7 @@ function reported({ address }: EnvelopeRecipient, heldBecause: string | null): R
   return { ...known, reasons: ['returned by an operator'], end: 'back-to-sender', why: FAILURE };
 }
 
-/** The mail as if it had no body; without any field when its header is beyond the limits. */
+/** Parses the header alone. The result has no fields if the header exceeds the limits. */
 function headerOf(octets: Octets): MimeEntity {
   const start = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_BYTES_MAX)));
   const ends = ['\r\n\r\n', '\n\n'].map((end) => start.indexOf(end)).filter((at) => at !== -1);

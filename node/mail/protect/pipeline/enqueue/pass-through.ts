@@ -1,8 +1,8 @@
 /**
- * Mail from a mail server in a cloud that no rule is asked about, and that goes on as it is: what has been through the rules
- * and comes round again, and reports, automatic replies and journal reports, which have no sender to answer to.
+ * Relays certain messages from a cloud mail server unchanged, bypassing the rules: those that have already passed the
+ * rules, and reports, automatic replies and journal reports, which have no sender to bounce to.
  *
- * A mail from outside is only taken for one of ours as long as nothing in it looks like a status that we have not given.
+ * An incoming message counts as already processed only if it contains no forged status.
  */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
@@ -22,7 +22,7 @@ import { markCopies } from './cloud-marks.ts';
 
 const NO_ROUTING: CloudRouting = { in: {}, out: null };
 
-/** Null: it takes its way through the rules. */
+/** Returns null if the message must go through the rules. */
 export async function passUnchanged(
   mail: ClassifiedMail,
   facts: FactsResponse,
@@ -82,7 +82,7 @@ async function passThroughReason(
   if (envelope.sender === null && session.zone === 'inside') {
     const isJournal = firstValue(fields, 'x-ms-journal-report') !== null;
     if (isJournal) return 'a journal report';
-    // One that quotes a whole mail may show what was opened here: the rules say what becomes of it.
+    // A report that quotes a whole message may reveal content that was decrypted here, so the rules decide.
     const quotes = entity.children.some(({ contentType }) => contentType.value === 'message/rfc822');
     if (facts.isBounce) return quotes ? null : 'a report of a mail system';
     if (isAutomatic(fields)) return 'an automatic reply';
@@ -92,7 +92,7 @@ async function passThroughReason(
     place.startsWith('in/') ? cloud.inMark : cloud.outMark;
   const isPassed = async ({ address }: EnvelopeRecipient): Promise<boolean> => {
     const place = placeOf(address, ways);
-    // What A gives to B is a pass of its own.
+    // Mail from one cloud server to another is a separate pass.
     if (place === null || place.slice(place.indexOf('/') + 1) !== cloud.server) return false;
     return isMark(markAt(place), place, fields, Date.now(), mac);
   };

@@ -1,8 +1,8 @@
 /**
- * Puts a mail (or its copy for some recipients) aside for a key or a person (node/storage/spool/hold-folder.ts).
+ * Holds a message for some or all of its recipients until a key arrives or someone releases it
+ * (node/storage/spool/hold-folder.ts).
  *
- * The same hold twice is one file. Errors: those of the file system, and `SealedFileError` of the octets; the mail is
- * then still spooled.
+ * Idempotent. Rejects with a file system error or `SealedFileError`, in which case the message stays in the spool.
  */
 
 import { closeSync, fdatasync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
@@ -19,7 +19,7 @@ import { Sealer } from '#node/storage/spool/sealed-file.ts';
 
 const dataSync = promisify(fdatasync);
 
-/** Why it is held, and which methods would free it; none: a person has to. */
+/** Why a message is held, and the methods for which a key would release it. With none, release is manual. */
 export interface HoldReason {
   readonly reason: string;
   readonly waitsFor: readonly Method[];
@@ -28,7 +28,7 @@ export interface HoldReason {
   readonly organisation?: string | undefined;
 }
 
-/** Durable when resolved. `octets` are the mail as received. */
+/** Durable once it resolves. `octets` is the message as received. */
 export async function holdMail(
   layout: Layout,
   header: SpoolHeader,

@@ -1,4 +1,4 @@
-/** The header under which a copy, a notice or a report about a mail stands in the queue. */
+/** Builds the queue header for a copy, notice or report. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
@@ -35,7 +35,7 @@ export function queueHeader(
   };
 }
 
-/** In the languages that reports to this sender have; what is built in is not carried along. */
+/** The custom report texts in the languages used for this sender. Built-in texts are omitted. */
 function reportTexts(own: NoticeTemplate, language: Language | undefined): ReportTexts {
   const isOwn = ([, { subject, text }]: [string, NoticeText]): boolean => subject !== '' || text !== '';
   return Object.fromEntries(
@@ -46,7 +46,7 @@ function reportTexts(own: NoticeTemplate, language: Language | undefined): Repor
   );
 }
 
-/** Null sender: nobody gets a report. */
+/** The null sender gets no reports. */
 function reportsFrom({ header, domainOwners }: Pick<ProtectedMail, 'header' | 'domainOwners'>) {
   const { sender } = header.envelope;
   const owner = sender === null ? null : ownerOf(sender, domainOwners);
@@ -56,8 +56,8 @@ function reportsFrom({ header, domainOwners }: Pick<ProtectedMail, 'header' | 'd
 }
 
 /**
- * A recipient in the envelope that leaves: under which address reports name him, and whether his mail comes in again.
- * Whoever wrote to one of ours, who passes the mail on, does not learn from a report where to.
+ * Sets the address under which reports name a recipient. An external sender whose message a user forwards must not
+ * learn the forwarding address from a report.
  */
 export function withReportedAddress(
   recipient: EnvelopeRecipient,
@@ -69,7 +69,7 @@ export function withReportedAddress(
   return { ...recipient, knownAs: mail.stranger.wroteTo ?? `undisclosed-recipient@${hostname}` };
 }
 
-/** What the rules of one organisation let go to an address of another comes in again, and is decided by the rules there. */
+/** A message from one organisation to another re-enters the gateway, where the recipient organisation's rules apply. */
 export function withReentry(
   recipient: EnvelopeRecipient,
   mail: ProtectedMail,

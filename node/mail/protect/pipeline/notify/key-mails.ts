@@ -1,6 +1,6 @@
 /**
- * The author's keys in a mail of their own, for recipients whose copy must not be changed or does not leave yet. It is signed:
- * most programs keep the certificate of a signed mail by themselves, and an answer to it can be encrypted.
+ * Sends the author's keys in a separate message, for recipients whose copy must not be modified or is delayed. It is
+ * signed, because most clients store a signer's certificate automatically and can then encrypt replies.
  */
 import { createHash } from 'node:crypto';
 import { withFiles } from '#domain/formats/mime/attach-files.ts';
@@ -42,7 +42,7 @@ export async function keyMails(
         .map((language) => noticeTexts(language)('publicKeys.text', { owner }))
         .join('\n\n--\n\n'),
       nowMs: mail.header.session.receivedAtMs,
-      messageId: `<${id}@${settings.hostname}>`, // The same on a second run.
+      messageId: `<${id}@${settings.hostname}>`, // Stable across retries.
       kind: 'auto-generated',
     });
     const written = entityOf(octetsOf(gather(text)));

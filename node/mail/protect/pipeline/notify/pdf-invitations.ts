@@ -1,4 +1,4 @@
-/** The invitations of partners who have to choose a password before they get a PDF. */
+/** Invites external users to choose a password before they receive a PDF. */
 
 import type { Language } from '#domain/kernel/language.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
@@ -47,7 +47,7 @@ function invitation(mail: MailWithoutNotices, invite: Invitation, ports: Pipelin
   return { key, kind: 'mail', sender, to: recipient, zone: 'outside', pieces };
 }
 
-/** From the sender, since a partner knows nobody else here; a bounce of it goes there, too. */
+/** Sent in the sender's name, the only one that the recipient knows. A bounce goes to the sender too. */
 export function invitationMail(facts: {
   readonly sender: string;
   readonly recipient: string;

@@ -1,9 +1,9 @@
 /**
- * Notices to those whom a rule alerts: one for each address, whatever becomes of the mail.
+ * Builds the alerts that rules request: one per address, whatever happens to the message.
  *
- * RFC 3834: they end with themselves. An alert about a program's mail goes to our own people only, so two gateways cannot alert
- * each other about their alerts. One about an alert of this gateway, which a mailbox passed on, is never sent; its mark proves
- * whose it is, so nobody gets past a rule by looking like one.
+ * Loops are prevented as in RFC 3834. Alerts about automatic messages go only to our own users, so two gateways cannot
+ * alert each other. A forwarded alert from this gateway never triggers another; it is recognised by a MAC, so imitating
+ * one does not evade a rule.
  */
 import { Buffer } from 'node:buffer';
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -25,7 +25,7 @@ export async function ruleAlerts(
   ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
   const { envelope, session, spoolId, told: notified = [] } = mail.header; // legacy name
-  // A mail that was held may be decided by another rule now, whose people know nothing of it yet.
+  // A released message may now match another rule, whose contacts have not been alerted yet.
   const pending = mail.plans.filter((plan) => !notified.includes(noticeOf(plan)));
   const wanted = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));
   if (wanted.size === 0 || (await isOwnAlert(mail, ports))) return [];
@@ -68,7 +68,7 @@ export async function ruleAlerts(
 
 const noticeOf = ({ rule }: RecipientPlan): RuleNotice => `alert ${rule ?? ''}`;
 
-/** A mailbox may write anew what it passes on. */
+/** A mailbox may resubmit a forwarded message under its own address. */
 const isFrom = ({ facts, from }: Planned, address: string): boolean =>
   [facts.author, facts.sender, from].some(
     (item) => item !== null && addressKey(item) === addressKey(address),
@@ -80,7 +80,7 @@ async function isOwnAlert({ entity: { header } }: Planned, ports: PipelinePorts)
   return mark !== null && messageId !== null && mark === (await markOf(messageId, ports));
 }
 
-/** Another text than the status has, under the same key. */
+/** Uses the same key as the status MAC, with a different prefix. */
 async function markOf(messageId: string, { keys }: PipelinePorts): Promise<string> {
   const data = utf8Bytes(`sealgate-notice 1\n${messageId}\n`);
   return Buffer.from(await keys.mac({ purpose: 'status-header', data })).toString('base64');

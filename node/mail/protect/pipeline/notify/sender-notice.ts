@@ -1,9 +1,9 @@
 /**
- * The one notice to a mail's sender: what each recipient got, as a rule asks for it, and what there is to say about PDFs, their
- * passwords above all.
+ * Builds the single notice to a message's sender: what each recipient received, if a rule requests that, and any PDF or
+ * webmail passwords.
  *
- * It goes to the author, who is inside, from the null sender. RFC 3834 §2: it never answers a program, a list or a bounce. Only a
- * password is sent in any case: nobody else knows it.
+ * It goes from the null sender to the internal author. Automatic messages, lists and bounces get no notice (RFC 3834
+ * §2), except to convey a password, which nobody else knows.
  */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
@@ -60,7 +60,7 @@ function noticeTo(
   mail: MailWithoutNotices,
   access: Access,
   commandWords: ReadonlySet<string>,
-  /** Its Message-ID, where an answer to it takes letters back. */
+  /** The Message-ID to use if a reply to the notice can recall messages. */
   recall: string | null,
   ports: PipelinePorts,
 ): OutgoingNotice {
@@ -101,7 +101,7 @@ function noticeTo(
   return { key, kind: 'notice', sender: null, to: sender, zone: 'inside', pieces };
 }
 
-/** What one recipient got: the copy that goes there, else the last one that went elsewhere. */
+/** The outcome for a recipient, from their own copy or else the last redirected one. */
 function outcomeOf(
   recipient: string,
   { held, returned, copies }: RecipientResult,
@@ -142,7 +142,7 @@ function passwordOf({ answer, password }: PdfAccess): NoticePassword {
   if (password === null || !answer.isNew) return { kind: 'known' };
   if (answer.origin === 'stated') return { kind: 'stated' };
   if (answer.delivery === 'messenger') return { kind: 'messenger' };
-  return { kind: 'told', text: password, isRenewed: answer.version > 1 }; // A pair begins with its first password.
+  return { kind: 'told', text: password, isRenewed: answer.version > 1 }; // Version 1 of a pair is its first password.
 }
 
 function mailboxPassword({ answer, password }: MailboxAccess): NoticePassword {
@@ -152,6 +152,6 @@ function mailboxPassword({ answer, password }: MailboxAccess): NoticePassword {
   return { kind: 'told', text: password, isRenewed: answer.isRenewed };
 }
 
-/** What the author's own program encrypted is not encrypted again. */
+/** A message that the author's client encrypted is not encrypted again. */
 const senderEncryption = ({ octets, entity }: MailWithoutNotices): 'smime' | 'openpgp' | 'clear' =>
   wholeEncryptionOf(octets, entity) ?? 'clear';

@@ -14,7 +14,7 @@ export function parseMail(mail: ReceivedMail): Outcome<ParsedMail> {
   return parsing.kind === 'failed' ? parsing : proceed({ ...mail, entity: parsing.mail });
 }
 
-/** Opens a held mail for its outline alone. */
+/** Opens a quarantined message to read only its outline. */
 export async function readOutline(path: string, keys: Pick<KeysPort, 'openSealedKey'>): Promise<MailOutline> {
   return withSealedFile(path, keys, (file: OpenedFile<SpoolHeader>) => {
     const parsing = parseMime(file.octets);

@@ -1,8 +1,9 @@
 /**
- * Answers the mail by which an authority finds out whether an address is ours to have a certificate for (RFC 8823 §3.1), in the
- * place of the person, who gets neither that mail nor the answer.
+ * Answers an ACME challenge message (RFC 8823 §3.1) on behalf of the user, who sees neither the challenge nor the
+ * response.
  *
- * Only when an order waits for it, and when its sender has proven to be the authority. Else it is a mail as any other.
+ * This happens only if an order is waiting for it and the sender is authenticated as the CA. Otherwise it is an
+ * ordinary message.
  */
 
 import { createHash } from 'node:crypto';
@@ -26,7 +27,7 @@ const COVERED = new Set(
   content-transfer-encoding`.split(/\s+/),
 );
 
-const SIZE_MAX = 256 * 1024; // A few words for people.
+const SIZE_MAX = 256 * 1024; // A challenge has only a short explanatory text.
 
 interface Answered {
   readonly plans: readonly RecipientPlan[];
@@ -59,7 +60,7 @@ export async function answerChallenge(
   return { plans: changed({ copies: [], end: { kind: 'deleted' } }, reason), notices };
 }
 
-/** Of whom alone the mail is for by its own word. Recipients share what was opened: each header is looked at once. */
+/** The plan of the only address in To. Recipients share versions, so each header is parsed once. */
 function planOfOnlyOne(mail: OpenedMail, plans: readonly RecipientPlan[]): RecipientPlan | undefined {
   const onlyOne = new Map<Version | undefined, string | null>();
   return plans.find(({ recipient }) => {
@@ -70,13 +71,13 @@ function planOfOnlyOne(mail: OpenedMail, plans: readonly RecipientPlan[]): Recip
   });
 }
 
-/** What the sender has signed by S/MIME, header and all; null: nothing of the kind. */
+/** The header, if an S/MIME signature protects it; otherwise null. */
 function signedHeader(mail: OpenedMail, recipient: string): Header | null {
   const version = mail.versions.get(recipient);
   if (version?.verdict.signature !== 'valid') return null;
   const { entity, verdict } = version;
   if (version.opened) return version.coversHeader ? entity.header : null;
-  const [content] = entity.children; // A signature that anybody can read past stays in the mail.
+  const [content] = entity.children; // A clear signature stays in the message.
   if (entity.contentType.value !== 'multipart/signed' || !content) return null;
   const { scheme, fields } = restoreHeader(mail.entity.header, content, verdict.signer?.addresses ?? []);
   return scheme === 'hp' || scheme === 'wrapped' ? parseHeader(fields, 0) : null;
@@ -125,9 +126,8 @@ function responseTo(
 }
 
 /**
- * Whether a mail is what the domain of its sender signed (RFC 6376), as RFC 8823 §3.1 (6.) wants it of a challenge: by the very
- * domain of From, and with every field that somebody might act on.
- * Null: it is. Else why not, for operators.
+ * Checks the DKIM signature (RFC 6376) as RFC 8823 §3.1, item 6, requires: made by exactly the From domain, and
+ * covering every relevant field. Returns null if it passes, otherwise the reason for operators.
  */
 async function dkimProblem(
   mail: Uint8Array,
@@ -135,10 +135,10 @@ async function dkimProblem(
   from: string,
   fetch: Pick<FetchPort, 'askDns'>,
 ): Promise<string | null> {
-  // A field that the mail has not is as good as signed: whoever adds one adds an unsigned one.
+  // Absent fields need not be signed: an added one would be detected as unsigned.
   const wanted = header.fields.map(({ key }) => key).filter((key) => COVERED.has(key));
   if (new Set(wanted).size !== wanted.length) return 'it has a field twice';
-  const { dkimVerify } = await import('mailauth/lib/dkim/verify.js'); // Large, and few gateways need it.
+  const { dkimVerify } = await import('mailauth/lib/dkim/verify.js'); // Large, and rarely needed.
   const { results } = await dkimVerify(Buffer.from(mail), {
     strict: true,
     resolver: async (name) => {

@@ -1,6 +1,6 @@
 /**
- * Stage `plan`, and the record of what it saw, for a replay of the decision and for drafts that are tried on old mail
- * (node/storage/decisions/). The record leaves the worker beside the report of the mail, never in it.
+ * Applies the rules and records the decision's inputs, for replay and for testing drafts against past mail
+ * (node/storage/decisions/). The record leaves the worker alongside the message's report, never inside it.
  */
 
 import { sensitivityOf } from '#domain/mail/properties.ts';
@@ -16,11 +16,11 @@ import { RULE_SET_SCHEMA } from '#domain/policy/rule-set-record.ts';
 import type { MailContent } from '../content/content.ts';
 import { type PolicyContext, type PolicySnapshot, ruleBookOf } from '../contracts/requests.ts';
 
-const RECORD_CHARS_MAX = 2 * 1024 * 1024; // A mail to a thousand recipients has half of it.
+const RECORD_CHARS_MAX = 2 * 1024 * 1024; // A message with a thousand recipients needs half of this.
 
 interface DecidedMail {
   readonly plans: readonly RecipientPlan[];
-  /** Null: none is kept, or it cannot be made. */
+  /** Null if recording is disabled or failed. */
   readonly record: string | null;
 }
 
@@ -46,7 +46,7 @@ export function decideMail(
   return { plans: decided.plans, record };
 }
 
-/** No mail waits or fails for its record. */
+/** A record must never delay or fail a message. */
 function textOf(record: DecisionRecord): string | null {
   try {
     const text = serialiseDecision(record);
@@ -56,10 +56,10 @@ function textOf(record: DecisionRecord): string | null {
   }
 }
 
-/** A mail of which nothing was opened, as in a dry run, has no `versions`. */
+/** `versions` is absent if the decrypt stage did not run, as in a dry run. */
 export type MaybeOpened = ClassifiedMail & Partial<Pick<OpenedMail, 'versions'>>;
 
-/** One plan for each recipient of the envelope. */
+/** Returns one plan per envelope recipient. */
 export const planMail = (mail: MaybeOpened, bookOf: RuleSetFor): RecipientPlan[] =>
   decide(bookOf, viewOf(mail));
 
@@ -87,7 +87,7 @@ function viewOf(mail: MaybeOpened): DecisionView {
   return { mail: facts, recipients, others, past, isPortalCopy: portalCopy !== undefined, wordsGiven };
 }
 
-/** Whether a whole mail is encrypted, before and after it was opened. Recipients share versions: each is looked at once. */
+/** Whether the whole message is encrypted, before and after decryption. Recipients share versions, so results are cached. */
 function encryptionState(mail: ClassifiedMail): (version: Version) => NonNullable<RecipientFacts['closed']> {
   const known = new Map<MailContent, boolean>();
   const isClosed = (item: MailContent): boolean => {

@@ -10,7 +10,7 @@ import type { FailedLookup } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 
-/** The mail waits (node/mail/protect/workers/fault.ts). */
+/** Defers the message (node/mail/protect/workers/fault.ts). */
 class DirectoryPending extends Error {
   readonly code = 'person-unknown-yet';
 }
@@ -63,9 +63,9 @@ export function waitForLookups(
   });
 }
 
-/** A mail waits in the spool while a directory does not say what its rule asks about somebody, but not for ever. */
+/** Defers a message, for a limited time, while a directory lookup that its rule depends on is unanswered. */
 export function waitForDirectory(plans: readonly RecipientPlan[], receivedAtMs: number, nowMs: number): void {
-  // A clock that was set back must not make it wait for as long.
+  // A clock that was set back must not extend the wait.
   const waitedMs = Math.abs(nowMs - receivedAtMs);
   for (const { inDoubt } of plans)
     if (inDoubt && waitedMs < inDoubt.waitMs) throw new DirectoryPending(inDoubt.why);

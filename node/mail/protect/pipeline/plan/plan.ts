@@ -41,9 +41,8 @@ export async function planDelivery(
 }
 
 /**
- * Makes the keys that rules ask for (`makeKeys`), where they are missing. The mail goes on without them: nothing of it needs
- * them.
- * The plans, with a reason where no key could be made. `zone`: of the mail.
+ * Generates missing keys that rules request (`makeKeys`). The message does not need them, so a failure only adds a
+ * reason to its plan. `zone` is the message's zone.
  */
 async function makeKeys(
   plans: readonly RecipientPlan[],

@@ -1,7 +1,9 @@
 /**
- * The sender of a letter takes it back by an answer to the notice that reported its delivery. The Message-ID of that notice names the
- * letters, with a MAC over them and their sender: it counts from him alone, from inside, and from a person. Other mail from
- * inside to the gateway's own address is bounced with an explanation, so that nobody believes that it had an effect.
+ * A sender recalls a webmail message by replying to its delivery notice. The notice's Message-ID identifies the
+ * messages and has a MAC over them and their sender. Only a manual reply from that sender, from inside, is accepted.
+ *
+ * Other internal mail to the gateway's own address is bounced with an explanation, so that nobody assumes it had an
+ * effect.
  */
 import { timingSafeEqual } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -15,13 +17,13 @@ import type { RecipientPlan } from '#domain/policy/plan.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 
-const MESSAGES_MAX = 5; // More would make the id longer than some mail programs keep it.
+const MESSAGES_MAX = 5; // With more, some mail clients would truncate the id.
 const MAILBOX_CHARS = 12;
 const MAC_CHARS = 22;
 /** take-back.<spool id>.<number>-<mailbox>_….<MAC> */
 const NOTICE_ID = /<take-back\.([a-z0-9-]+\.\d+\.[0-9A-Z]{26})\.((?:\d+-[0-9a-f]{12}_?)+)\.([\w-]{22})@/;
 
-/** Of the notice to `sender`; null: there is no letter that could be taken back. */
+/** The Message-ID for the notice to `sender`; null if nothing can be recalled. */
 export async function recallId(
   spoolId: string,
   sender: string,

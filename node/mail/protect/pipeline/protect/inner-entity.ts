@@ -8,10 +8,10 @@ import { type HeaderPolicy, protectHeader } from '#domain/mail/header-protection
 import type { Version } from '#domain/mail/stages.ts';
 
 export interface InnerEntity {
-  /** Fields that stand outside, each ended by CRLF. */
+  /** The outer header fields, each terminated by CRLF. */
   readonly outerFields: Uint8Array;
   readonly sevenBit: boolean;
-  /** The octets of the entity; the same at each call. */
+  /** The entity's bytes, identical on every call. */
   pieces(): Iterable<Uint8Array>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Takes the files out of a copy whose rule sends them by webmail. The recipient's mailbox gets the whole mail, so that nothing is only
- * in one place; the copy itself has the link to it.
+ * Replaces a copy's attachments with a webmail link, if its rule says so. The mailbox gets the complete message, so
+ * that nothing exists in only one place.
  */
 
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
@@ -15,19 +15,19 @@ import type { PipelinePorts } from '../contracts/ports.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
 
 interface Separated {
-  /** What goes its way, without the files. */
+  /** The copy to send, without the files. */
   readonly rest: CopyGroup;
-  /** What goes into the mailbox. */
+  /** The complete message for the mailbox. */
   readonly letter: CopyGroup;
 }
 
-/** Null: it goes as it is. */
+/** Returns null if the copy is sent unchanged. */
 export function linkFiles(mail: RewrittenMail, group: CopyGroup, ports: PipelinePorts): Separated | null {
   const { copy, version } = group;
   const [reader = ''] = group.encryptTo;
   const answer = mail.mailboxes.get(reader)?.answer;
   if (!copy.linksFiles || answer?.kind !== 'ready') return null;
-  // Keys are for the partner's mail program, which takes them from the mail.
+  // Key files stay attached, because the recipient's mail client imports them from the message.
   const ownKeys = new Set(Object.values(mail.keyFiles).flatMap((files) => files.map(({ name }) => name)));
   const files = separateFiles(version.entity).filter((file) => !ownKeys.has(fileNameOf(file)));
   if (files.length === 0) return null;

@@ -1,7 +1,7 @@
 /**
- * OpenPGP for the mail line: PGP/MIME signed (RFC 3156 §5) or encrypted, with the signature inside (§6.2).
+ * Protects messages with PGP/MIME: signed (RFC 3156 §5), or encrypted with the signature inside (§6.2).
  *
- * The whole entity is in memory here: openpgp.js decides the limit (MESSAGE_BYTES_MAX); a larger mail goes back.
+ * openpgp.js needs the whole entity in memory, so a message larger than MESSAGE_BYTES_MAX bounces.
  */
 
 import { multipartSigned, pgpEncrypted, pgpSignaturePart } from '#domain/formats/mime/compose.ts';
@@ -19,7 +19,7 @@ import { innerEntity } from './inner-entity.ts';
 
 export function openPgpProtector(mail: PlannedMail, ports: PipelinePorts): Protector {
   const signers = new Map<DomainSigns | undefined, Promise<OpenPgpSigner | null>>();
-  // Of sending, not of reception: a key may have been renewed while the mail waited.
+  // The time of sending, not of arrival: a key may have been renewed while the message waited.
   const atMs = Date.now();
 
   async function findSigner(signAs: DomainSigns | undefined): Promise<OpenPgpSigner | null> {

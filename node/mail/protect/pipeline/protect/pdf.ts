@@ -1,6 +1,6 @@
 /**
- * PDF for the mail line: the mail in an encrypted PDF under the password of its pair, in a carrier mail of its own,
- * signed where the rule says so.
+ * Protects a message as a PDF encrypted with the pair's password. The PDF is attached to a carrier message, which is
+ * signed if the rule says so.
  */
 
 import { type SmallFile, withFiles } from '#domain/formats/mime/attach-files.ts';
@@ -29,7 +29,7 @@ import type {
 } from '../contracts/rewritten-mail.ts';
 import { letterHeader, sealedLetter } from './webmail.ts';
 
-/** Its button may lead to the letter. */
+/** The button may link to the online copy instead of the reply form. */
 type Ready = Omit<PdfPasswordResponse & { kind: 'ready' }, 'reply'> & { readonly reply: PdfButton | null };
 
 interface Carried {
@@ -45,7 +45,7 @@ export function pdfProtector(
   signers: Readonly<Record<SignMethod, Protector>>,
 ): Protector {
   const { session } = mail.header;
-  const sender = responsibleSender(mail) ?? ''; // The plan makes no PDF for a mail without one.
+  const sender = responsibleSender(mail) ?? ''; // The plan never chooses PDF for a message without a sender.
 
   async function protect(version: Version, group: CopyGroup): Promise<Protected> {
     const access = mail.passwords.get(group.encryptTo[0] ?? '');
@@ -117,7 +117,7 @@ function withAttached(carrier: MailContent | null, files: readonly SmallFile[]):
   return entityOf(withFiles(carrier.octets, carrier.entity, files, newBoundary));
 }
 
-/** AES-128 takes less of a password: one that was set before the policy asked for it goes by AES-256. */
+/** AES-128 accepts fewer passwords. One that was set before the policy required AES-128 falls back to AES-256. */
 async function makePdfWithFallback(makePdf: MakePdf, request: PdfRequest): Promise<PdfResult> {
   const result = await makePdf(request);
   return 'refused' in result ? makePdf({ ...request, algorithm: 'aes-256' }) : result;
@@ -125,14 +125,13 @@ async function makePdfWithFallback(makePdf: MakePdf, request: PdfRequest): Promi
 
 interface ReadOnline {
   readonly letter: OnlineCopy;
-  /** Behind the button in the PDF. */
+  /** The target of the button in the PDF. */
   readonly button: PdfButton;
 }
 
 /**
- * A letter that goes out as PDF, as it is kept on the webmail servers: for telephones, which do not open files inside a PDF. Its mailbox
- * opens with the password of the PDF, and the button in the PDF leads there.
- * Null: it is in the PDF only.
+ * Builds the webmail copy of a PDF message, for phones that cannot open files embedded in a PDF. The mailbox opens with
+ * the PDF's password, and the button in the PDF links to it. Returns null if there is no online copy.
  */
 function pdfOnline(
   mail: RewrittenMail,
@@ -144,7 +143,7 @@ function pdfOnline(
 ): ReadOnline | null {
   if (answer.kind !== 'ready' || !answer.online || !mailbox) return null;
   const { servers, url, untilMs } = answer.online;
-  const index = 2 * mail.groups.length + group.index; // Behind the copies and their files (link-files.ts).
+  const index = 2 * mail.groups.length + group.index; // Numbered after the copies and their linked files (link-files.ts).
   const { receivedAtMs: atMs } = mail.header.session;
   const name = itemOfMail(mail.header.spoolId, index);
   const record: MailboxRecord = {

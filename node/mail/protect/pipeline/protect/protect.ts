@@ -1,8 +1,8 @@
 /**
- * Stage `protect`: one mail for each group of recipients with the same outcome, signed and encrypted as planned.
+ * Stage `protect`: signs and encrypts one message per group of recipients with the same outcome.
  *
- * A signature is made once for all groups that sign the same octets with the same key. What cannot be signed or
- * encrypted after all (a key withdrawn meanwhile) goes back or waits, never out.
+ * Groups that sign the same bytes with the same key share a signature. If protection turns out to be impossible, for
+ * example because a key was withdrawn, the message is bounced or held; it is never sent unprotected.
  */
 
 import { withAddress } from '#domain/formats/address/address.ts';
@@ -37,8 +37,8 @@ import { pdfProtector } from './pdf.ts';
 import { smimeProtector } from './smime.ts';
 import { webmailProtector } from './webmail.ts';
 
-const CLOUD_SIZE_BYTES_MAX = 112 * 1024 * 1024; // Of Exchange Online, for mail that comes in from elsewhere; others take less.
-const GROWTH = 1.37; // Base64 with its line ends (RFC 2045 §6.8).
+const CLOUD_SIZE_BYTES_MAX = 112 * 1024 * 1024; // Exchange Online's limit for external mail. Other providers allow less.
+const GROWTH = 1.37; // Base64 including line endings (RFC 2045 §6.8).
 
 const WAIT_TEXTS = {
   registration: 'the partner was asked to choose a password',
@@ -103,7 +103,7 @@ interface Copies {
   readonly held: HeldRecipient[];
 }
 
-/** `waits`: for whom nothing leaves, and why. */
+/** `waits` maps the recipients for whom nothing may be sent to the reason. */
 async function protectCopies(
   mail: RewrittenMail,
   protectors: Readonly<Record<Method, Protector>>,
@@ -116,7 +116,7 @@ async function protectCopies(
   const held = [...waits].map(([address, reason]): HeldRecipient => {
     return { recipient: recipientOf(mail, address), reason, waitsFor: [] };
   });
-  // As the plan does: the first pass that cannot be done ends the rule for its recipient.
+  // As in planning, the first step that fails ends the rule for its recipient.
   const ended = new Set(waits.keys());
   for (const planned of mail.groups) {
     const whole = withoutEnded(planned, ended);
@@ -139,7 +139,7 @@ async function protectCopies(
         outgoing.push({ ...outgoingOf(group), ...online, copy: inMailbox(group.copy), beside: true, zone });
       if (files) outgoing.push(await fileLetter(files.letter, protectors.webmail));
     } else if (group.copy.protectFor !== undefined) {
-      // The recipient's own copy is made already: it waits as well, or its sender would get a bounce for it.
+      // Start over and hold the recipient's own copy too; otherwise the sender would get a bounce for it.
       const why = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${done.detail}`;
       const more = group.plannedFor.map((address) => [address, why] as const);
       return protectCopies(mail, protectors, keysOf, ports, new Map([...waits, ...more]));
@@ -163,14 +163,14 @@ const inMailbox = (copy: Copy): Copy => ({
   protection: { sign: null, signForm: 'clear', encrypt: 'webmail', headers: 'copied' },
 });
 
-/** The mail itself tells of it. */
+/** The mailbox copy for linked files. It needs no notification, because the message itself has the link. */
 async function fileLetter(letter: CopyGroup, protect: Protector): Promise<OutgoingMail> {
   const result = await protect(letter.version, letter, []);
   if (!('mailbox' in result) || !result.mailbox) throw new Error('no mailbox for the webmail copy');
   return { ...outgoingOf(letter), copy: inMailbox(letter.copy), zone: 'outside', ...result };
 }
 
-/** Null when nobody is left. Whoever gets a copy at an address of his own is left out of it; others share theirs. */
+/** Removes recipients whose rule has ended, or returns null if none remain. A shared destination is kept for the others. */
 function withoutEnded(group: CopyGroup, ended: ReadonlySet<string>): CopyGroup | null {
   const continues = (address: string): boolean => !ended.has(address);
   const plannedFor = group.plannedFor.filter(continues);
@@ -194,21 +194,21 @@ function noteOf(version: Version, isClear: boolean, result: Reason = ''): { read
   return all.length === 0 ? {} : { note: joinReasons(all) };
 }
 
-/** A deputy's copy that cannot be made after all: the absent one has the mail. */
+/** A delegate's copy may fail silently if the absent user also receives the message. */
 const isBesideOwn = ({ plans }: PlannedMail, { copy: { deputyFor } }: CopyGroup): boolean =>
   deputyFor !== undefined &&
   plans.some(
     ({ recipient, copies }) => recipient === deputyFor && copies.some((c) => c.deliverTo === recipient),
   );
 
-/** With the keys of the recipient's own mail program in place of those that the gateway holds. */
+/** Substitutes the keys of the recipient's own mail client for those held by the gateway. */
 const asClient = (recipient: RecipientKeys): RecipientKeys => ({
   ...recipient,
   certificate: recipient.client?.certificate ?? null,
   openPgpKey: recipient.client?.openPgpKey ?? null,
 });
 
-/** Named in the reason, so that it is held apart from the others and goes on alone. */
+/** The reason names the recipient, so that each is held and released separately. */
 function waiting(
   mail: PlannedMail,
   recipient: string,
@@ -249,8 +249,8 @@ function recipientOf(mail: PlannedMail, address: string): EnvelopeRecipient {
 }
 
 /**
- * Encryption makes a mail a third larger: what a cloud would refuse for its size then is refused before it is encrypted, so that
- * its sender learns at once.
+ * Encryption adds a third to the size. A message that the cloud provider would then reject is bounced beforehand, so
+ * that its sender finds out immediately.
  */
 export function withCloudSizeLimit(protector: Protector, ways: CloudRouting | undefined): Protector {
   if (!ways) return protector;

@@ -1,6 +1,4 @@
-/**
- * S/MIME for the mail line: signed (clear or opaque), then encrypted, streamed; the signature is made once per mail.
- */
+/** Protects messages with S/MIME as a stream: signed (clear or opaque), then encrypted. Each message is signed only once. */
 
 import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
@@ -20,21 +18,17 @@ import type { RecipientKeys } from '../contracts/requests.ts';
 import type { Protected, Protector } from '../contracts/rewritten-mail.ts';
 import { type InnerEntity, innerEntity } from './inner-entity.ts';
 
-/** The mail waits (node/mail/protect/workers/fault.ts). */
+/** Defers the message (node/mail/protect/workers/fault.ts). */
 class TimeStampPending extends Error {
   readonly code = 'no-time-stamp-yet';
 }
 
-/**
- * The time stamp of a signature that is being made. Where the rule demands one and none can be had, the mail waits in the
- * spool, and goes back to its sender when that takes too long.
- * It has waited long enough.
- */
+/** A required time stamp was not obtained within the waiting period, so the message bounces. */
 class NoTimeStamp extends Error {}
 
 const NO_FIELDS = new Uint8Array(0);
 
-/** All but the scheme, which depends on who is to read the signature. */
+/** Omits the scheme, which depends on the recipients. */
 type Signer = Omit<SignRequest, 'scheme'>;
 
 export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protector {
@@ -69,7 +63,7 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
     };
   }
 
-  /** The signed entity without outer fields; the same for every group that signs the same octets. */
+  /** The signed entity without outer fields, shared by all groups that sign the same bytes. */
   function signedOnce(
     version: Version,
     inner: InnerEntity,
@@ -85,7 +79,7 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
     return result;
   }
 
-  /** One for each demand: the signatures of a mail are few, and go without for the same reason. */
+  /** One per demand is enough: a message has few signatures, and they would fail for the same reason. */
   function stamperFor(demand: TimeStampDemand | undefined): SignatureStamper | null {
     const known = stampers.get(demand) ?? (demand ? signatureStamper(mail, demand, ports) : null);
     stampers.set(demand, known);
@@ -173,7 +167,7 @@ function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Ite
 
 interface SignatureStamper {
   readonly stamp: NonNullable<SignRequest['stamp']>;
-  /** For the trace, once a signature is made: why it went without. */
+  /** For the trace, after signing: why there is no time stamp. */
   readonly note: () => { readonly note?: Reason };
 }
 

@@ -1,6 +1,6 @@
 /**
- * Webmail for the mail line: the mail sealed to the key of its mailbox, which no gateway and no webmail server has. In front of it
- * stand, for reports to the sender, the fields that name the mail; `send` keeps them back.
+ * Protects a message for webmail by encrypting it to the mailbox key, whose private part no gateway or webmail server
+ * holds. A few identifying header fields precede it for reports to the sender; `send` does not transmit them.
  */
 
 import { readFileSync } from 'node:fs';
@@ -22,17 +22,17 @@ import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { MailboxResponse } from '../contracts/requests.ts';
 import type { Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
 
-/** Of attachments that can be searched for: a list of letters holds all of them in memory. */
+/** Searchable attachment names. A message list holds all of them in memory. */
 const FILE_NAMES_MAX = 50;
 const NAME_CHARS_MAX = 200;
-/** Not the subject: it stands in the mailbox only, as the text. */
+/** Excludes the subject, which like the body is stored only in the mailbox. */
 const NAMING = ['from', 'to', 'date', 'message-id'];
 
 type Ready = Extract<MailboxResponse, { kind: 'ready' }>;
 
 export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Protector {
   const { spoolId, session } = mail.header;
-  const writer = responsibleSender(mail) ?? ''; // The plan fills no mailbox for a mail without one.
+  const writer = responsibleSender(mail) ?? ''; // The plan never chooses webmail for a message without a sender.
 
   return async (version, { encryptTo, index, copy }) => {
     const [reader = ''] = encryptTo;
@@ -55,7 +55,7 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
     return { ...letter, mailbox: { ...letter.mailbox, servers, announcement } };
   };
 
-  /** From the sender, since a partner knows nobody else here. */
+  /** Sent in the sender's name, the only one that the recipient knows. */
   function announced(
     reader: string,
     { url, partnerLanguage, isChosen, sharedBy }: Ready,
@@ -77,7 +77,7 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
   }
 }
 
-/** For the mailbox of `record`; `scratch`: where it lies meanwhile. */
+/** Encrypts a message for the mailbox in `record`. `scratch` is the folder for temporary data. */
 export function sealedLetter(
   version: Version,
   header: MessageHeader,
@@ -118,7 +118,7 @@ export function letterHeader({ entity, octets }: Version, writer: string, atMs: 
   return { v: 1, from, to, cc, subject, atMs, sizeBytes, files, fileNames, writer, messageId };
 }
 
-/** What the gateways will want to know of a letter when its webmail server has something to say: who wrote it, and whether he wants to know. */
+/** The metadata that gateways need when the webmail server reports on a message: its sender, and whether they want a receipt. */
 function aboutLetter(
   mail: RewrittenMail,
   { writer, subject, messageId, atMs }: MessageHeader,
@@ -133,9 +133,9 @@ function aboutLetter(
 function receiptFor(mail: RewrittenMail, writer: string, reader: string): MessageMetadata['receipt'] {
   const { header } = mail.entity;
   const recipient = withAddress(mail.header.envelope.recipients, reader);
-  // RFC 3834 §2: programs and lists get no receipts. RFC 3461 §4.1: NEVER.
+  // No receipts for automatic messages and lists (RFC 3834 §2), or with NOTIFY=NEVER (RFC 3461 §4.1).
   if (!mayAutoReply(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
-  // RFC 8098 §2.1: to nobody but who wrote it.
+  // A receipt goes only to the author (RFC 8098 §2.1).
   const requested = parseAddressList(firstValue(header, 'disposition-notification-to') ?? '');
   const isRequested =
     requested.ok &&

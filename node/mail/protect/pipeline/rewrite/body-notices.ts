@@ -1,4 +1,4 @@
-/** The report about a mail's protection in its text: what strangers wrote in its likeness goes, ours comes. */
+/** Adds the protection status to a message's body, after removing any imitations of it. */
 
 import { withFiles } from '#domain/formats/mime/attach-files.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
@@ -16,14 +16,14 @@ import { entityOf, entityOfPieces, withContent } from '../content/content.ts';
 interface BodyStatus {
   readonly place: 'top' | 'bottom';
   readonly language: Language;
-  /** Of the reader's mail domain; absent: built in. */
+  /** The custom text of the recipient's mail domain, if any. */
   readonly own?: NoticeText | undefined;
   readonly isFromOutside: boolean;
-  /** Where a changed mail lies meanwhile. */
+  /** The folder for temporary data. */
   readonly scratch: string;
 }
 
-/** Signatures within each other that a stranger may have put around his text. */
+/** Limits the nested signatures that a sender may have wrapped around the text. */
 const ROUNDS_MAX = 20;
 
 export function withStatusInBody(
@@ -52,7 +52,7 @@ export function withConversionNotice(version: Version, language: Language): Vers
   if (text === '') return version;
   const { octets, entity } = version;
   const texts = textsWithNotice(octets, entity, { text }, 'top');
-  // A message without a text that can be changed gets the notice as a file.
+  // A message without an editable text gets the notice as an attachment.
   const file = { name: 'notice.txt', mediaType: 'text/plain', charset: 'utf-8', octets: utf8Bytes(text) };
   const result =
     texts.length === 0

@@ -1,6 +1,6 @@
 /**
- * Takes key files out of a mail for one of our people, when the rule book says so: only those whose whole content is in the
- * store of keys, and only where no signature of the mail covers them. The status names what was taken out.
+ * Removes key files from a message to one of our users, if the rule set says so. A file is removed only if its entire
+ * content is in the key store and no signature covers it. The status lists the removed files.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -18,10 +18,10 @@ import type { Ask } from '../contracts/requests.ts';
 import { certificateFile, isCertificateFile } from '../decrypt/attached-certificates.ts';
 import { isOpenPgpKeyFile, updatesIn } from '../decrypt/attached-openpgp-keys.ts';
 
-const FILES_MAX = 8; // As many as are taken to be kept.
-const PART_BYTES_MAX = 512 * 1024; // Encoded; no larger one is kept.
+const FILES_MAX = 8; // The same limit as for importing them.
+const PART_BYTES_MAX = 512 * 1024; // The encoded size. Larger files are never imported.
 
-/** `from`: the one address in From. The same version when nothing is taken out. */
+/** `from` is the From address. Returns the same version if nothing is removed. */
 export async function detachKeyFiles(version: Version, from: string, ask: Ask): Promise<Version> {
   const files = new Set<MimeEntity>();
   const candidates = looseFiles(version.entity)
@@ -39,7 +39,7 @@ export async function detachKeyFiles(version: Version, from: string, ask: Ask): 
 
 const BLOCKS = /-----BEGIN (CERTIFICATE|PKCS7|PGP PUBLIC KEY BLOCK)-----[\s\S]*?-----END \1-----/g;
 
-/** Readers of keys pass over what people write around them; with the file it would be lost. */
+/** Key parsers skip surrounding text, which would be lost with the file. */
 function holdsKeysAlone(file: Uint8Array): boolean {
   const text = Buffer.from(file).toString('latin1');
   if (text.includes('-----BEGIN ')) return text.replace(BLOCKS, '').trim() === '';
@@ -47,7 +47,7 @@ function holdsKeysAlone(file: Uint8Array): boolean {
   return sizes.reduce((sum, size) => sum + size, 0) === file.length;
 }
 
-/** The sender's own and those of authorities; nothing else is in the file. */
+/** Whether the file contains only the sender's certificates and CA certificates, all of them stored. */
 async function areCertificatesStored(file: Uint8Array, from: string, ask: Ask): Promise<boolean> {
   const { certificates, hasMore } = certificateFile(file);
   const belongToSender = certificates.every((item) => isCa(item) || bindsAddress(item, from));
@@ -63,7 +63,7 @@ async function areOpenPgpKeysStored(file: Uint8Array, from: string, ask: Ask): P
   );
   if (refused.length > 0 || keys.length === 0 || !belongToSender) return false;
   if (!(await ask('areKept', { ids: keys.map(({ fingerprint }) => fingerprint) }))) return false;
-  // A copy that says more than the one in the store is still of use.
+  // Keep a file that contains more than the stored copy.
   const sent = keys.map((key) => ({ ...key, origin: 'mail' as const }));
   return (await updatesIn(sent, from, { ports: { ask }, atMs })).length === 0;
 }

@@ -1,4 +1,4 @@
-/** Asks for the passwords of the PDFs that are planned, one for each recipient that is to get one. */
+/** Obtains the PDF password or webmail mailbox for each recipient who needs one. */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { withoutCommands } from '#domain/formats/mime/subject.ts';
@@ -9,7 +9,7 @@ import type { FactsResponse } from '../contracts/requests.ts';
 import type { MailboxAccess, PdfAccess } from '../contracts/rewritten-mail.ts';
 import { asksWebmailReset, isOnlyAddressee } from '../plan/password-reset.ts';
 
-/** Of all pairs, before anything is made: whoever has to wait waits with all copies, and gets none twice. */
+/** Runs before any copy is built, so that a recipient who must wait gets no copy now and none twice later. */
 export async function askPdfPasswords(
   mail: PlannedMail,
   { pdfPolicy }: FactsResponse,
@@ -20,7 +20,7 @@ export async function askPdfPasswords(
   const sender = responsibleSender(mail);
   const access = new Map<string, PdfAccess>();
   if (sender === null) return access;
-  // Obeyed from inside only.
+  // Only internal senders can give commands.
   const inside = mail.facts.author !== null;
   const commands = inside ? pdfCommandsOf(mail.facts.subject, pdfPolicy.commands) : NO_PDF_COMMANDS;
   for (const { recipient, copies } of mail.plans) {
@@ -47,7 +47,7 @@ export async function askPdfPasswords(
   return access;
 }
 
-/** Asks for the mailboxes of those whose mail goes to webmail, before anything is made: whoever has to wait gets nothing yet. */
+/** Obtains the webmail mailboxes before any copy is built, so that a recipient who must wait gets nothing yet. */
 export async function askMailboxes(
   mail: PlannedMail,
   { webmailReset }: Pick<FactsResponse, 'webmailReset'>,

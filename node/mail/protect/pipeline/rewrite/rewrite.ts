@@ -1,9 +1,9 @@
 /**
- * Stage `stamp`: the header as it leaves. Forged status of strangers goes, ours comes, commands, old tags and Bcc vanish, rules
- * add and delete fields, keys are attached. Comes before signing, since what is signed must carry what stands outside
- * (RFC 9788).
+ * Stage `rewrite`: produces the outgoing header. It replaces any forged status with ours, removes commands, old tags
+ * and Bcc, applies the rules' header edits and attaches keys. It precedes signing, because the signed content must
+ * repeat the outer header (RFC 9788).
  *
- * Texts and files stay octet by octet; a mail without an edit keeps its octets altogether.
+ * Bodies and attachments are preserved byte for byte, as is a whole message that needs no edits.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -49,13 +49,13 @@ import { askMailboxes, askPdfPasswords } from './passwords.ts';
 
 const BLIND = ['bcc', 'resent-bcc'];
 
-/** What the rule book says about all mails. */
+/** The message-level settings of the rule set. */
 export interface RewritePolicy {
-  /** What senders write in braces, lower case; by the rules of a recipient. */
+  /** The subject commands (written in braces) in a recipient's rule set, in lower case. */
   commands(recipient: string): ReadonlySet<string>;
-  /** The author's OpenPGP key goes into the header. */
+  /** Whether to add the author's OpenPGP key to the header. */
   readonly autocrypt: boolean;
-  /** Key files that came with a mail are taken out of it. */
+  /** Whether to remove attached key files. */
   detachKeys(recipient: string): boolean;
   unpackWinmail(recipient: string): UnpackWinmail | undefined;
 }
@@ -102,7 +102,7 @@ export async function rewriteGroups(
       const { capabilities = null, exactProfile = '' } = known.get(address) ?? {};
       return `${sendingClass(capabilities)} ${exactProfile}`;
     },
-    // A mail domain may tell it in words of its own.
+    // A mail domain may have custom status texts.
     language: (address) =>
       known.get(address)?.notices
         ? `${languageOf(address)} ${address.split('@').at(-1)}`
@@ -120,12 +120,12 @@ export async function rewriteGroups(
   const autocrypt = policy.autocrypt ? await ownAutocrypt(mail, facts) : null;
   const groups: CopyGroup[] = [];
   for (const group of groupCopies({ ...mail, plans }, traits)) {
-    // A PDF has them beside it, where the partner's program finds them.
+    // With a PDF, the keys are attached to the carrier, where the recipient's client can find them.
     const isPdf = group.copy.protection.encrypt === 'pdf';
     const files = isPdf ? [] : filesOfKinds(keyFiles, group.copy.keys);
     const toOurs = group.encryptTo.every((address) => known.get(address)?.isOurs);
     const detachKeys = toOurs && group.plannedFor.every((address) => policy.detachKeys(address));
-    const [first = ''] = group.plannedFor; // All of a group are of one organisation.
+    const [first = ''] = group.plannedFor; // All members of a group belong to the same organisation.
     const [reader = ''] = group.encryptTo;
     const commands = policy.commands(first);
     const unpackWinmail = policy.unpackWinmail(first);
@@ -154,20 +154,20 @@ type RewritePorts = Pick<PipelinePorts, 'ask'> & {
 };
 
 interface RewriteSettings {
-  /** What senders write in braces, lower case. */
+  /** The subject commands (written in braces), in lower case. */
   readonly commands: ReadonlySet<string>;
-  /** The field of the author's key; null: none. */
+  /** The Autocrypt field with the author's key, or null. */
   readonly autocrypt: Uint8Array | null;
-  /** Only where a status is added: its reader has to know. */
+  /** Applies only if a status is added, because the recipient must be informed. */
   readonly detachKeys: boolean;
-  /** The reader's mail program has a key of its own: what is closed for us is no problem there. */
+  /** The recipient's mail client has its own key, so content that the gateway cannot decrypt is not a problem. */
   readonly isForOwnProgram?: boolean;
-  /** To our own people only. */
+  /** All recipients are our own users. */
   readonly toOurs?: boolean;
   readonly unpackWinmail?: UnpackWinmail | undefined;
-  /** Of the status. */
+  /** The language of the status. */
   readonly language: Language;
-  /** To be attached. */
+  /** The files to attach. */
   readonly files: readonly SmallFile[];
 }
 
@@ -194,7 +194,7 @@ export async function rewriteVersion(
   const converted = unpackedCopy(repaired, { copy, outside, toOurs, setting: unpackWinmail });
   const version = withConversionNotice(converted, language);
   const { header } = version.entity;
-  // RFC 5322 §3.6.3, §3.6.6: nobody but the blind recipient may see it; as Postfix does, whatever the rules say.
+  // Bcc is always removed, whatever the rules say, as Postfix does (RFC 5322 §3.6.3, §3.6.6).
   const hasStatus = outside && (await hasUpstreamStatus(version, mail, ports));
   const cleaned = outside
     ? stripForged(version.entity, hasStatus)
@@ -203,15 +203,16 @@ export async function rewriteVersion(
   // It still has the status of the first attempt.
   if (isRetry) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
   const sendsKeys = !outside && requestedKeyKinds(mail.facts.commands).length > 0;
-  // A colleague who passes it on to a partner gives the command again. From outside it would be one of a stranger's.
+  // Commands stay in internal mail, so that they still apply if a colleague forwards it. External senders' commands do
+  // not.
   const isKept = copy.untouched && !outside && toOurs && !sendsKeys;
   if (!outside && !toOurs) rewritten = withSubject(rewritten, withoutOwnTags);
   if (!isKept) rewritten = withSubject(rewritten, (subject) => withoutCommands(subject, commands));
-  // One that the author's own program wrote stands: there must not be two.
+  // Keep a field from the author's own client: there must not be two.
   if (autocrypt && !copy.untouched && fieldsNamed(rewritten.entity.header, 'autocrypt').length === 0) {
     rewritten = withEdits(rewritten, [{ kind: 'append', bytes: autocrypt }]);
   }
-  // What the gateway in front of the scanner says stays, unless this one has opened more.
+  // Keep the upstream gateway's status, unless this gateway has decrypted more.
   if (copy.verify && !(hasStatus && !version.opened)) {
     if (hasStatus) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
     if (detachKeys && outside && mail.from !== null)
@@ -243,14 +244,14 @@ export async function rewriteVersion(
   return withContent(rewritten, entityOf(withFiles(rewritten.octets, rewritten.entity, files, newBoundary)));
 }
 
-/** Its recipient has sent it again for decryption: it comes from inside, but its content is a stranger's. */
+/** The recipient resubmitted the message for decryption: it comes from inside, but its content is untrusted. */
 const isResent = ({ facts }: PlannedMail, { version, copy }: CopyGroup): boolean =>
   facts.zone === 'inside' && (version.opened || (copy.verify !== null && version.verdict.layers.length > 0));
 
 const hasOwnKey = (reader?: RecipientKeys): boolean =>
   Boolean(reader?.client?.certificate ?? reader?.client?.openPgpKey);
 
-/** What we have no key for is no problem where the reader's own program has one. */
+/** A missing key is not tagged as a problem if the recipient's own client has one. */
 function tagForOwnProgram(
   { tagSubject }: NonNullable<Copy['verify']>,
   { layers, left }: Verdict,
@@ -261,7 +262,7 @@ function tagForOwnProgram(
   return tagSubject === 'problems' && !left && isForOthers ? false : tagSubject;
 }
 
-/** By the gateway that a listener of ours is behind (docs/guides/hybrid.md). Anywhere else a status is a stranger's. */
+/** Whether the message has a status from our upstream gateway (docs/guides/hybrid.md). On other listeners, any status is forged. */
 async function hasUpstreamStatus(
   version: Version,
   { header }: PlannedMail,
@@ -271,7 +272,7 @@ async function hasUpstreamStatus(
   return hasOurStatus(version.entity.header, (data) => keys.mac({ purpose: 'status-header', data }));
 }
 
-/** Only where From is the author: the field is for that address alone. */
+/** Only if From is the author, because the field applies to that address alone. */
 async function ownAutocrypt(
   { from, facts: { author } }: PlannedMail,
   facts: FactsResponse,
@@ -282,7 +283,7 @@ async function ownAutocrypt(
   return key && autocryptField(from, key);
 }
 
-/** Outlook writes the subject a second time. */
+/** Outlook repeats the subject in Thread-Topic. */
 const SUBJECTS = ['Subject', 'Thread-Topic'];
 
 /** A subject that `edit` leaves unchanged keeps its bytes. */
@@ -298,7 +299,7 @@ function withSubject(version: Version, edit: (subject: string) => string): Versi
   return withEdits(version, edits);
 }
 
-/** The version with another header; the same object when there is nothing to edit. */
+/** Applies header edits. Returns the same object if there are none. */
 function withEdits(version: Version, edits: readonly HeaderEdit[]): Version {
   if (edits.length === 0) return version;
   const { octets, entity } = version;
