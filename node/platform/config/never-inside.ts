@@ -19,7 +19,7 @@ export function openToUntrusted({ receive }: Settings): { index: number; problem
     if (trusted === undefined) continue;
     const problem =
       `${trusted} would count as inside. Behind the port mapping of a container, strangers can seem to come from there, and could ` +
-      'send signed mail in your name. Name only the addresses of your mail servers (container.md, Who counts as inside)';
+      'send signed mail in your name. Name only the addresses of your mail servers (container.md, Inside zone)';
     return { index, problem };
   }
   return null;
