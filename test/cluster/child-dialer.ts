@@ -1,4 +1,7 @@
-/** A process of a gateway as far as wires are concerned: dials a port, repeats what comes back on its output. The second word names the gateway. */
+/**
+ * A stand-in for a gateway process in the network simulation: connects to a port and prints what it receives. The
+ * second argument names the gateway.
+ */
 import { connect } from 'node:net';
 
 const socket = connect({ host: '127.0.0.1', port: Number(process.argv[2]) });

@@ -1,10 +1,10 @@
-/** The page Cluster of a real gateway, in a real browser, by a system operator that is made for it. */
+/** Opens the Cluster page of a real gateway in a real browser, as a system operator created for the test. */
 import type { Page } from 'playwright-core';
 import { testBrowser } from '../support/e2e/browser.ts';
 import { builtPage } from '../support/e2e/built-page.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 
-const PATIENCE_MS = 240_000; // A gateway that joins, catches up and votes on two busy cores.
+const PATIENCE_MS = 240_000; // Long enough for a gateway to join, catch up and vote on two busy cores.
 const PASSWORD = 'correct horse battery';
 
 export interface ClusterPageOf {

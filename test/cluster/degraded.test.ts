@@ -1,6 +1,6 @@
 /**
- * A pair without a third box tells plainly what has become of it. Real gateways; the
- * conditions of a cluster of three are in leaving.test.ts.
+ * How a pair of real gateways without a witness reports its condition. For a cluster of three, see leaving.test.ts.
+ *
  * @story
  */
 
@@ -30,15 +30,15 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-describe('a pair without a third box', () => {
-  it('is well while both are there', async () => {
+describe('a pair without a witness', () => {
+  it('is healthy while both gateways are up', async () => {
     for (const gateway of [voter, standby]) {
       const { ready } = await tellsCondition(cluster, gateway, 'well', null);
       assert.ok(ready);
     }
   });
 
-  it('says that there is one copy when the standby is gone, and what stands on one gateway only', async () => {
+  it('reports a single copy when the standby is gone, and what is stored on one gateway only', async () => {
     await dies(standby);
     await tellsCondition(cluster, voter, 'one-copy', /Mail is not replicated/);
     await addDomain(voter, 'alone.example');
@@ -55,7 +55,7 @@ describe('a pair without a third box', () => {
     await tellsCondition(cluster, voter, 'well', null);
   });
 
-  it('finds the standby where it has moved to, by the address in its settings', async () => {
+  it('finds a standby that has moved, by the address in its settings', async () => {
     const before = (await cluster.status(voter)).members.find(({ role }) => role === 'standby')!.peerAddress;
     const moved = `127.0.0.1:${await freePort()}`;
     const portOf = (address: string): string => address.slice(address.lastIndexOf(':') + 1);
@@ -76,7 +76,7 @@ describe('a pair without a third box', () => {
     await tellsCondition(cluster, voter, 'well', null);
   });
 
-  it('says on the standby that the voter is gone: mail goes on, changes wait for an operator', async () => {
+  it('reports on the standby that the voter is gone: mail flows, and changes wait for an operator', async () => {
     await dies(voter);
     const told = await tellsCondition(
       cluster,

@@ -1,5 +1,6 @@
 /**
- * Deferred and held mails survive the removal of their gateway. Real gateways, a real engine.
+ * Deferred and quarantined messages survive the removal of their gateway. Uses real gateways and a real etcd.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -83,7 +84,7 @@ async function publish(rules: RuleSet['rules']): Promise<void> {
   await stays.admin.change('policy.publish', { version: version + 1, reason: 'test' });
 }
 
-/** Repeated until the listener knows the domain. */
+/** Retries until the listener knows the domain. */
 async function accepted(subject: string, ...names: string[]): Promise<void> {
   const to = names.map((name) => (name.includes('@') ? name : `${name}@${DOMAIN}`));
   const mail = `From: a@partner.example\r\nSubject: ${subject}.\r\n\r\n${subject}\r\n`;
@@ -103,8 +104,8 @@ const delivered = ({ mails }: NextHop): string[] =>
     })
     .sort();
 
-describe('a gateway that is removed while it is there', () => {
-  it('first gives away what it has, also when the command is killed: each mail goes on elsewhere, once', async () => {
+describe('a gateway that is removed while it is running', () => {
+  it('hands over its messages first, even if the command is killed, and each is delivered once', async () => {
     for (const subject of DEFERRED) await accepted(subject, 'b');
     await accepted('waits', 'byhand');
     await accepted('stopped', 'stopped');
@@ -156,7 +157,7 @@ describe('a gateway that is removed while it is there', () => {
     );
   });
 
-  it('leaves its held mails to the other one, where they can be released', async () => {
+  it('hands its quarantined messages to the other gateway, where they can be released', async () => {
     await until(
       async () => (await held(stays)).length === 2,
       WITHIN_MS,
@@ -173,7 +174,7 @@ describe('a gateway that is removed while it is there', () => {
     assert.deepEqual(ofLeaves.mails, []);
   });
 
-  it('leaves the bounce of a whole domain to the other one when its own report is deferred', async () => {
+  it('hands the bounce for a whole domain to the other gateway when its own report is deferred', async () => {
     await until(
       () => ofSender.mails.length > 0,
       WITHIN_MS,
@@ -185,7 +186,7 @@ describe('a gateway that is removed while it is there', () => {
     );
   });
 
-  it('leaves on hold what an operator has stopped', async () => {
+  it('keeps on hold what an operator has put on hold', async () => {
     const [row, ...others] = (await stays.admin.query<QueueRow[]>('queue.list')).filter(
       ({ nextAttemptMs }) => nextAttemptMs === null,
     );

@@ -1,6 +1,7 @@
 /**
- * A cluster over an etcd of the operator's own, with users: two gateways, a user
- * that may read and write under its prefix and nothing else, and what lies there of others.
+ * A cluster of two gateways on the operator's own etcd, which also holds unrelated keys. The cluster's user may only
+ * read and write under its prefix.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -25,7 +26,7 @@ let external: ReturnType<OperatorsEtcd['settings']>;
 let cluster: ScratchCluster;
 let extra = 0;
 let nobody: ReturnType<OperatorsEtcd['settings']>;
-/** Calls that are its operator's own, before the cluster. */
+/** The administrative call counts before the cluster was formed. */
 let callsBefore: Record<string, number>;
 
 const theirs = () => etcd.members.quorum({ prefix: '/tenants/' });
@@ -33,7 +34,7 @@ const put = (key: string) =>
   theirs().txn({ compare: [], success: [{ type: 'put', key, value: Buffer.from('theirs') }] });
 const isThere = async (key: string): Promise<boolean> => (await theirs().range({ key })).values.length === 1;
 
-/** The first event that lies in our prefix. */
+/** The oldest event stored under the cluster's prefix. */
 async function firstKept(): Promise<string> {
   const range = { key: 'sealgate/gen1/events/', end: 'sealgate/gen1/events0', limit: 1, keysOnly: true };
   return (await theirs().range(range)).values[0]?.key ?? '';
@@ -59,13 +60,13 @@ after(async () => {
 });
 
 describe('an external etcd', () => {
-  it('is said twice: in the settings and on the command line', async () => {
+  it('must be specified both in the settings and on the command line', async () => {
     const { code, error } = await cli(cluster.first.settingsFile, 'cluster', 'init');
     assert.equal(code, 2);
     assert.match(error, /pass --external/);
   });
 
-  it('is refused where keys of others lie, and these are left as they are', async () => {
+  it('is rejected if the prefix holds unrelated keys, which are left unchanged', async () => {
     await put('sealgate/config/theirs');
     const { code, error } = await cli(cluster.first.settingsFile, 'cluster', 'init', '--external');
     assert.equal(code, 1);
@@ -75,14 +76,14 @@ describe('an external etcd', () => {
     await theirs().txn({ compare: [], success: [{ type: 'delete', key: 'sealgate/config/theirs' }] });
   });
 
-  it('is refused to a user without rights there, in words that say which are needed', async () => {
+  it('is rejected for a user without permissions, with an error that names the required ones', async () => {
     await assert.rejects(examineForInit(nobody, CLUSTER_ID), /readwrite \/tenants\/sealgate\//);
     const elsewhere = { ...external, endpoints: ['localhost:1'] };
     await assert.rejects(examineForInit(elsewhere, CLUSTER_ID), /cannot be used/);
     await assert.rejects(examineForJoin(external), /no cluster data found/);
   });
 
-  it('is the database of a cluster where nobody votes', async () => {
+  it('is the database of a cluster without voters', async () => {
     await cluster.init();
     const { members, external: where } = await cluster.status(cluster.first);
     assert.deepEqual(
@@ -96,7 +97,7 @@ describe('an external etcd', () => {
     assert.ok(cluster.gateways.every(({ layout }) => !existsSync(layout.etcd)));
   });
 
-  it('takes no voters, and no gateway whose settings know nothing of it', async () => {
+  it('accepts no voters, and no gateway that is not configured for it', async () => {
     const { out } = await succeeds(
       cli(cluster.first.settingsFile, 'cluster', 'token', '--role', 'voter', '--json'),
     );
@@ -106,14 +107,14 @@ describe('an external etcd', () => {
     await assert.rejects(cluster.attempt(words, { external: undefined }), /set cluster\.external/);
   });
 
-  it('carries changes of both to both, and mail goes on without it', async () => {
+  it('replicates changes in both directions, and mail flows while it is down', async () => {
     const [first, second] = cluster.gateways;
     await addDomain(first!, 'from-the-first.example');
     await cluster.appears(second!, 'from-the-first.example');
     await addDomain(second!, 'from-the-second.example');
     await cluster.appears(first!, 'from-the-second.example');
     assert.deepEqual(await etcd.operatorsCalls(), callsBefore);
-    // The listener, too, must know the domain.
+    // The listener must also know the domain.
     const isTaken = (): Promise<boolean> =>
       send(second!, 'before').then(
         () => true,
@@ -137,13 +138,13 @@ describe('an external etcd', () => {
     await cluster.appears(second!, 'again.example');
   });
 
-  it('loses nothing that is not ours, and gets none of its operator’s calls', async () => {
+  it('keeps all unrelated keys, and receives no administrative calls', async () => {
     assert.ok(await isThere('other/application'));
-    const calls = Object.values(await etcd.operatorsCalls()); // Since its restart: none but ours could be in them.
+    const calls = Object.values(await etcd.operatorsCalls()); // Counted since its restart, so only the cluster's calls could be included.
     assert.ok(calls.length > 10 && calls.every((count) => count === 0));
   });
 
-  it('lets a gateway go', async () => {
+  it('allows a gateway to be removed', async () => {
     const [first, second] = cluster.gateways;
     const gone = await cluster.status(second!);
     const trusted = (name: 'gateway' | 'client') =>
@@ -160,11 +161,11 @@ describe('an external etcd', () => {
     assert.equal((await cluster.status(first!)).members.length, 1);
     await cluster.alone(first!);
     assert.notEqual(trusted('gateway'), ofGateways);
-    assert.equal(trusted('client'), ofEngine); // Used by nobody: the engine's authorities are its operator's.
+    assert.equal(trusted('client'), ofEngine); // Unused: etcd's CAs belong to its operator.
     await addDomain(first!, 'alone-again.example');
   });
 
-  it('that has lost what it held gets a new generation from the longest log', async () => {
+  it('gets a new generation from the longest log after losing its data', async () => {
     const { first } = cluster;
     const emptied = { key: 'sealgate/gen1/', end: 'sealgate/gen10' };
     await theirs().txn({ compare: [], success: [{ type: 'delete', ...emptied }] });

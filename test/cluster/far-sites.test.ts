@@ -1,6 +1,7 @@
 /**
- * Three voters at three places, 100 ms apart (round trip): one log, a second copy of each mail at another place before
- * 250, and changes that go on when the place of the leader is lost.
+ * Three voters at three sites with a round-trip time of 100 ms. They share one log, copy each message to another site
+ * before replying 250, and still accept changes when the leader's site is lost.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -12,7 +13,7 @@ import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
 
-const LENGTH_MS = 50; // Each way, as between continents; a timer may be early by a millisecond.
+const LENGTH_MS = 50; // One way, as between continents. A timer may fire a millisecond early.
 const WITHIN_MS = 120_000;
 const TO = 'someone@known.example';
 let cluster: ScratchCluster;
@@ -40,7 +41,7 @@ const accepts = (by: Gateway, words: string): Promise<void> =>
     () => cluster.output(),
   );
 
-describe('gateways far from each other', () => {
+describe('gateways at distant sites', () => {
   it('share every change', async () => {
     for (const [n, gateway] of cluster.gateways.entries()) {
       await addDomain(gateway, `from-${n}.example`);
@@ -49,7 +50,7 @@ describe('gateways far from each other', () => {
     await addDomain(cluster.first, 'known.example');
   });
 
-  it('answer 250 only when the mail lies at another place, too', async () => {
+  it('reply 250 only once the message is also stored at another site', async () => {
     for (const gateway of cluster.gateways) await accepts(gateway, 'until the domain is known');
     for (const gateway of cluster.gateways) {
       const tookMs = await send(gateway, 'across');
@@ -57,7 +58,7 @@ describe('gateways far from each other', () => {
     }
   });
 
-  it('go on when the place of the leader is lost', async () => {
+  it("keep working when the leader's site is lost", async () => {
     const leader = await leaderOf(cluster.gateways);
     await lose(leader);
     const [one, two] = cluster.gateways.filter((gateway) => gateway !== leader) as [Gateway, Gateway];

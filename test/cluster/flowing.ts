@@ -1,4 +1,4 @@
-/** Changes and mails while something happens to a cluster: each that was acknowledged is where it belongs afterwards. */
+/** Generates changes and mail while something happens to a cluster, and checks afterwards that nothing acknowledged was lost. */
 import assert from 'node:assert/strict';
 import { addDomain, type ScratchCluster } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -6,19 +6,19 @@ import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
 
 const APPEARS_MS = 120_000;
-let flows = 0; // Each has names of its own.
+let flows = 0; // Each flow uses its own names.
 
 export interface Flow {
-  /** Where changes are made, in turn. */
+  /** The gateways on which changes are made, in rotation. */
   readonly changesOn: readonly Gateway[];
-  /** Where mails are given in, in turn, to recipients at `domain`, which the cluster knows. */
+  /** The gateways to which messages are submitted, in rotation. Recipients are at `domain`, which the cluster knows. */
   readonly mailsOn: readonly Gateway[];
   readonly domain: string;
-  /** Where all changes are seen in the end. */
+  /** The gateway on which all changes must eventually be visible. */
   readonly seenOn: Gateway;
 }
 
-/** Rejects when `done` does. Senders and operators are told to come again now and then, as they may be anywhere. */
+/** Rejects if `done` does. Senders and operators may occasionally get a temporary failure and retry. */
 export async function flowsUntil(
   cluster: ScratchCluster,
   done: Promise<unknown>,
@@ -50,7 +50,7 @@ export async function flowsUntil(
   assert.ok(changes.length > 0, `no change was made\n${cluster.output()}`);
   assert.ok(mails.length > 0, `no mail was accepted\n${cluster.output()}`);
   for (const added of changes) await cluster.appears(seenOn, added);
-  // By whichever gateway: on a busy machine a lease may have run out meanwhile.
+  // Any gateway may deliver it, because a lease may expire on a busy machine.
   const hasLeft = (to: string): boolean =>
     cluster.gateways.some(({ delivered }) => delivered.some(({ recipients }) => recipients.includes(to)));
   await until(

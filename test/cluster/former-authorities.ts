@@ -1,6 +1,6 @@
 /**
- * Whoever has the data folder of a removed gateway, with its node key: signs certificates with the keys of the CAs that
- * its vault holds, in the name of another gateway, and shows them at every port of the cluster.
+ * Simulates someone who has a removed gateway's data folder and node key: signs certificates for another gateway with
+ * the CA keys in its vault, and presents them at every port of the cluster.
  */
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { peerClient, splitAddress } from '#node/cluster/peer/link/peer-client.ts
 import { keysClient } from '#node/pki/keys/client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 
-const ASK_MS = 60_000; // Who is let in is answered at once, but on a busy machine.
+const ASK_MS = 60_000; // An accepted client gets a response immediately; this allows for a busy machine.
 const FIRST_SERIES = 1;
 const FORGED = ['gateway', 'etcd-peer', 'etcd-root'] as const;
 
@@ -25,7 +25,7 @@ export interface Forged {
   readonly key: string;
 }
 
-/** Certificates of `victim`, the etcd's administrator among them, by the CAs that `thief` was told when it joined. */
+/** Certificates for `victim`, including etcd's administrator, signed by the CAs that `thief` received when it joined. */
 export async function forge(thief: Layout, victim: KnownMember): Promise<Forged> {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const spki = publicKey.export({ format: 'der', type: 'spki' });
@@ -64,7 +64,7 @@ export interface Opened {
   readonly gateway: boolean;
 }
 
-/** At which ports of `target` the certificates are good for anything. `member`: who knows the CAs of today. */
+/** The ports of `target` that accept the certificates. `member` is a gateway that knows the current CAs. */
 export async function opened(
   { certificates, key }: Forged,
   target: KnownMember,
@@ -95,7 +95,7 @@ export async function opened(
   }
 }
 
-/** Anything that etcd says there is said to a member. */
+/** Any response from etcd on this port means that the client was accepted as a member. */
 function answersAsMember(address: string, cert: string, key: string): Promise<boolean> {
   const [host, port] = splitAddress(address);
   return new Promise((resolve) => {

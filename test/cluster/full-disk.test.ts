@@ -1,4 +1,4 @@
-/** The disk of one voter fills up: mail and changes go on with the others, and it is back by itself when there is room. */
+/** One voter's disk fills up. The others keep handling mail and changes, and it recovers automatically once there is space. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
 
-const DISK_MB = 500; // Two files of etcd's log are 128; the log and the code cache of each process.
+const DISK_MB = 500; // Two etcd log files take 128 MB. The rest is for the event log and each process's code cache.
 const WAIT_MS = 120_000;
 const TO = 'someone@known.example';
 let cluster: ScratchCluster;
@@ -53,14 +53,14 @@ const answers = (by: Gateway, words: string, code: string): Promise<void> =>
     () => `${code}\n${cluster.output()}`,
   );
 
-it('goes on without the full one, which loses nothing and comes back by itself', async () => {
+it('keeps working without the full gateway, which loses nothing and recovers automatically', async () => {
   const full = third!;
   for (const gateway of cluster.gateways) await answers(gateway, 'before', '250');
   const engine = etcdFolder(full.layout, 1);
   const wasPid = runningEtcd(engine);
   disk!.fill();
   await answers(full, 'refused', '452');
-  // Changes fill what is left of etcd's own files.
+  // Changes fill the remaining space in etcd's preallocated files.
   let changes = 0;
   const ended = async (): Promise<boolean> => {
     changes += 1;

@@ -1,6 +1,7 @@
 /**
- * What operators ask of the members comes about without them: the command that asked for it is killed, at each step of a
- * drain, a replacement and a leave, and so is a gateway. Changes and mails flow all the while.
+ * Membership operations complete without their operator. The command, and also a gateway, is killed at each step of a
+ * drain, a replacement and a departure, while changes and mail keep flowing.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -31,7 +32,7 @@ after(async () => {
   await cluster?.remove();
 });
 
-/** Given on this gateway, and killed as soon as it has said that the cluster knows. */
+/** Runs the command on this gateway, and kills it as soon as it reports that the request is recorded. */
 async function givenAndKilled(on: Gateway, ...words: readonly string[]): Promise<void> {
   const command = runningCommand(on, 'cluster', ...words, '--reason', 'test');
   commands.push(command);
@@ -51,8 +52,8 @@ const accepts = ({ outsidePort }: Gateway): Promise<boolean> =>
 
 const rolesOf = ({ members }: ClusterStatus): string[] => members.map(({ name, role }) => `${name} ${role}`);
 
-describe('what was asked of a member', () => {
-  it('a drain: the gateway has no mail and accepts none, killed and started again too, until that is called off', async () => {
+describe('a requested membership operation', () => {
+  it('a drain keeps the gateway empty and not accepting mail, even across a kill and restart, until it is cancelled', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await givenAndKilled(first, 'drain', 'gw-2');
     await second.stop('SIGKILL');
@@ -82,13 +83,13 @@ describe('what was asked of a member', () => {
     );
   });
 
-  it('a replacement: the old one goes when the new one has all, though nobody follows it', async () => {
+  it('a replacement removes the old gateway once the new one has caught up, although no command is watching', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     const asked: Replacing = replacing(first, 'gw-3');
     commands.push(asked);
     const token = await asked.offer();
     await asked.kill();
-    const again = replacing(second, 'gw-3'); // It may be followed from anywhere, and lost there as well.
+    const again = replacing(second, 'gw-3'); // It can be watched from any gateway, and that command can be killed too.
     commands.push(again);
     await again.says(/waiting for the new gateway/);
     const fourth = await cluster.joinWith(token);
@@ -104,7 +105,7 @@ describe('what was asked of a member', () => {
     assert.equal(await accepts(third), false);
   });
 
-  it('a leave: the gateway goes, and a pair is left', async () => {
+  it('a departure removes the gateway and leaves a pair', async () => {
     const [first, second, , fourth] = cluster.gateways as [Gateway, Gateway, Gateway, Gateway];
     await givenAndKilled(fourth, 'leave', '--to-pair');
     const left = cluster.settled(first, ({ writable, members }) => writable && members.length === 2);

@@ -1,6 +1,7 @@
 /**
- * Two gateways with a token each (SoftHSM, in folders of their own): the cluster key goes from token to token and back while mail flows,
- * and a key that lives in one token serves both gateways. A third one comes and goes.
+ * Two gateways with one SoftHSM token each, in separate folders. The cluster key moves into the tokens and back while
+ * mail flows, and a key stored in one token serves both gateways. A third gateway joins and is removed.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -50,7 +51,7 @@ let second: Site;
 let partner: OpensslPartner;
 let root: string | Buffer;
 
-/** What is started next sees this token, and no other. */
+/** The next process to start sees only this token. */
 function device(label: string): Omit<Site, 'gateway'> {
   const soft = softHsm();
   modules.push(soft);
@@ -89,7 +90,7 @@ const home = ({ gateway }: Site) => gateway.admin.query<MasterKeyStatus>('keyHom
 const residents = ({ gateway }: Site) => gateway.admin.query<ResidentKeys>('residentKeys.read');
 const hsm = ({ gateway }: Site, ...words: string[]) => cli(gateway.settingsFile, 'hsm', ...words);
 
-/** `sealgate hsm …` with the PIN of the security officer. */
+/** Runs `sealgate hsm …` with the security officer's PIN. */
 function asOfficer({ gateway, soft, token }: Site, ...words: string[]): Promise<void> {
   return new Promise((resolve, reject) => {
     const line = [PROGRAM, 'hsm', ...words, '--config', gateway.settingsFile];
@@ -99,7 +100,7 @@ function asOfficer({ gateway, soft, token }: Site, ...words: string[]): Promise<
   });
 }
 
-/** The cluster keys of a gateway, as whoever has its disk finds them; and the ids of the sealing keys in its token. */
+/** The cluster keys that can be found on a gateway's disk, and the IDs of the sealing keys in its token. */
 async function keysOf({ gateway: { layout } }: Site) {
   const [ledger, token] = [ledgerClient(layout.ledgerSocket), hsmClient(layout)];
   try {
@@ -139,7 +140,7 @@ const left = (subject: string) =>
     .flatMap(({ delivered }) => delivered)
     .find(({ text, recipients }) => recipients.includes(bob) && text.includes(`Subject: ${subject}`));
 
-/** OpenSSL opens it, and verifies the signature. */
+/** OpenSSL decrypts the message and verifies the signature. */
 async function leavesSigned(subject: string): Promise<void> {
   await soon(() => left(subject) !== undefined);
   partner.file('mail.eml', left(subject)!.raw);
@@ -151,7 +152,7 @@ async function leavesSigned(subject: string): Promise<void> {
 }
 
 describe('two gateways with a token each', () => {
-  it('move nothing until each security officer has run the command that is printed', async () => {
+  it('move nothing until each security officer has run the printed command', async () => {
     await soon(async () => (await home(second)).gateways.every(({ token }) => token !== null));
     const refused = await hsm(second, 'move-in', '--reason', reason);
     assert.equal(refused.code, 1);
@@ -162,7 +163,7 @@ describe('two gateways with a token each', () => {
     await soon(async () => (await home(second)).missing.length === 0);
   });
 
-  it('see when a trust is withdrawn', async () => {
+  it('notice when trust is withdrawn', async () => {
     const { out } = await succeeds(hsm(first, 'trusted'));
     const sha256 = /^((?:[0-9a-f]{4} ){16}) +gw-2$/m.exec(out)?.[1] ?? assert.fail(out);
     await asOfficer(first, 'distrust', ...sha256.trim().split(' '));
@@ -173,7 +174,7 @@ describe('two gateways with a token each', () => {
     await soon(async () => (await home(second)).missing.length === 0);
   });
 
-  it('move the cluster key in while mail flows: both tokens have it, and no disk', async () => {
+  it('move the cluster key into both tokens while mail flows, and leave it on no disk', async () => {
     await movesWithMail('move-in', 'token');
     const ids = new Set<string>();
     for (const site of [first, second])
@@ -185,7 +186,7 @@ describe('two gateways with a token each', () => {
     assert.equal(ids.size, 1);
   });
 
-  it('sign on both with a key that lives in the token of one', async () => {
+  it('both sign with a key that is stored in only one token', async () => {
     await succeeds(hsm(first, 'new-keys', 'signing', '--reason', reason));
     await write(first, 'by-the-holder');
     await leavesSigned('by-the-holder');
@@ -199,7 +200,7 @@ describe('two gateways with a token each', () => {
     assert.match((await succeeds(hsm(second, 'find-keys'))).out, /0 more keys.*lacks 1 key/s);
   });
 
-  it('have mail wait while the holder is away, and leave when it is back', async () => {
+  it("defer mail while the key's gateway is down, and send it when that is back", async () => {
     await first.gateway.stop();
     assert.match(await write(second, 'waited'), /^250/);
     await soon(async () => {
@@ -213,10 +214,10 @@ describe('two gateways with a token each', () => {
     await cluster.whole(second.gateway);
   });
 
-  it('give the key to a third that joins; when it is removed they get another, and say what it leaves behind', async () => {
+  it('give the key to a third gateway that joins; after its removal, rotate the key and report what it still holds', async () => {
     const three = device('token-3');
     const joining = cluster.join('gateway', first.gateway, { hsm: three.token.settings });
-    joining.catch(() => {}); // It is waited for below: it is ready only when it has the key.
+    joining.catch(() => {}); // Awaited below, because it is not ready until it has the key.
     const wanted = async () => (await home(first)).missing.find(({ trust }) => trust?.gateway === 'gw-3');
     await soon(async () => (await wanted().catch(() => undefined)) !== undefined);
     await asOfficer(first, 'trust', (await wanted())?.trust?.key ?? '');
@@ -248,7 +249,7 @@ describe('two gateways with a token each', () => {
     await soon(async () => (await home(second)).surplus.length === 0);
   });
 
-  it('record a second handle by themselves when one gets a copy of the token, and then sign when either token is away', async () => {
+  it('record a second handle automatically when one gets a copy of the token, and then sign with either token unavailable', async () => {
     await second.gateway.stop();
     cpSync(join(first.soft.folder, 'tokens'), join(second.soft.folder, 'tokens'), { recursive: true });
     const settings = parseDocument(await readFile(second.gateway.settingsFile, 'utf8'));
@@ -272,7 +273,7 @@ describe('two gateways with a token each', () => {
     await soon(async () => (await hsm(first, 'status')).code === 0);
   });
 
-  it('withdraw the trust in the token that was replaced', async () => {
+  it('withdraw trust in the replaced token', async () => {
     await soon(async () => new Set((await home(first)).gateways.map(({ sha256 }) => sha256)).size === 1);
     assert.deepEqual((await home(first)).missing, []);
     const { out } = await succeeds(hsm(first, 'trusted'));
@@ -281,7 +282,7 @@ describe('two gateways with a token each', () => {
     await soon(async () => /trusts no key/.test((await hsm(first, 'trusted')).out));
   });
 
-  it('move the cluster key out while mail flows', async () => {
+  it('move the cluster key out of the tokens while mail flows', async () => {
     await cluster.whole(second.gateway);
     await movesWithMail('move-out', 'software');
     for (const site of [first, second])

@@ -1,5 +1,6 @@
 /**
- * Gateways that fail, leave and are removed: mail and changes go on, and who was removed is nobody any more.
+ * Gateways that fail, leave or are removed. Mail and changes keep flowing, and a removed gateway loses all access.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -21,7 +22,7 @@ import { forge, opened } from './former-authorities.ts';
 import { tellsCondition } from './tells-condition.ts';
 
 const ASK_MS = 10_000;
-const APPEARS_MS = 120_000; // A start of a gateway on two busy cores is in it.
+const APPEARS_MS = 120_000; // Includes the start of a gateway on two busy cores.
 let cluster: ScratchCluster;
 
 before(async () => {
@@ -34,13 +35,13 @@ before(async () => {
 after(() => cluster?.remove());
 
 describe('a cluster of three', () => {
-  it('tells that all is well', async () => {
+  it('reports that it is healthy', async () => {
     await tellsCondition(cluster, cluster.first, 'well', null);
   });
 });
 
-describe('the engine of a gateway', () => {
-  it('outlives the gateway: kill -9 costs no vote, and the next start finds it', async () => {
+describe("a gateway's etcd member", () => {
+  it('outlives the gateway: kill -9 costs no vote, and the next start adopts it', async () => {
     const [, second] = cluster.gateways as [Gateway, Gateway];
     const folder = join(second.layout.etcd, 'gen1');
     const pid = runningEtcd(folder);
@@ -54,8 +55,8 @@ describe('the engine of a gateway', () => {
   });
 });
 
-describe('a gateway that is gone with its engine', () => {
-  it('costs neither mail nor changes; without a majority changes are refused, plainly', async () => {
+describe('a gateway that is down together with its etcd member', () => {
+  it('interrupts neither mail nor changes; without a majority, changes are rejected with a clear error', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await third.stop('SIGKILL');
     await stopEngines(third.layout);
@@ -81,8 +82,8 @@ describe('a gateway that is gone with its engine', () => {
   });
 });
 
-describe('a member that is removed', () => {
-  it('is not left to make two voters of three, and not while it is there', async () => {
+describe('a removed member', () => {
+  it('is not removed if that would leave two voters, or while it is running', async () => {
     const { settingsFile } = cluster.first;
     const three = await cli(settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'test');
     assert.equal(three.code, 1);
@@ -93,7 +94,7 @@ describe('a member that is removed', () => {
     assert.match(unknown.error, /There is no member/);
   });
 
-  it('is replaced by a fourth; its vote, its user and the keys that it knew are good for nothing', async () => {
+  it('is replaced by a fourth gateway; its vote, its etcd user and the keys it knew become useless', async () => {
     const { settingsFile } = cluster.first;
     await cluster.join('gateway');
     const before = await cluster.status(cluster.first);
@@ -134,7 +135,7 @@ describe('a member that is removed', () => {
   });
 });
 
-/** All that follows the removal of gw-3 is done, though one of those who do it is killed meanwhile. */
+/** All follow-up work for the removal of gw-3 completes, although one of the gateways doing it is killed. */
 async function renewed(): Promise<void> {
   const [, second] = cluster.gateways as [Gateway, Gateway];
   await cluster.settled(cluster.first, ({ progress }) =>
@@ -159,7 +160,7 @@ async function renewed(): Promise<void> {
   await cluster.settled(cluster.first, ({ progress, writable }) => writable && progress.length === 0);
 }
 
-/** The removed gateway changes nothing any more, and says why. */
+/** The removed gateway rejects changes, and gives the reason. */
 async function refusedNow(removed: Gateway): Promise<void> {
   await assert.rejects(
     change(removed, 'i-am-gone.example'),
@@ -168,7 +169,7 @@ async function refusedNow(removed: Gateway): Promise<void> {
   await assert.rejects(appearsSoon(cluster.first, 'i-am-gone.example'));
 }
 
-/** Whoever has its files reaches neither the engine nor the other gateways, and opens no mail of theirs. */
+/** Its files give no access to etcd or the other gateways, and decrypt none of their messages. */
 async function knowsNothingAnyMore({ layout }: Gateway): Promise<void> {
   const file = readClusterFile(layout)!;
   const engine = etcdEndpoints({ ...file, members: file.members.filter(({ name }) => name === 'gw-1') });

@@ -1,5 +1,6 @@
 /**
- * What is set for the flow of mail on one gateway counts on the other: DKIM keys, connection rules, devices, alarm mails.
+ * Mail flow settings made on one gateway apply on the other: DKIM keys, connection rules, devices and alert emails.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -44,11 +45,11 @@ async function selectorsOf(on: Gateway): Promise<string[]> {
 }
 
 describe('a cluster of two', () => {
-  it('writes nothing while nothing happens, though leases are renewed each second', async () => {
+  it('writes nothing while idle, although leases are renewed every second', async () => {
     await Promise.all([first, second].map(({ layout }) => comesToRest(layout, 2200)));
   });
 
-  it('signs on both with the DKIM keys that were made on one, and stops on both', async () => {
+  it('signs on both gateways with DKIM keys generated on one, and stops on both', async () => {
     const { name } = await first.admin.change<DkimKeysRow>('dkim.make', { domain: OURS, reason });
     await succeeds(cli(first.settingsFile, 'dkim', 'use', OURS, name, '--unchecked', '--reason', reason));
     const signs = async (): Promise<boolean> => (await selectorsOf(second)).join() === `${name},${name}-ed`;
@@ -58,7 +59,7 @@ describe('a cluster of two', () => {
     await until(isStopped, WITHIN_MS, () => 'a revoked key signs on the other gateway');
   });
 
-  it('refuses on one what a connection rule says that was set on the other', async () => {
+  it('enforces on one gateway a connection rule that was set on the other', async () => {
     const file = join(cluster.folder, 'door.yaml');
     writeFileSync(file, '- name: Blocked\n  senders: { refused: bad@partner.example }\n');
     await succeeds(cli(second.settingsFile, 'door', 'set', file, '--reason', reason));
@@ -72,7 +73,7 @@ describe('a cluster of two', () => {
     await until(isRefused, WITHIN_MS, () => 'the rule does not count on the other gateway');
   });
 
-  it('takes a device by its address on one that was added on the other, and holds it to its senders', async () => {
+  it('recognises on one gateway a device that was added on the other, and restricts it to its senders', async () => {
     const words = ['--senders', `scan@${OURS}`, '--by-address', 'yes', '--peers', '127.0.0.1'];
     await succeeds(cli(first.settingsFile, 'devices', 'add', 'scanner', ...words));
     const isHeld = async (): Promise<boolean> => {
@@ -85,7 +86,7 @@ describe('a cluster of two', () => {
     await until(isHeld, WITHIN_MS, () => 'the device is not known on the other gateway');
   });
 
-  it('mails the alarms of a stopped one from the other, and says so when both are stopped', async () => {
+  it('emails the alerts of a stopped gateway from the other, and reports when both are stopped', async () => {
     const target = `it@${OURS}`;
     await second.admin.change('alarms.setChannel', { name: 'team', kind: 'mail', target, reason });
     const test = async () =>

@@ -1,6 +1,7 @@
 /**
- * A voter whose etcd has older data than it has promised the others, as a copied or restored folder is: etcd panics at each
- * start. The gateway moves them aside, copies the state from the others, and votes again; nobody has to do anything.
+ * A voter's etcd data is older than what it has acknowledged, as after a copy or a restore, so etcd panics at every
+ * start. The gateway moves the data aside, copies the state from the others and votes again, without manual
+ * intervention.
  */
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

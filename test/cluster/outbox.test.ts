@@ -1,6 +1,7 @@
 /**
- * Without a majority mail goes on; what it teaches is kept and recorded once afterwards, what needs a change first waits,
- * and operators are told. Real gateways, real members of the engine that are stopped.
+ * Mail keeps flowing without a majority. What is learnt from it is buffered and later recorded once, messages that need
+ * a change first are deferred, and operators are informed. Uses real gateways and stops real etcd members.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -28,7 +29,7 @@ let bob: OpensslPartner;
 
 before(async () => {
   bob = opensslPartner(BOB);
-  // Alone it must accept mail without a second copy.
+  // On its own, it must accept mail without a second copy.
   cluster = await ScratchCluster.voters(3, { settings: { spool: { shadow: 'prefer' } } });
   await addOurDomain(cluster.first, 'example.org');
   await cluster.first.admin.change('certificates.import', {
@@ -47,7 +48,7 @@ async function statusOf(gateway: Gateway): Promise<GatewayStatus> {
   return (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status;
 }
 
-/** Waits until the gateway tells it so. */
+/** Waits until the gateway's status satisfies the predicate. */
 async function tells(gateway: Gateway, holds: (status: GatewayStatus) => boolean): Promise<GatewayStatus> {
   let last: GatewayStatus | null = null;
   const asked = async (): Promise<boolean> => {
@@ -63,7 +64,7 @@ async function learnt(gateway: Gateway): Promise<number> {
   return (await gateway.admin.query<Page<AuditRow>>('audit.events', search)).rows.length;
 }
 
-/** Bob's program announces what it can read. */
+/** Bob's mail client announces its capabilities. */
 async function bobWrites(subject: string): Promise<void> {
   bob.file('body.txt', 'Content-Type: text/plain\r\n\r\nsigned by me\r\n');
   const words = ['-in', 'body.txt', '-signer', 'cert.pem', '-inkey', 'key.pem', '-from', BOB, '-to', ALICE];
@@ -73,7 +74,7 @@ async function bobWrites(subject: string): Promise<void> {
   await cluster.first.arrival(ALICE, ({ text }) => text.includes(`Subject: ${subject}\r\n`));
 }
 
-/** Status of the answer to a change. */
+/** Attempts a change and returns the response status. */
 function changed(gateway: Gateway): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const headers = { [REQUEST_HEADER]: 'test', 'content-type': 'application/json' };
@@ -88,8 +89,8 @@ function changed(gateway: Gateway): Promise<number | undefined> {
   });
 }
 
-describe('a gateway without the majority', () => {
-  it('goes on with mail, and keeps what it learns from it, over a kill', async () => {
+describe('a gateway without a majority', () => {
+  it('keeps processing mail, and retains what it learns from it across a kill', async () => {
     const { first } = cluster;
     for (const other of cluster.gateways.slice(1)) {
       await other.stop('SIGKILL');
@@ -115,7 +116,7 @@ describe('a gateway without the majority', () => {
     assert.equal(await learnt(first), 0);
   });
 
-  it('lets a mail wait that needs a key made first, told apart, and refuses changes with 503', async () => {
+  it('defers a message that needs a new key, reports it separately, and rejects changes with 503', async () => {
     const { first } = cluster;
     const mail = `From: ${DORA}\r\nTo: ${BOB}\r\nSubject: needs a key\r\n\r\nhello\r\n`;
     await submit(first.insidePort, { from: DORA, to: [BOB], mail });
@@ -134,7 +135,7 @@ describe('a gateway without the majority', () => {
     assert.equal(await changed(first), 503);
   });
 
-  it('records in order, once, what it learnt, and the mail goes on, when the majority is back', async () => {
+  it('records what it learnt once and in order, and sends the deferred message, when the majority is back', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await Promise.all([second.start(), third.start()]);
     await tells(first, ({ line }) => line.facts === 0 && line.waits.length === 0);

@@ -1,6 +1,7 @@
 /**
- * A pair with a witness on a third box: either gateway may die; changes go on, and what it had accepted is delivered by the
- * other. The witness holds no mail and no key.
+ * A pair with a witness on a third machine. Either gateway may die: changes continue, and the other delivers the mail
+ * that it had accepted. The witness holds no mail and no keys.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -64,7 +65,7 @@ async function arrives(at: NextHop, name: string): Promise<void> {
   );
 }
 
-/** The same gateway where one copy is not enough: no mail, and it says so. */
+/** Configures the same gateway to require a second copy: it accepts no mail, and reports that. */
 async function demandsCopies(): Promise<void> {
   const settings = readFileSync(first.settingsFile, 'utf8');
   await first.stop();
@@ -82,7 +83,7 @@ async function demandsCopies(): Promise<void> {
 }
 
 describe('a pair of gateways', () => {
-  it('is one voter and a standby; a token for the second says what a third machine makes of it', async () => {
+  it('is one voter and a standby; the join token for the second explains what a third machine would add', async () => {
     const { members } = await cluster.settled(first, ({ members: all }) => all.every((m) => m.alive));
     assert.deepEqual(
       members.map(({ role }) => role),
@@ -92,7 +93,7 @@ describe('a pair of gateways', () => {
     assert.match(out, /sealgate witness join .*\n.*\nwith the witness, gw-2 also votes/);
   });
 
-  it('takes a witness, which has no log, no mail and no key of the cluster; then three vote', async () => {
+  it('accepts a witness, which has no log, mail or cluster key; there are then three voters', async () => {
     witness = await cluster.witness();
     await cluster.voting(3);
     const data = join(dirname(witness), 'data');
@@ -104,7 +105,7 @@ describe('a pair of gateways', () => {
     assert.match(out, /witness +witness-[0-9a-f]{8} +witness .* up /);
   });
 
-  it('goes on when one gateway dies: changes, and the mail that it had accepted', async () => {
+  it('keeps accepting changes when one gateway dies, and delivers the mail that it had accepted', async () => {
     ofSecond.script = { on: (line) => (line.startsWith('RCPT') ? '451 4.2.0 not now' : undefined) };
     const accepted = (): Promise<boolean> =>
       send(second, 'accepted').then(
@@ -126,7 +127,7 @@ describe('a pair of gateways', () => {
     await cluster.voting(3);
   });
 
-  it('goes on when the other one dies', async () => {
+  it('keeps working when the other gateway dies', async () => {
     await dies(first);
     await cluster.settled(second, ({ writable, members }) => writable && members.some((m) => !m.alive));
     await addDomain(second, 'first-is-gone.example');
@@ -135,7 +136,7 @@ describe('a pair of gateways', () => {
     await cluster.voting(3);
   });
 
-  it('tells when the witness is away, and takes it back', async () => {
+  it('reports when the witness is down, and accepts it back', async () => {
     await succeeds(cli(witness, 'cluster', 'stop-engine'));
     await cluster.settled(first, ({ condition }) => condition === 'witness-gone');
     await addDomain(first, 'witness-is-gone.example');
@@ -143,7 +144,7 @@ describe('a pair of gateways', () => {
     await cluster.settled(first, ({ condition }) => condition === 'well');
   });
 
-  it('waits for its witness, and says what to run there, when a removed gateway knew its authorities', async () => {
+  it('waits for the witness, and prints the command to run there, when a removed gateway knew the CA keys', async () => {
     await cluster.join('gateway');
     await succeeds(
       cli(first.settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'stolen'),
@@ -165,7 +166,7 @@ describe('a pair of gateways', () => {
     await cluster.appears(first, 'renewed.example');
   });
 
-  it('has its lost witness replaced by one command', async () => {
+  it('replaces a lost witness with one command', async () => {
     await succeeds(cli(witness, 'cluster', 'stop-engine'));
     await cluster.settled(first, ({ condition }) => condition === 'witness-gone');
     started = replacing(first, 'witness');
@@ -174,13 +175,13 @@ describe('a pair of gateways', () => {
     await cluster.voting(3);
   });
 
-  it('takes a voter anew that lost the data of its engine: it must not vote twice under one id', async () => {
+  it('re-adds a voter that lost its etcd data, because it must not vote twice under one ID', async () => {
     await second.stop();
     await succeeds(cli(second.settingsFile, 'cluster', 'stop-engine'));
     const [generation = ''] = readdirSync(second.layout.etcd).filter((name) => name.startsWith('gen'));
     const data = join(second.layout.etcd, generation, 'data');
     rmSync(data, { recursive: true });
-    // As a first start leaves it that found none of the others.
+    // The state left by a first start that reached none of the other members.
     mkdirSync(join(data, 'member', 'snap'), { recursive: true });
     await second.start();
     await until(
@@ -193,7 +194,7 @@ describe('a pair of gateways', () => {
     await cluster.appears(first, 'votes-anew.example');
   });
 
-  it('says why its etcd does not start, and goes on when that is out of the way', async () => {
+  it('reports why its etcd does not start, and continues once the cause is fixed', async () => {
     const { cluster: own } = parse(readFileSync(second.settingsFile, 'utf8')) as {
       cluster: { etcd: { clientPort: number } };
     };
@@ -211,7 +212,7 @@ describe('a pair of gateways', () => {
     await cluster.settled(second, ({ progress, writable }) => progress.length === 0 && writable);
   });
 
-  it('becomes a pair without a third box again; a removed witness joins as a new one', async () => {
+  it('becomes a pair without a witness again; a removed witness rejoins as a new member', async () => {
     const words = ['cluster', 'remove', 'witness', '--reason', 'test'] as const;
     const refused = await cli(first.settingsFile, ...words);
     assert.match(refused.error, /Two voting members would be left/);

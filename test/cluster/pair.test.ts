@@ -1,7 +1,8 @@
 /**
- * A pair without a third box: one votes, the standby has every change before it counts. Either may die and mail flows; when
- * the voter is gone for good, one command makes the standby go on, and the old one's return is refused, what it had
- * recorded alone kept and told. Waiting messages go through all of it, and arrive once.
+ * A pair without a witness: one gateway votes, and the standby has every change before it is acknowledged. Mail flows
+ * if either dies. If the voter is permanently lost, one command promotes the standby. The old voter is then rejected,
+ * and the events that only it had are kept and reported. Waiting messages survive all of this and are delivered once.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -24,7 +25,7 @@ let first: Gateway;
 let second: Gateway;
 let hop: NextHop;
 let isDeferring = true;
-/** Spool ids by subject. */
+/** Spool IDs by subject. */
 const waiting = { copied: '', bounced: '', alone: '' };
 const RECIPIENTS = ['now', 'held', 'later'].map((name) => `${name}@${OURS}`);
 
@@ -69,12 +70,12 @@ const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> 
 const haveTwoCopies = (...spoolIds: string[]): Promise<void> =>
   untilTwoCopies([first, second], spoolIds, WITHIN_MS, () => cluster.output());
 
-/** Who got the message with this subject, or a bounce of it. */
+/** The recipients of the message with this subject, or of its bounce. */
 const recipientsOf = (subject: string): string[] =>
   hop.mails.flatMap(({ raw, to }) => (raw.includes(`<${subject}@partner.example>`) ? to : [])).sort();
 
-describe('a pair without a third box', () => {
-  it('is never two voters; the second one is a standby', async () => {
+describe('a pair without a witness', () => {
+  it('never has two voters; the second gateway is a standby', async () => {
     const voter = await cli(cluster.first.settingsFile, 'cluster', 'token', '--role', 'voter');
     assert.equal(voter.code, 1);
     assert.match(voter.error, /With two voting members/);
@@ -89,7 +90,7 @@ describe('a pair without a third box', () => {
     );
   });
 
-  it('has every acknowledged change on the standby when the voter dies in the middle; mail flows there', async () => {
+  it('has every acknowledged change on the standby when the voter dies under load, and mail flows there', async () => {
     await cluster.settled(first, ({ condition, writable }) => condition === 'well' && writable);
     const acknowledged: string[] = [];
     const writing = (async () => {
@@ -139,7 +140,7 @@ describe('a pair without a third box', () => {
     await eventually(async () => (await held(first)).length === 1);
   });
 
-  it('goes on without the standby, and says so', async () => {
+  it('continues without the standby, and reports that', async () => {
     await second.stop('SIGKILL');
     await cluster.settled(first, ({ condition }) => condition === 'one-copy');
     await addDomain(first, 'first-alone.example');
@@ -162,7 +163,7 @@ describe('a pair without a third box', () => {
     await eventually(() => recipientsOf('alone').length === 1);
   });
 
-  it('goes on by one command on the standby when the voter is gone for good', async () => {
+  it('promotes the standby with one command when the voter is permanently lost', async () => {
     await dies(first);
     await second.start();
     await cluster.settled(second, ({ condition }) => condition === 'pair-apart');
@@ -182,7 +183,7 @@ describe('a pair without a third box', () => {
     );
   });
 
-  it('refuses the old voter, whose surplus is kept, and told when it has joined anew', async () => {
+  it('rejects the old voter, keeps its extra events, and reports them after it rejoins', async () => {
     isDeferring = false;
     await first.start();
     await assert.rejects(acceptMessage(first, 'refused', RECIPIENTS), /421/);
@@ -210,7 +211,7 @@ describe('a pair without a third box', () => {
     assert.match(out, /kept \d+ events of generation 1 from position \d+ on, outside the log/);
   });
 
-  it('gets back what only the old voter had, and delivers each message once', async () => {
+  it('recovers the messages that only the old voter had, and delivers each once', async () => {
     await haveTwoCopies(waiting.copied, waiting.alone);
     assert.deepEqual(
       [ownersOf([first, second], waiting.copied), ownersOf([first, second], waiting.alone)],

@@ -1,7 +1,8 @@
 /**
- * The whole way of a patient, in a browser, through a cluster of which one gateway dies half-way:
- * the PDF is opened with its password, its button followed, an answer begun on one gateway and sent on another; the
- * doctor gets it protected, the patient has a copy under the same password.
+ * A patient's complete journey in a browser, through a cluster in which one gateway dies halfway. She opens the PDF
+ * with its password, follows its button, starts a reply on one gateway and sends it on another. The doctor receives it
+ * protected, and she gets a copy under the same password.
+ *
  * @exclusive
  */
 
@@ -37,7 +38,7 @@ before(async () => {
   const settingsOf = (port: number) => ({ portal: { port } });
   cluster = await ScratchCluster.start({ settings: settingsOf(ports[1]!) });
   await cluster.init();
-  // The first gateway stays: the one that dies has joined it.
+  // The first gateway survives; the one that dies has joined it.
   dies = await cluster.join('auto', cluster.first, settingsOf(ports[0]!));
   await cluster.join('auto', cluster.first, settingsOf(ports[2]!));
   await cluster.voting(3);
@@ -52,7 +53,7 @@ after(async () => {
   await cluster?.remove();
 });
 
-/** A mail that left from whichever gateway that is alive. */
+/** Waits for a message delivered by any surviving gateway. */
 async function arrived(to: string, matches: (mail: CapturedMail) => boolean): Promise<CapturedMail> {
   const found = () =>
     stay.flatMap((g) => [...g.delivered]).find((mail) => mail.recipients.includes(to) && matches(mail));
@@ -84,7 +85,7 @@ async function rulesForAll(): Promise<void> {
 const draftOf = (page: Page): Promise<string> => page.getByLabel('Message').inputValue();
 
 describe('a patient', () => {
-  it('answers although the gateway dies while she writes', async () => {
+  it('can reply although the gateway dies while she is writing', async () => {
     await rulesForAll();
     const stage = pdfStage(dies);
     const id = await stage.send({ to: [patient], subject: 'Your knee', body: 'How is the knee today?' });
@@ -111,7 +112,7 @@ describe('a patient', () => {
     );
     assert.equal(await draftOf(page), 'Better. I send a photo.', 'what was written is still there');
     await page.getByLabel('Attachments').setInputFiles(PHOTO);
-    // Until the others have noticed that it is gone, there may be no majority for some seconds.
+    // There may be no majority for a few seconds, until the others notice that it is gone.
     await until(
       async () => {
         await page.locator('form#reply button[type=submit]').click();

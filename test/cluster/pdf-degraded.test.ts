@@ -1,8 +1,9 @@
 /**
- * PDF mail and the portal on a gateway that is cut off from the log: the standby of a pair whose voter is gone. What is
- * known goes on, a first password waits and is told apart, an answer of a partner is taken, a sign-in is refused plainly;
- * afterwards everything is recorded once. And the lock-out of an address, which is in
- * the log, holds on the other gateway.
+ * PDF mail and the portal on a gateway that is cut off from the log: the standby of a pair whose voter is gone.
+ * Existing passwords keep working, a message that needs a first password is deferred and reported separately, replies
+ * are accepted, and sign-ins are rejected with a clear error. Afterwards everything is recorded once. Also tests that
+ * the lockout of an IP address, which is stored in the log, applies on the other gateway.
+ *
  * @story
  */
 
@@ -29,7 +30,7 @@ const FRESH = 'fresh@partner.example';
 
 interface Conversation {
   readonly password: string;
-  /** At the portal of the gateway that is asked for it. */
+  /** The link on the given gateway's portal. */
   link(portalUrl: string): string;
 }
 
@@ -77,7 +78,7 @@ after(async () => {
   reader?.remove();
 });
 
-/** The first mail to somebody, through the standby. */
+/** Sends the first message to a recipient, through the standby. */
 async function conversationWith(recipient: string): Promise<Conversation> {
   const id = await stage.send({ to: [recipient], subject: 'Your results', body: 'How are you?' });
   const pdf = pdfOf(await stage.carrierFor(recipient, id));
@@ -86,7 +87,7 @@ async function conversationWith(recipient: string): Promise<Conversation> {
   return { password, link: (portalUrl) => address.replace(PUBLIC, portalUrl) };
 }
 
-/** Waits until the standby tells it so. */
+/** Waits until the standby's status satisfies the predicate. */
 async function tells(holds: (status: GatewayStatus) => boolean): Promise<readonly Alert[]> {
   let last: { status: GatewayStatus; alarms: readonly Alert[] } | null = null;
   const asked = async (): Promise<boolean> => {
@@ -104,7 +105,7 @@ async function recorded(on: Gateway, kind: string): Promise<number> {
 const answers = (): number => standby.delivered.filter((mail) => mail.sender === KNOWN).length;
 
 describe('a gateway that cannot reach the log', () => {
-  it('goes on with a password that is known', async () => {
+  it('keeps using an existing password', async () => {
     await dies(voter);
     await cluster.settled(standby, ({ writable }) => !writable);
     const id = await stage.send({ to: [KNOWN], subject: 'again' });
@@ -112,7 +113,7 @@ describe('a gateway that cannot reach the log', () => {
     assert.deepEqual(stage.noticesAbout(id), []);
   });
 
-  it('lets a mail wait that needs a first password, told apart; nothing comes back to its sender', async () => {
+  it('defers a message that needs a first password, reports it separately, and does not bounce it', async () => {
     waiting = await stage.send({ to: [FRESH], subject: 'needs a password' });
     const alarms = await tells(({ line }) => line.waits.length > 0);
     const told = alarms.find(({ code }) => code === 'mails-waiting');
@@ -134,7 +135,7 @@ describe('a gateway that cannot reach the log', () => {
     assert.ok(!standby.delivered.some(({ text }) => text.includes('multipart/report')), 'no bounce');
   });
 
-  it('takes the answer of a partner who is signed in, once, and brings it in', async () => {
+  it('accepts a reply from a signed-in external user once, and delivers it', async () => {
     answer = await visitor.formOf(cookie, 'Typed on a telephone.', { 'photo.jpg': Buffer.alloc(9000, 5) });
     assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent');
     assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent', 'pressed twice');
@@ -148,7 +149,7 @@ describe('a gateway that cannot reach the log', () => {
     await tells(({ line }) => line.facts === 1);
   });
 
-  it('refuses a sign-in, which has to be counted first, and another password, with a sentence', async () => {
+  it('rejects sign-ins, which must be counted first, and password changes, with an explanation', async () => {
     const signIn = await visitor.signIn(known.link(standbyPortal), known.password);
     assert.equal(signIn.status, 503);
     assert.match(await signIn.text(), /try again in a few minutes\. Nothing has been lost/);
@@ -160,7 +161,7 @@ describe('a gateway that cannot reach the log', () => {
     assert.equal(change.status, 503);
   });
 
-  it('records it all when the log is back, once; the mail that waited leaves by itself', async () => {
+  it('records everything once when the log is back, and sends the deferred message automatically', async () => {
     await voter.start();
     const carrier = await stage.carrierFor(FRESH, waiting);
     const notices = (): string[] => stage.noticesAbout(waiting).map(textOf);
@@ -187,18 +188,19 @@ describe('a gateway that cannot reach the log', () => {
   });
 });
 
-describe('an address that has tried too many passwords', () => {
-  it('has to wait on the other gateway, too', async () => {
+describe('an IP address that has tried too many passwords', () => {
+  it('is also locked out on the other gateway', async () => {
     await cluster.whole(standby);
     const targets: Conversation[] = [];
     for (let i = 0; i < 5; i++) targets.push(await conversationWith(`target-${i}@partner.example`));
     const guess = async (portalUrl: string, target: Conversation): Promise<number> =>
       (await visitor.signIn(target.link(portalUrl), 'a guess')).status;
-    // Ten are free for an address, three for an account.
+    // An address gets ten attempts without a delay, an account three.
     for (const target of [0, 0, 0, 1, 1, 1, 2, 2, 2, 3]) {
       assert.equal(await guess(voterPortal, targets[target]!), 403);
     }
-    // The wait doubles with each guess that comes after it is over: on a slow machine the second or third meets it.
+    // The delay doubles with each guess made after it expires. On a slow machine, only the second or third guess runs
+    // into it.
     const met: number[] = [];
     while (!met.includes(429) && met.length < 3) met.push(await guess(standbyPortal, targets[4]!));
     assert.equal(met.at(-1), 429, `${met}`);

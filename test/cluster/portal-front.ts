@@ -1,6 +1,6 @@
 /**
- * What stands in front of the portals of a cluster, as a load balancer does: one address for the browser, and whichever
- * gateway takes a connection behind it, the first that does in their order.
+ * A minimal load balancer for a cluster's portals: gives the browser one address, and forwards each connection to the
+ * first gateway that accepts it.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 

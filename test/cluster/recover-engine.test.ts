@@ -1,6 +1,6 @@
 /**
- * What only the survivor's own engine had taken is in the new generation, events and claims of spools; an engine that
- * cannot be read stops no recovery and is told.
+ * Events and spool claims that only the survivor's etcd member had are carried into the new generation. Unreadable etcd
+ * data is reported and does not prevent recovery.
  */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,7 +31,7 @@ function engineOf({ layout }: Gateway): EtcdQuorum {
   return quorumAccess(layout, file, [endpointOf(self.etcdClient)]);
 }
 
-/** What the member of a gateway alone knows: the end of the log, and who owns the spool of a gateway. */
+/** What a gateway's own etcd member knows: the head of the log, and the owner of a gateway's spool. */
 async function knownTo(on: Gateway, node: string): Promise<{ head: bigint; claim: SpoolClaim | null }> {
   const quorum = engineOf(on);
   try {
@@ -43,7 +43,7 @@ async function knownTo(on: Gateway, node: string): Promise<{ head: bigint; claim
   }
 }
 
-/** As a gateway does that adopts the mails of one that is gone. */
+/** Claims a spool, like a gateway that adopts the messages of a lost one. */
 async function takenOver(by: Gateway, node: string): Promise<void> {
   const quorum = engineOf(by);
   const value = jsonBytes({ epoch: EPOCH, owner: readClusterFile(by.layout)!.node } satisfies SpoolClaim);
@@ -51,7 +51,7 @@ async function takenOver(by: Gateway, node: string): Promise<void> {
   quorum.close();
 }
 
-describe('a survivor whose log was behind its own engine', () => {
+describe('a survivor whose log was behind its own etcd member', () => {
   let cluster: ScratchCluster;
   let first: Gateway;
   let second: Gateway;
@@ -62,7 +62,7 @@ describe('a survivor whose log was behind its own engine', () => {
   });
   after(() => cluster?.remove());
 
-  it('has in the new generation what only that had taken', async () => {
+  it('carries what only that member had into the new generation', async () => {
     const { node } = readClusterFile(first.layout)!;
     await killAll(first);
     await addDomain(second, 'only-in-the-engine.example');
@@ -105,7 +105,7 @@ describe('a survivor whose log was behind its own engine', () => {
   });
 });
 
-describe('a survivor whose engine cannot be read', () => {
+describe('a survivor whose etcd data cannot be read', () => {
   let cluster: ScratchCluster;
   before(async () => {
     cluster = await ScratchCluster.start();
@@ -114,7 +114,7 @@ describe('a survivor whose engine cannot be read', () => {
   });
   after(() => cluster?.remove());
 
-  it('goes on from the logs and says what may be missing', async () => {
+  it('recovers from the logs and reports what may be missing', async () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
     await cluster.whole(first);
     await addDomain(first, 'known.example');

@@ -1,6 +1,6 @@
 /**
- * A survivor that never had a vote begins the new generation with what another survivor's log has beyond its own, and that
- * one, which knew another voter only, goes on in it.
+ * A survivor that never voted starts the new generation, including the extra events in another survivor's log. That
+ * survivor, which knew only a different voter, follows it.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -18,7 +18,7 @@ before(async () => {
 after(() => cluster?.remove());
 
 describe('a survivor whose log was behind that of another', () => {
-  it('goes on with what the other had, and the other with it', async () => {
+  it("recovers with the other's events, and the other follows", async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await cluster.whole(first);
     await killAll(second);

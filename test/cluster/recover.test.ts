@@ -1,6 +1,7 @@
 /**
- * The majority is lost for good: the survivor goes on in a new generation, everything that it knew stays, who comes back
- * goes on in it or is refused, and what the others had recorded beyond is kept and told.
+ * The majority is permanently lost. The survivor continues in a new generation and keeps everything it knew. Returning
+ * gateways follow it or are rejected, and the extra events they had recorded are kept and reported.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -27,7 +28,7 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-/** Where no engine can be started nothing is done that cannot be taken back: the operator may call it off. */
+/** If etcd cannot be started, nothing irreversible happens and the operator can cancel the recovery. */
 async function calledOff(asked: readonly string[]): Promise<void> {
   const settings = readFileSync(first.settingsFile, 'utf8');
   writeFileSync(
@@ -51,7 +52,7 @@ async function calledOff(asked: readonly string[]): Promise<void> {
 }
 
 describe('the survivor of a lost majority', () => {
-  it('is not asked while changes can be made', async () => {
+  it('refuses to recover while changes are still possible', async () => {
     const { code, error } = await cli(
       first.settingsFile,
       ...['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'test'],
@@ -60,7 +61,7 @@ describe('the survivor of a lost majority', () => {
     assert.match(error, /nothing has to be recovered/);
   });
 
-  it('goes on in a new generation, with all that it knew', async () => {
+  it('continues in a new generation with everything it knew', async () => {
     await addDomain(first, 'known-to-all.example');
     for (const gateway of [second, third]) await cluster.appears(gateway, 'known-to-all.example');
     await dies(first);
@@ -78,7 +79,7 @@ describe('the survivor of a lost majority', () => {
     await succeeds(cli(first.settingsFile, ...asked));
     await cluster.settled(first, ({ generation, writable }) => generation === 2 && writable);
     const tookMs = performance.now() - askedMs;
-    // The dead one knows the keys of the authorities; to renew them needs the one that is still away.
+    // The dead gateway knows the CA keys, and renewing them needs the gateway that is still down.
     await cluster.settled(
       first,
       ({ writable, progress }) =>
@@ -90,7 +91,7 @@ describe('the survivor of a lost majority', () => {
     assert.ok(!existsSync(join(first.layout.etcd, 'gen1')), 'the old engine was set aside');
   });
 
-  it('is followed by who comes back; what that had recorded beyond is kept and told', async () => {
+  it('is followed by a returning gateway, whose extra events are kept and reported', async () => {
     await third.start();
     await cluster.appears(third, 'second-generation.example');
     const status = await cluster.settled(first, ({ divergences }) => divergences.length === 1);
@@ -106,7 +107,7 @@ describe('the survivor of a lost majority', () => {
     await cluster.appears(first, 'from-the-follower.example');
   });
 
-  it('refuses who was named dead, and that starts no engine; it may join anew', async () => {
+  it('rejects a gateway that was declared dead, which starts no etcd member but may rejoin', async () => {
     await second.start();
     const told = await cluster.settled(second, ({ reason }) => reason.includes('removed with generation 2'));
     assert.equal(told.writable, false);

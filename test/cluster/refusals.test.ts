@@ -1,6 +1,6 @@
 /**
- * Joins that are refused, and joins that are cut off (issue: bad input): each says what to do, and the running cluster
- * has not recorded anything of it.
+ * Rejected and interrupted joins. Each error says what to do, and the running cluster records nothing.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -21,7 +21,7 @@ import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { cli, cliUnder, ScratchCluster, type Stranger, succeeds } from '../support/cluster/run-cluster.ts';
 
 const HOUR_MS = 3_600_000;
-const ID = 2; // Of the parts of a token: SG1, authority, id, secret.
+const ID = 2; // An index into the parts of a token: SG1, CA, ID, secret.
 let cluster: ScratchCluster;
 
 before(async () => {
@@ -40,7 +40,7 @@ async function head(): Promise<string> {
   }
 }
 
-/** Refused in these words; the cluster is as it was, and so is the folder: it is no member. */
+/** Asserts that the join fails with this error, and that neither the cluster nor the joining gateway's folder has changed. */
 async function refused(joining: (stranger: Stranger) => Promise<unknown>, words: RegExp, node?: string) {
   const was = await head();
   const stranger = await cluster.stranger({}, node);
@@ -59,8 +59,8 @@ const joinAt =
   ({ settingsFile, layout }: Stranger) =>
     joinCluster({ settings: loadSettings(settingsFile, undefined), layout, address, token, nowMs });
 
-describe('a gateway that is not let in', () => {
-  it('has no token, a wrong one, or one of another cluster', async () => {
+describe('a join', () => {
+  it('is rejected without a token, with a wrong one, or with one for another cluster', async () => {
     const [address, token] = await cluster.token('gateway');
     await refused(byCommand(address, 'SG1.nonsense'), /not a token: sealgate cluster token/);
     const wrong = `${token.slice(0, -1)}${token.endsWith('A') ? 'Q' : 'A'}`;
@@ -74,7 +74,7 @@ describe('a gateway that is not let in', () => {
     await refused(byCommand('localhost:1', token), /No member of a cluster answers on localhost:1/);
   });
 
-  it('comes with a token that was used, or has expired', async () => {
+  it('is rejected with a used or expired token', async () => {
     const used = await cluster.token('gateway');
     await cluster.attempt(used);
     await refused(byCommand(...used), /Another gateway has used this token\. Make a new one/);
@@ -83,7 +83,7 @@ describe('a gateway that is not let in', () => {
     await refused(byCommand(...late), /The token has expired.*Make a new one/);
   });
 
-  it('has the name of a member, a wrong clock, or an older version', async () => {
+  it('is rejected with the name of a member, a wrong clock or an older version', async () => {
     const words = await cluster.token('gateway');
     await refused(byCommand(...words), /Another member has this name\. Set another `node`/, 'gw-1');
     const ahead = (): number => Date.now() + 2 * 60_000;
@@ -98,7 +98,7 @@ describe('a gateway that is not let in', () => {
     );
   });
 
-  it('goes on with the same token when what was wrong is mended', async () => {
+  it('succeeds with the same token once the problem is fixed', async () => {
     const words = await cluster.token('gateway');
     const stranger = await cluster.stranger({}, 'late-clock');
     await assert.rejects(joinAt(words, () => Date.now() - HOUR_MS)(stranger), /Set it, then join/);
@@ -107,13 +107,13 @@ describe('a gateway that is not let in', () => {
   });
 });
 
-describe('a join that is cut off', () => {
-  it('goes on with the same command, wherever it was killed, and loses nothing', async () => {
+describe('an interrupted join', () => {
+  it('resumes with the same command, wherever it was killed, and loses nothing', async () => {
     let killed = 0;
     for (let n = 1; ; n += 1) {
       const name = `cut-${n}`;
       const stranger = await cluster.stranger({}, name);
-      // Of a gateway on its own, to be moved aside once.
+      // The log of a standalone gateway, which must be moved aside exactly once.
       mkdirSync(stranger.layout.ledger, { recursive: true });
       writeFileSync(join(stranger.layout.ledger, 'old'), name);
       const words = ['cluster', 'join', ...(await cluster.token('gateway'))];
@@ -135,7 +135,7 @@ describe('a join that is cut off', () => {
   });
 });
 
-/** Its files fit together, and the cluster knows it by them. */
+/** Its files are consistent, and the cluster recognises it by them. */
 async function isMember({ layout }: Stranger, name: string): Promise<void> {
   const { members } = await cluster.status(cluster.first);
   const member = members.find((one) => one.name === name);
@@ -150,7 +150,7 @@ async function isMember({ layout }: Stranger, name: string): Promise<void> {
   assert.ok(!existsSync(join(layout.cluster, 'joining')));
 }
 
-/** As an hour does. */
+/** Simulates the passing of an hour. */
 async function expire(token: string): Promise<void> {
   const { layout } = cluster.first;
   const file = readClusterFile(layout)!;

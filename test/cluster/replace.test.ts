@@ -1,6 +1,9 @@
 /**
- * A lost gateway is replaced: the new one first, never two voters of three. Begun by the command line, it goes on on the page.
+ * Replacing a lost gateway: the new one joins first, so there are never just two voters. The replacement starts on the
+ * command line and continues in the admin UI.
+ *
  * @story
+ *
  * @exclusive
  */
 import assert from 'node:assert/strict';
@@ -27,7 +30,7 @@ after(async () => {
 });
 
 describe('a lost voter', () => {
-  it('is to be replaced: the command says the steps and how the new gateway joins, and is broken off', async () => {
+  it('the replace command prints the steps and the join instructions, and is interrupted', async () => {
     const [first, , third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await dies(third);
     await cluster.settled(first, ({ members }) => members.some(({ alive }) => !alive));
@@ -42,7 +45,7 @@ describe('a lost voter', () => {
     assert.deepEqual([replacement?.name, replacement?.now], ['gw-3', { stage: 'token', joins: 'gateway' }]);
   });
 
-  it('is replaced: the page of another gateway goes on; the new gateway joins, then the lost one goes', async () => {
+  it("the replacement continues in another gateway's admin UI: the new gateway joins, then the lost one is removed", async () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
     shown = await clusterPageOf(second);
     const { page } = shown;
@@ -67,7 +70,7 @@ describe('a lost voter', () => {
     await cluster.appears(first, 'fourth-votes.example');
   });
 
-  it('accepts no mail when it comes back, and can join again without being started first', async () => {
+  it('accepts no mail when it comes back, and can rejoin without being started first', async () => {
     const [first, , third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await cluster.settled(first, ({ writable, progress }) => writable && progress.length === 0);
     const unaware = readClusterFile(third.layout)!;

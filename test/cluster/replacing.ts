@@ -1,11 +1,11 @@
-/** `sealgate cluster replace`, which says how the new machine joins and goes on until that is in. */
+/** Runs `sealgate cluster replace`, which prints the join instructions and waits until the new machine has joined. */
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { type RunningCommand, runningCommand } from './running-command.ts';
 
 const JOIN = /on the new machine: sealgate (?:cluster|witness) join (\S+) (\S+)/;
 
 export interface Replacing extends RunningCommand {
-  /** Address and token, when it has said them. */
+  /** Resolves with the address and the token once they are printed. */
   offer(): Promise<[address: string, token: string]>;
 }
 

@@ -1,5 +1,6 @@
 /**
- * Backups of gateways of a cluster, put on empty machines: a follower, and all that is left of a cluster.
+ * Restores backups of cluster gateways onto empty machines: a follower, and the last remnant of a cluster.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -35,7 +36,7 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-/** While it runs; the name of the backup. */
+/** Backs up a running gateway and returns the backup's name. */
 async function backup({ settingsFile }: Gateway): Promise<string> {
   const { out: told } = await succeeds(cli(settingsFile, 'backup', 'now', '--reason', 'test'));
   assert.match(told, /a private key signed/);
@@ -51,7 +52,7 @@ async function restore(name: string, { layout, settingsFile }: Gateway): Promise
 }
 
 describe('the backup of a gateway', () => {
-  it('that follows is put on an empty machine, starts, and catches up', async () => {
+  it('restores a follower on an empty machine, which starts and catches up', async () => {
     const copy = await backup(second);
     await second.stop();
     await addDomain(first, 'after-the-backup.example');
@@ -62,7 +63,7 @@ describe('the backup of a gateway', () => {
     await cluster.appears(first, 'from-the-restored.example');
   });
 
-  it('loses no newer message when the gateway with its copy was down, too', async () => {
+  it('loses no newer message when the gateway with its copy was also down', async () => {
     await quarantineByRule(cluster, [first, second]);
     const copy = await backup(second);
     const id = await acceptMessage(second, 'newer', ['held@after-the-backup.example']);
@@ -78,7 +79,7 @@ describe('the backup of a gateway', () => {
     await hasTwoCopies();
   });
 
-  it('brings a cluster back of which nothing else is left, in a new generation', async () => {
+  it('restores a completely lost cluster in a new generation', async () => {
     const copy = await backup(first);
     await first.stop();
     await second.stop();

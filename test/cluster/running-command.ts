@@ -1,4 +1,4 @@
-/** A command of `sealgate` on a gateway's settings that is watched while it runs, and can be killed. */
+/** Runs a `sealgate` command with a gateway's settings, so that a test can watch its output and kill it. */
 import { spawn } from 'node:child_process';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
@@ -7,13 +7,13 @@ import { PROGRAM } from '../support/program.ts';
 const WITHIN_MS = 240_000;
 
 export interface RunningCommand {
-  /** What it has said so far, on both channels. */
+  /** The output so far, stdout and stderr combined. */
   said(): string;
-  /** Waits until it has said this. */
+  /** Waits until the output matches. */
   says(what: RegExp): Promise<RegExpExecArray>;
-  /** Its exit code; null: it was killed. */
+  /** The exit code, or null if it was killed. */
   readonly ended: Promise<number | null>;
-  /** At once, as when the terminal is gone: it has no time to say anything. */
+  /** Kills it immediately, as if the terminal were lost, so that it cannot print anything. */
   kill(): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** An engine that answers too slowly is told as one that does not answer; mail goes on, and changes when it is quick again. */
+/** An etcd that responds too slowly is reported as unavailable. Mail keeps flowing, and changes resume when it is fast again. */
 
 import assert from 'node:assert/strict';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -10,14 +10,14 @@ import { until } from '../support/gateway/until.ts';
 import { OperatorsEtcd } from './consensus/etcd/operators-etcd.ts';
 
 const PREFIX = '/sealgate/slow/';
-const SLOW_MS = 8_000; // Each way: longer than any single answer is waited for.
+const SLOW_MS = 8_000; // One way; longer than the timeout of any single call.
 const TO = 'someone@known.example';
 const KNOWN_MS = 60_000;
 let etcd: OperatorsEtcd;
 let proxy: DelayingProxy;
 let cluster: ScratchCluster;
 
-/** Octets go on in order, as late as asked when they come. */
+/** Forwards bytes in order, with the delay that is set when they arrive. */
 class DelayingProxy {
   delayMs = 0;
   readonly #sockets = new Set<Socket>();
@@ -67,7 +67,7 @@ async function send(words: string): Promise<void> {
   await cluster.first.arrival(TO, ({ text }) => text.includes(words));
 }
 
-it('says so, refuses changes, passes mail, and goes on when it is quick again', async () => {
+it('reports the problem, rejects changes, delivers mail, and recovers when etcd is fast again', async () => {
   const { first } = cluster;
   const isKnown = (): Promise<boolean> =>
     send('before').then(

@@ -1,5 +1,6 @@
 /**
- * Three gateways become a cluster: a change on any appears on all, each processes mail with the same keys.
+ * Three gateways form a cluster. A change on one appears on all, and all process mail with the same keys.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -31,7 +32,7 @@ after(async () => {
 });
 
 describe('a cluster of three', () => {
-  it('begins with one gateway, whose log goes on unchanged', async () => {
+  it('starts with one gateway, whose log continues unchanged', async () => {
     const file = join(cluster.folder, 'before.jsonl');
     const lines = async (): Promise<string[]> => {
       await succeeds(cli(cluster.first.settingsFile, 'audit', 'export', file));
@@ -50,7 +51,7 @@ describe('a cluster of three', () => {
     assert.deepEqual((await lines()).slice(0, before.length), before);
   });
 
-  it('takes two more by one-use tokens; then three vote', async () => {
+  it('adds two more with single-use tokens, and then has three voters', async () => {
     await cluster.join();
     await cluster.join();
     await cluster.voting(3);
@@ -73,7 +74,7 @@ describe('a cluster of three', () => {
     }
   });
 
-  it('knows an operator, a session and a token on the next gateway at once, and ends the session on all', async () => {
+  it('recognises an operator, a session and a token on another gateway immediately, and ends the session on all', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     const operator = { id: 'otto', name: 'Otto', roles: ['auditor'] };
     const { password } = await first.admin.change<{ password: string }>('operators.create', operator);
@@ -102,7 +103,7 @@ describe('a cluster of three', () => {
     assert.equal(answer.status, 200);
   });
 
-  it('equips a person once, although all gateways need it at the same moment', async () => {
+  it('provisions a user once, although all gateways need the keys at the same moment', async () => {
     const imported = await cluster.gateways[1]!.admin.change<ImportReport>('certificates.import', {
       fileName: 'bob.pem',
       base64: partner.certificate.toString('base64'),
@@ -132,12 +133,12 @@ describe('a cluster of three', () => {
     assert.equal(new Set(signers).size, 1, signers.join('\n'));
   });
 
-  it('restarts from another gateway the very process that carries the request', async () => {
+  it('restarts, from another gateway, the very process that relays the request', async () => {
     await cluster.first.admin.change('system.restart', { gateway: 'gw-2', process: 'peer', reason: 'test' });
     assert.match(cluster.gateways[1]!.output(), /"processes":\["peer"\],"msg":"restart requested"/);
   });
 
-  it('erases a person on all gateways, also on one that was away', async () => {
+  it('erases a user on all gateways, including one that was down', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     const hasDataKey = async ({ layout }: Gateway): Promise<boolean> => {
       const ledger = ledgerClient(layout.ledgerSocket);
@@ -162,7 +163,7 @@ describe('a cluster of three', () => {
   });
 });
 
-/** Opens a mail as Bob and gives the certificate that signed it. */
+/** Decrypts a message as Bob and returns the certificate that signed it. */
 function signerOf(raw: Buffer, content: string): string {
   partner.file('in.eml', raw);
   const keys = ['-recip', 'cert.pem', '-inkey', 'key.pem'];

@@ -1,6 +1,7 @@
 /**
- * A gateway dies for good, or is paused, under load: what it had answered with 250 is delivered by the other one, and
- * what was taken from it it does not deliver itself. Real processes, a real engine.
+ * A gateway dies permanently or is paused under load. The other gateway delivers everything it had accepted with 250,
+ * and it does not deliver what was taken over. Uses real processes and a real etcd.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -16,12 +17,12 @@ import { until } from '../support/gateway/until.ts';
 import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 180_000;
-const LOAD_MAILS = 100; // Many are under way, and many are done and discarded, when the gateway dies.
+const LOAD_MAILS = 100; // When the gateway dies, many messages are in flight and many are already delivered and discarded.
 const SENDERS = 6;
 const DOMAIN = 'ours.example';
-/** Goes to the usual catcher: the scripted hops look at every octet. */
+/** Routed to the normal sink, because the scripted next hops inspect every byte. */
 const LARGE = 'large.example';
-/** Whole in memory they would be more than twice as much as what the process needs without them. */
+/** Holding the messages in memory would more than double what the process otherwise needs. */
 const LARGE_MB_MAX = 420;
 const WAITS = `waits@${DOMAIN}`;
 const LATER = '451 4.2.0 not now';
@@ -29,7 +30,7 @@ const LATER = '451 4.2.0 not now';
 let cluster: ScratchCluster;
 let stays: Gateway;
 let dies: Gateway;
-/** Next hops of each. */
+/** The next hop of each gateway. */
 let ofStays: NextHop;
 let ofDies: NextHop;
 let serial = 0;
@@ -56,7 +57,7 @@ after(async () => {
   await ofDies.close();
 });
 
-/** Both know each other, and mails are copied before they are accepted. */
+/** Waits until the gateways know each other and copy messages before accepting them. */
 async function inCluster(): Promise<void> {
   await cluster.settled(stays, ({ members, writable }) => writable && members.every(({ alive }) => alive));
   for (const gateway of [stays, dies]) {
@@ -66,7 +67,7 @@ async function inCluster(): Promise<void> {
       () => cluster.output(),
     );
   }
-  // The domain has come to `receive`, and each knows that the other lives.
+  // `receive` knows the domain, and each gateway knows that the other is alive.
   await until(
     () => Promise.all([send(dies), send(dies, `b@${LARGE}`)]).then(Boolean, () => false),
     WITHIN_MS,
@@ -74,10 +75,10 @@ async function inCluster(): Promise<void> {
   );
 }
 
-/** Of every mail that was answered with 250. */
+/** For every message that was accepted with 250. */
 const spoolIds = new Map<string, string>();
 
-/** Gives its name when it was answered with 250. */
+/** Returns the message's name if it was accepted with 250. */
 async function send(gateway: Gateway, to = `b@${DOMAIN}`): Promise<string> {
   serial += 1;
   const name = `load-${serial}`;
@@ -87,7 +88,7 @@ async function send(gateway: Gateway, to = `b@${DOMAIN}`): Promise<string> {
   return name;
 }
 
-/** Name → how often. */
+/** The number of deliveries by name. */
 function delivered(...hops: NextHop[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { raw } of hops.flatMap((hop) => hop.mails)) {
@@ -97,14 +98,14 @@ function delivered(...hops: NextHop[]): Map<string, number> {
   return counts;
 }
 
-/** Spool ids of the copies that a gateway holds. */
+/** The spool IDs of the copies that a gateway holds. */
 const copiesOf = ({ layout }: Gateway): ReadonlySet<string> =>
   new Set(
     readdirSync(layout.shadow, { recursive: true, encoding: 'utf8' }).map((path) => basename(path, '.sgf')),
   );
 const isIn = (copies: ReadonlySet<string>, name: string): boolean => copies.has(spoolIds.get(name) ?? '');
 
-/** Sends from some connections at once until told to stop; gives what was answered with 250. */
+/** Sends over several connections until stopped, and collects the messages accepted with 250. */
 function load(gateway: Gateway): { readonly accepted: readonly string[]; stop(): Promise<string[]> } {
   let going = true;
   const accepted: string[] = [];
@@ -128,23 +129,24 @@ function load(gateway: Gateway): { readonly accepted: readonly string[]; stop():
 const ownSpool = (gateway: Gateway): { epoch: number; returning: unknown } =>
   JSON.parse(readFileSync(`${gateway.layout.shadow}/own.json`, 'utf8'));
 
-/** Resident memory of the part of a gateway, MB. */
+/** The resident memory of one of a gateway's processes, in MB. */
 function residentMb(gateway: Gateway, part: string): number {
   const found = childrenOf(gateway.process().pid as number).find(({ name }) => name === part);
   const pages = found ? readFileSync(`/proc/${found.pid}/statm`, 'latin1').split(' ')[1] : '0';
   return (Number(pages) * 4096) / 1024 / 1024;
 }
 
-describe('a gateway that dies for good', () => {
-  it('loses nothing that it has answered with 250, and little is delivered twice', async () => {
-    // Its own delivery begins when its lease is sure.
+describe('a gateway that dies permanently', () => {
+  it('loses nothing that it accepted with 250, and few messages are delivered twice', async () => {
+    // It starts delivering only once its lease is confirmed.
     const first = await send(dies);
     await until(
       () => delivered(ofDies).has(first),
       WITHIN_MS,
       () => cluster.output(),
     );
-    // All others may be delivered by the time it dies; without this one, nothing would have to be taken over.
+    // All other messages may be delivered by the time it dies. This one guarantees that there is something to take
+    // over.
     ofDies.script = { on: (line) => (line.includes(WAITS) ? LATER : undefined) };
     const waiting = await send(dies, WAITS);
     const running = load(dies);
@@ -168,7 +170,7 @@ describe('a gateway that dies for good', () => {
     console.log(
       `${accepted.length} accepted, ${delivered(ofStays).size} taken over, ${twice.length} delivered twice`,
     );
-    // Nothing but what the owner had not been able to discard yet.
+    // The only duplicates are copies that the owner had not yet been able to discard.
     const isCopied = (name: string): boolean => isIn(copied, name);
     assert.deepEqual(
       twice.filter((name) => !isCopied(name)),
@@ -180,7 +182,7 @@ describe('a gateway that dies for good', () => {
     );
   });
 
-  it('comes back under a new epoch, and delivers nothing that was taken from it', async () => {
+  it('returns under a new epoch, and delivers nothing that was taken over', async () => {
     const before = delivered(ofDies);
     ofDies.script = {};
     await dies.start();
@@ -195,7 +197,7 @@ describe('a gateway that dies for good', () => {
       WITHIN_MS,
       () => cluster.output(),
     );
-    // A mail that was on its disk but not yet answered may leave now; nobody else had it.
+    // A message that was on its disk but not yet acknowledged may be delivered now, because no other gateway had it.
     const since = [...delivered(ofDies)].filter(([one, count]) => count > (before.get(one) ?? 0));
     assert.deepEqual(
       since.filter(([one]) => delivered(ofStays).has(one)),
@@ -204,8 +206,8 @@ describe('a gateway that dies for good', () => {
   });
 });
 
-describe('a gateway that is paused', () => {
-  it('delivers nothing afterwards that was taken from it meanwhile', async () => {
+describe('a paused gateway', () => {
+  it('does not deliver the messages that were taken over during the pause', async () => {
     ofDies.script = { on: (line) => (line.startsWith('RCPT') ? LATER : undefined) };
     const names = [await send(dies), await send(dies), await send(dies)];
     const asked = (): number => ofDies.lines.filter((line) => line.startsWith('RCPT')).length;
@@ -248,8 +250,8 @@ describe('a gateway that is paused', () => {
   });
 });
 
-describe('eight mails of 50 MB at once', () => {
-  it('are all copied and accepted, and the processes that copy stay small', async () => {
+describe('eight concurrent messages of 50 MB', () => {
+  it('are all copied and accepted, and the copying processes use little memory', async () => {
     const line = `${'x'.repeat(76)}\r\n`;
     const mail = Buffer.from(`Subject: large\r\n\r\n${line.repeat((50 * 1024 * 1024) / line.length)}`);
     const most = { sends: 0, holds: 0 };

@@ -1,4 +1,4 @@
-/** A gateway says how its cluster is in every place where it is asked: `/readyz`, metrics, the cluster's status, the command line. */
+/** Asserts that a gateway reports its cluster's condition everywhere: `/readyz`, metrics, the cluster status and the CLI. */
 import assert from 'node:assert/strict';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import { cli, type ScratchCluster } from '../support/cluster/run-cluster.ts';
@@ -13,7 +13,7 @@ interface Readiness {
   readonly alarms: readonly string[];
 }
 
-/** Waits for it; `sentence` stands in what `sealgate status` prints. Gives what `/readyz` said. */
+/** Waits for the condition, and expects `sentence` in the output of `sealgate status`. Returns the `/readyz` response. */
 export async function tellsCondition(
   cluster: ScratchCluster,
   gateway: Gateway,

@@ -1,5 +1,7 @@
 /**
- * One search finds the mails of all gateways; of one that is gone, from its copy. Real gateways, a real engine.
+ * One search finds the messages of all gateways, using the replicated traces of any that is gone. Uses real gateways
+ * and a real etcd.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -19,7 +21,7 @@ import { until } from '../support/gateway/until.ts';
 const WITHIN_MS = 120_000;
 const DOMAIN = 'ours.example';
 let cluster: ScratchCluster;
-/** Spool ids, by the name of the gateway that accepted. */
+/** Spool IDs, by the name of the accepting gateway. */
 const mails = new Map<string, string>();
 
 before(async () => {
@@ -33,7 +35,7 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-/** Repeated until the listener knows the domain and the other gateways. */
+/** Retries until the listener knows the domain and the other gateways. */
 async function accepted(gateway: Gateway, from: string): Promise<string> {
   const mail = `From: ${from}\r\nSubject: hello\r\n\r\nhello\r\n`;
   let answer = '';
@@ -45,7 +47,7 @@ async function accepted(gateway: Gateway, from: string): Promise<string> {
   return answer.slice(answer.lastIndexOf(' ') + 1);
 }
 
-/** Waits until a search on this gateway tells it so. */
+/** Waits until a search on this gateway satisfies the predicate. */
 async function found(on: Gateway, holds: (page: MailPage) => boolean): Promise<MailPage> {
   let page: MailPage | null = null;
   const asked = async (): Promise<boolean> => {
@@ -63,7 +65,7 @@ const origins = ({ rows }: MailPage): string[] =>
   );
 
 describe('the traces of a cluster', () => {
-  it('are found on every gateway, each named by the gateway that dealt with it', async () => {
+  it('are found on every gateway, each labelled with the gateway that handled it', async () => {
     const all = [...mails].map(([name, id]) => `${id} ${name}`).reverse();
     for (const gateway of cluster.gateways) {
       const page = await found(gateway, ({ rows }) => rows.every(({ state }) => state === 'sent'));
@@ -76,17 +78,17 @@ describe('the traces of a cluster', () => {
     assert.match(out, /^on gw-2$/m);
   });
 
-  it('are counted for the plots over all gateways, each mail once', async () => {
+  it('are counted across all gateways for the charts, each message once', async () => {
     const { rows, silent } = await cluster.first.admin.query<MailFlow>('mails.flow', {});
     assert.deepEqual([rows.reduce((sum, { fromOutside }) => sum + fromOutside, 0), silent], [mails.size, []]);
   });
 
-  it('lead to the decision, which any gateway has replayed by the one that made it', async () => {
+  it('link to the decision, which any gateway can replay through the one that made it', async () => {
     const { out } = await succeeds(cli(cluster.first.settingsFile, 'trace', mails.get('gw-2')!, '--replay'));
     assert.match(out, /on gw-2, log position \d+.*\n {2}replayed: the same decision/);
   });
 
-  it('lead to a mail that another gateway holds: it is listed with its name, looked at and returned from here', async () => {
+  it('link to a message quarantined on another gateway, which can be listed, viewed and bounced from here', async () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
     const byHand = `byhand@${DOMAIN}`;
     const { version, published } = await first.admin.query<{
@@ -101,7 +103,7 @@ describe('the traces of a cluster', () => {
     const mail = `From: ${from}\r\nSubject: hello\r\n\r\nhello\r\n`;
     let rows: HeldEverywhere['rows'] = [];
     const isListed = async (): Promise<boolean> => {
-      // Until its rules are those above, that gateway passes the mail on.
+      // That gateway delivers the message until it has received the rules above.
       await submit(second.outsidePort, { from, to: [byHand], mail }).catch(() => '');
       ({ rows } = await first.admin.query<HeldEverywhere>('queue.heldEverywhere', { sender: from }));
       return rows.length > 0;
@@ -116,7 +118,7 @@ describe('the traces of a cluster', () => {
     assert.match(report.text, /Final-Recipient: rfc822; byhand@ours\.example/);
   });
 
-  it('do not wait for a gateway that is paused, and say that it gives no answer', async () => {
+  it('do not wait for a paused gateway, and report that it does not respond', async () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
     const pids = childrenOf(second.process().pid as number).map(({ pid }) => pid);
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
@@ -130,7 +132,7 @@ describe('the traces of a cluster', () => {
     await found(first, ({ silent }) => silent.length === 0);
   });
 
-  it('outlive their gateway: they are read from its copy, and told as such', async () => {
+  it('outlive their gateway: they are read from the replica, and marked accordingly', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     const { members } = await cluster.status(first);
     const node = members.find(({ name }) => name === 'gw-3')!.node;

@@ -1,6 +1,7 @@
 /**
- * The engine holds the recent events only: what every gateway has leaves it, a gateway that was silent for too long holds
- * nothing back, and catches up from another gateway when it is there again.
+ * etcd holds only recent events. Events that every gateway has are trimmed. A gateway that is down for too long does
+ * not block trimming, and catches up from another gateway when it returns.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -11,7 +12,7 @@ import type { Gateway } from '../support/gateway/run-gateway.ts';
 
 const CHANGES = 40;
 const KEPT = 10;
-const SILENT_MS = 15_000; // Longer than the gateways take between two acknowledgements of a change, 5 s.
+const SILENT_MS = 15_000; // Longer than the 5 s interval at which gateways acknowledge changes.
 let cluster: ScratchCluster;
 let third: Gateway;
 
@@ -25,8 +26,8 @@ after(() => cluster?.remove());
 const floorOf = async (gateway: Gateway): Promise<number> =>
   Number((await cluster.status(gateway)).room?.floor ?? -1);
 
-describe('the engine of a cluster', () => {
-  it('lets go of what all have, but the newest events', async () => {
+describe("a cluster's etcd", () => {
+  it('drops the events that all gateways have, except the newest', async () => {
     for (let i = 0; i < CHANGES; i++) await addDomain(cluster.first, `all-${i}.example`);
     const { room } = await cluster.settled(
       cluster.first,
@@ -37,7 +38,7 @@ describe('the engine of a cluster', () => {
     assert.match(out, /etcd holds the events after \d+ up to \d+: /);
   });
 
-  it('waits for a gateway that is away, not for ever; that one catches up from another', async () => {
+  it('waits a limited time for a gateway that is down, which later catches up from another', async () => {
     await third.stop('SIGKILL');
     await stopEngines(third.layout);
     const has = (await cluster.status(cluster.first)).members.find(({ name }) => name === 'gw-3')?.position;

@@ -1,9 +1,11 @@
 /**
- * A rolling upgrade: three gateways under load, upgraded one after the other, the old version and the new one
- * side by side. While one is old nobody writes what it does not read; afterwards the old version does not start any more.
+ * A rolling upgrade of three gateways under load, with the old and new versions running side by side. While any gateway
+ * is old, none writes events that it cannot read. Afterwards the old version no longer starts.
  *
- * The old version is the same program that announces, writes and accepts only the format of the log that 33c3f97 reads
- * (SEALGATE_TEST_READS_FORMAT, node/storage/ledger/log/format-gate.ts): a real older one is not to be had in a checkout without history.
+ * The old version is simulated: the same program announces, writes and accepts only the log format that 33c3f97 reads
+ * (SEALGATE_TEST_READS_FORMAT, node/storage/ledger/log/format-gate.ts). A real older version is not available in a
+ * checkout without history.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -30,7 +32,7 @@ after(async () => {
   await stage?.remove();
 });
 
-/** An event that came with format 3. */
+/** Writes an event that was introduced in format 3. */
 async function writeNew(on: Gateway, chosenCharactersMin: number): Promise<void> {
   const { policy } = await on.admin.query<{ policy: PdfPolicy }>('pdf.policy');
   await on.admin.change('pdf.setPolicy', { policy: { ...policy, chosenCharactersMin }, reason: 'test' });
@@ -49,7 +51,7 @@ async function upgrade(gateway: Gateway): Promise<void> {
   await stage.goesOn(stage.gateways, endedMs);
 }
 
-it('loses and refuses nothing, and writes no newer form before the last gateway reads it', async (t) => {
+it('loses and rejects nothing, and writes no newer format until the last gateway can read it', async (t) => {
   const [first, second, third] = stage.gateways as [Gateway, Gateway, Gateway];
   installed('new');
   for (const gateway of [first, second]) {
@@ -73,7 +75,7 @@ it('loses and refuses nothing, and writes no newer form before the last gateway 
   assert.ok(result.accepted > 30 && result.changes > 30);
 });
 
-it('has no way back for what would not read the log any more', async () => {
+it('prevents a downgrade to a version that cannot read the log', async () => {
   const third = stage.gateways[2]!;
   await third.stop();
   installed('old');

@@ -1,5 +1,7 @@
 /**
- * Wires between processes: a cut is silence, one way or both, and what was sent comes after healing.
+ * Simulated network links between processes. A cut link is silent in one or both directions, and buffered data arrives
+ * once it heals.
+ *
  * @story
  */
 
@@ -14,13 +16,13 @@ import { until } from '../support/gateway/until.ts';
 const HERE = '/folder/of/the/server';
 const THERE = '/folder/of/the/dialer';
 const ANSWER_MS = 30_000;
-const SILENT_MS = 500; // Of a wire that carries nothing; before and after it the same octets pass.
+const SILENT_MS = 500; // How long to watch a cut link. The same bytes pass before and after the cut.
 
 const wires = new Wires();
 const children: ChildProcess[] = [];
 let port = 0;
 let server: Server;
-/** What came to the server, by connection. */
+/** What the server received, by connection. */
 const received: { socket: Socket; text: string }[] = [];
 
 interface Dialer {
@@ -66,8 +68,8 @@ after(() => {
   server.close();
 });
 
-describe('wires between gateways', () => {
-  it('carry what is said, both ways; cut one way, only the other', async () => {
+describe('links between gateways', () => {
+  it('carry data both ways, and only the other way when cut in one direction', async () => {
     const { say, heard } = await dialer(THERE);
     say('one');
     await arrives(() => received[0]?.text, 'one');
@@ -81,7 +83,7 @@ describe('wires between gateways', () => {
     await arrives(() => received[0]?.text, 'onetwo');
   });
 
-  it('make no new connection while they are cut; one of nobody passes', async () => {
+  it('allow no new connection while cut, except from a process that belongs to no gateway', async () => {
     wires.isolate(HERE);
     const { say } = await dialer(THERE);
     say('late');

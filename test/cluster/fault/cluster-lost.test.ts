@@ -1,8 +1,7 @@
 /**
- * The leader of three gateways stands still; a gateway is lost with accepted mail in its spool,
- * and a new one takes its place.
+ * The leader of three gateways stalls. A gateway is lost with accepted mail in its spool, and a new one replaces it.
  *
- * SEALGATE_FAULT_SEED sets another seed; `npm run fault -- cluster-lost` makes many.
+ * SEALGATE_FAULT_SEED sets another seed; `npm run fault -- cluster-lost` runs many seeds.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -10,9 +9,9 @@ import { stopAndLose } from '../../support/fault/cluster-lost.ts';
 import { wrongOf } from '../../support/fault/cluster-stage.ts';
 
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
-const PAST = 2000; // Events before the new one joins: more than one piece of the log.
+const PAST = 2000; // The number of events before the new gateway joins: more than one chunk of the log.
 
-describe('a cluster whose gateways stand still or are lost', () => {
+describe('a cluster whose gateways stall or are lost', () => {
   it(`loses nothing, seed ${SEED}`, async (t) => {
     const result = await stopAndLose({ pauses: 1, losses: 1, past: PAST }, SEED);
     t.diagnostic(JSON.stringify(result));

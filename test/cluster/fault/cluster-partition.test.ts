@@ -1,7 +1,7 @@
 /**
- * The wires of three gateways are cut.
+ * Network partitions between three gateways.
  *
- * SEALGATE_FAULT_SEED sets another seed; `npm run fault -- cluster-partition` makes many.
+ * SEALGATE_FAULT_SEED sets another seed; `npm run fault -- cluster-partition` runs many seeds.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -11,7 +11,7 @@ import { wrongOf } from '../../support/fault/cluster-stage.ts';
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
 const ROUNDS = 1;
 
-describe('a cluster whose wires are cut', () => {
+describe('a partitioned cluster', () => {
   it(`keeps one history and loses nothing, seed ${SEED}`, async (t) => {
     const result = await cutWires(ROUNDS, SEED);
     t.diagnostic(JSON.stringify(result));

@@ -1,6 +1,8 @@
 /**
- * A colleague and three partners are erased on a running gateway, after mail has flowed for them: nothing of theirs works any more,
- * the statement can be checked, mail goes on, and the log, with its time stamps, is still whole.
+ * A user and three external users are erased on a running gateway after mail has flowed for them. Their keys and
+ * credentials stop working, the erasure statement can be verified, mail keeps flowing, and the timestamped log stays
+ * intact.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -126,7 +128,7 @@ after(async () => {
   partner?.remove();
 });
 
-/** What Alice gets of a mail that is encrypted to her first key. */
+/** What Alice receives when a message is encrypted to her first key. */
 async function answerToOldKey(subject: string): Promise<string> {
   partner.file('answer.txt', 'Content-Type: text/plain\r\n\r\nthe answer is 42\r\n');
   const mail = partner.run([
@@ -152,7 +154,7 @@ async function answerToOldKey(subject: string): Promise<string> {
 }
 
 describe('an erasure', () => {
-  it('is shown first, and needs the address once more', async () => {
+  it('is previewed first, and must be confirmed with the address', async () => {
     const { out } = await run('people', 'erase', 'Alice@Example.org');
     assert.match(
       out,
@@ -170,7 +172,7 @@ describe('an erasure', () => {
     assert.equal(keysOnDisk(), 3);
   });
 
-  it('takes data keys and letters off the disk, and everything out of the lists', async () => {
+  it('removes data keys and messages from the disk, and all entries from the lists', async () => {
     const done = await run('people', 'erase', alice, '--confirm', alice, '--reason', 'case 7');
     assert.equal(done.code, 0, done.error);
     await Promise.all([bob, paula, walter].map(erase));
@@ -191,7 +193,7 @@ describe('an erasure', () => {
     assert.equal(revoked.rows.length, 2);
   });
 
-  it('leaves mail to the old key encrypted, and lets every address begin anew, also after a restart', async () => {
+  it('leaves mail to the old key encrypted, and lets each address start afresh, also after a restart', async () => {
     assert.doesNotMatch(await answerToOldKey('not-opened'), /the answer is 42/);
     await stage.gateway.stop();
     await stage.gateway.start();
@@ -208,7 +210,7 @@ describe('an erasure', () => {
 });
 
 describe('the log afterwards', () => {
-  it('is stamped, and exported by download; both verifiers and OpenSSL accept it', async () => {
+  it('is timestamped and can be downloaded; both verifiers and OpenSSL accept it', async () => {
     const { admin, webUrl } = stage.gateway;
     await admin.change('timeStamps.set', {
       url: clockServer.url,
@@ -255,7 +257,7 @@ describe('the log afterwards', () => {
     assert.match(secondVerifier(fileOf('log.jsonl'), roots).out, /^OK \d+ events, 1 time stamps\n/);
   });
 
-  it('says who took data out', async () => {
+  it('records who exported data', async () => {
     assert.equal((await run('audit', 'export', fileOf('again.jsonl'), '--reason', 'by command')).code, 0);
     const { rows } = await query<{ rows: AuditRow[] }>('audit.events', { search: 'DataExported' });
     assert.deepEqual(
@@ -268,7 +270,7 @@ describe('the log afterwards', () => {
     );
   });
 
-  it('proves the erasure, and no changed statement', async () => {
+  it('proves the erasure, and rejects a modified statement', async () => {
     const file = fileOf('erasure.txt');
     await run('people', 'erasure-proof', alice, '--out', file);
     const text = readFileSync(file, 'utf8');

@@ -1,4 +1,4 @@
-/** An administrator moves the cluster key into the security module, and mail flows before, meanwhile and after a restore. */
+/** An administrator moves the cluster key into the HSM. Mail flows before and during the move, and after a restore. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,13 +29,13 @@ after(async () => {
 
 const home = () => gateway.admin.query<MasterKeyStatus>('keyHome.status');
 
-/** Whether these octets are in a file of the log and its vault. */
+/** Whether these bytes occur in any file of the log or its vault. */
 function lies(octets: Buffer): boolean {
   const files = readdirSync(gateway.layout.ledger, { recursive: true, withFileTypes: true });
   return files.some((file) => file.isFile() && contentOf(join(file.parentPath, file.name)).includes(octets));
 }
 
-/** A file may go while they are looked through. */
+/** A file may be deleted during the scan. */
 function contentOf(path: string): Buffer {
   try {
     return readFileSync(path);
@@ -44,7 +44,7 @@ function contentOf(path: string): Buffer {
   }
 }
 
-/** As if the device was not plugged in. */
+/** Simulates an unplugged device. */
 function takeTokensAway(): () => void {
   const [here, away] = [join(soft.folder, 'tokens'), join(soft.folder, 'away')];
   renameSync(here, away);
@@ -54,7 +54,7 @@ function takeTokensAway(): () => void {
   };
 }
 
-/** Leaves the gateway stopped, with a data folder that is made of its backup alone. */
+/** Leaves the gateway stopped, with a data folder restored entirely from its backup. */
 async function loseAndRestore(): Promise<void> {
   const sealgate = async (...words: string[]) => (await succeeds(cli(gateway.settingsFile, ...words))).out;
   const [key, place] = [join(gateway.folder, 'backup.key'), join(gateway.folder, 'backups')];
@@ -79,8 +79,8 @@ async function loseAndRestore(): Promise<void> {
   assert.match(await sealgate('restore', place, '--key', key), /restore it separately: .*\(hsm\.pin\.file\)/);
 }
 
-describe('a gateway with a security module', () => {
-  it('moves its cluster key in by one command; restored from a backup, a start without the module loses no mail', async () => {
+describe('a gateway with an HSM', () => {
+  it('moves its cluster key into the HSM with one command; after a restore, starting without the HSM loses no mail', async () => {
     await until(async () => (await home()).missing.length === 0, MOVED_MS, gateway.output);
     const ledger = ledgerClient(gateway.layout.ledgerSocket);
     const [name = ''] = await ledger.vault.names('cluster-key/');
@@ -90,7 +90,7 @@ describe('a gateway with a security module', () => {
     const begun = await cli(gateway.settingsFile, 'hsm', 'move-in', '--reason', 'not on disk');
     assert.equal(begun.code, 0, begun.error);
     await until(async () => (await home()).home === 'token', MOVED_MS, gateway.output);
-    // What opens with the node key beside it.
+    // This copy can be decrypted with the node key stored next to it.
     await until(
       () => !lies(box),
       MOVED_MS,

@@ -1,4 +1,4 @@
-/** Lists of the page: what a search, a filter and an order leave, and the file for spreadsheets. */
+/** Lists in the admin UI: searching, filtering, sorting and export for spreadsheets. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parse } from 'csv-parse/sync';
@@ -21,12 +21,12 @@ const shown = (view: object): number[] =>
   applyView(rows, columns, { search: '', filters: {}, order: '', ...view }).map((row) => rows.indexOf(row));
 
 describe('a list', () => {
-  it('shows the rows that have each word, in any column and case', () => {
+  it('shows the rows that contain every search word, in any column and ignoring case', () => {
     assert.deepEqual(shown({ search: ' KÖLN  print ' }), [0]);
     assert.deepEqual(shown({ filters: { Site: 'Köln' } }), [0, 2]);
   });
 
-  it('sorts numbers in names as numbers, and empty cells last; the gateway does the same', () => {
+  it('sorts numbers within names numerically and empty cells last, as the gateway does', () => {
     assert.deepEqual(
       ['0', '-0', '2', '-2'].map((order) => shown({ order })),
       [
@@ -45,7 +45,7 @@ describe('a list', () => {
     ]);
   });
 
-  it('is saved so that a spreadsheet reads each cell as it is and runs none', () => {
+  it('is exported so that a spreadsheet reads each cell literally and executes none', () => {
     assert.deepEqual(parse(toCsv(rows, columns), { bom: true }), [
       ['Name', 'Site', 'Time'],
       ['printer 10', 'Köln', '1970-01-01T00:00:03.000Z'],
@@ -56,7 +56,7 @@ describe('a list', () => {
 });
 
 describe('a list that is too long for one file', () => {
-  it('goes on in the next one, and each says what it lacks', async () => {
+  it('continues in the next file, and each file says what it omits', async () => {
     const ask = async (next: string | null) => {
       const n = Number(next);
       return { rows: [n], next: n < 4 ? String(n + 1) : null, gaps: n < 2 ? ['gw-2 is silent'] : [] };

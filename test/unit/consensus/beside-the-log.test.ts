@@ -1,4 +1,4 @@
-/** What stands beside the events: checkpoints by count and by time, the vault, what the scrub says of forgeries. */
+/** The data stored alongside the events: checkpoints by count and by time, the vault, and the scrub's detection of tampering. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
@@ -36,7 +36,7 @@ async function checkpointsOf(log: LevelEventLog, wanted: number): Promise<Signed
 }
 
 describe('signed checkpoints', () => {
-  it('are made a minute after a change, and only after a change', async () => {
+  it('are created a minute after a change, and only after a change', async () => {
     const folder = await scratchFolder();
     const clock = handClock();
     try {
@@ -59,7 +59,7 @@ describe('signed checkpoints', () => {
       assert.equal((await log.checkpoints.list(1n, 10)).length, 1);
       await log.append([draft('thing/1')], { expect: 'any' });
       await log.close();
-      log = await openLog(folder, { clock }); // A change before a restart counts.
+      log = await openLog(folder, { clock }); // A change made before a restart counts.
       await turns();
       clock.advance(60_000);
       assert.deepEqual(
@@ -76,7 +76,7 @@ describe('signed checkpoints', () => {
     }
   });
 
-  it('are made every 1,000 events', () =>
+  it('are created every 1,000 events', () =>
     withLog(async (log) => {
       for (let i = 0; i < 25; i++) {
         await log.append(
@@ -91,7 +91,7 @@ describe('signed checkpoints', () => {
       assert.equal(damage, null);
     }));
 
-  it('cannot pass for something else: not for another log, place, time or purpose', () =>
+  it('are not valid for another log, position, time or purpose', () =>
     withLog(async (log) => {
       const signed = log.signExport();
       assert.equal(verifySignedHead(signed, testKeys), true);
@@ -109,7 +109,7 @@ describe('signed checkpoints', () => {
 });
 
 describe('the vault', () => {
-  it('replaces what stands, only when it is what was meant, and names what it holds', () =>
+  it('replaces a value only if it is the expected one, and lists its entries', () =>
     withLog(async ({ vault }) => {
       await vault.put('data-key/ada', Buffer.from('one'));
       await vault.put('mac', Buffer.from('x'));
@@ -121,7 +121,7 @@ describe('the vault', () => {
       assert.deepEqual(await vault.names('data-key/'), ['data-key/ada']);
     }));
 
-  it('holds what was put, through a restart, and the first of two who come at once', async () => {
+  it('keeps values across a restart, and keeps the first of two concurrent puts', async () => {
     const folder = await scratchFolder();
     try {
       let log = await openLog(folder);
@@ -142,7 +142,7 @@ describe('the vault', () => {
     }
   });
 
-  it('keeps no removed value in any file', async () => {
+  it('leaves no trace of a removed value in any file', async () => {
     const folder = await scratchFolder();
     try {
       const log = await openLog(folder);
@@ -158,7 +158,7 @@ describe('the vault', () => {
       }
       assert.ok(await log.vault.get('data-key/bob'));
       await log.close();
-      // The same for one that has sunk into an older table, below newer ones.
+      // The same holds for a value that has been compacted into an older table.
       let again = await openLog(folder);
       const old = Buffer.from('57c6a1908b3d4e2f6a7b8c9d0e1f2a3b', 'hex');
       await again.vault.put('data-key/eve', old);
@@ -178,7 +178,7 @@ describe('the vault', () => {
     }
   });
 
-  it('refuses names and values that are no keys', () =>
+  it('rejects invalid names and values', () =>
     withLog(async ({ vault }) => {
       await assert.rejects(async () => vault.put('', Buffer.alloc(1)), TypeError);
       await assert.rejects(async () => vault.put('x'.repeat(600), Buffer.alloc(1)), { code: 'too-large' });
@@ -187,7 +187,7 @@ describe('the vault', () => {
 });
 
 describe('a scrub', () => {
-  /** Someone with write access to the files, who knows the format. */
+  /** Simulates someone who has write access to the files and knows the format. */
   async function tamper(
     change: (db: ClassicLevel<Buffer, Buffer>, events: readonly StoredEvent[]) => Promise<void>,
   ): Promise<{ reason: string; position: bigint | null }> {
@@ -214,7 +214,7 @@ describe('a scrub', () => {
     }
   }
 
-  it('names an event that its node did not sign, although chain and head file fit', async () => {
+  it('reports an event that its node did not sign, although the chain and the head file are consistent', async () => {
     const { privateKey } = generateKeyPairSync('ed25519');
     const mallory = signerOf(testSigner.node, privateKey);
     const { reason, position } = await tamper(async (db, events) => {
@@ -225,7 +225,7 @@ describe('a scrub', () => {
     assert.deepEqual([position, /not signed/.test(reason)], [17n, true]);
   });
 
-  it('names an event that was removed, altered, or lost from an index', async () => {
+  it('reports an event that was removed, altered or dropped from an index', async () => {
     const removed = await tamper((db) => db.del(eventKey(5n)));
     assert.equal(removed.position, 5n);
     const altered = await tamper(async (db, events) => {
@@ -238,12 +238,12 @@ describe('a scrub', () => {
     assert.deepEqual([lost.position, /indexes/.test(lost.reason)], [21n, true]);
   });
 
-  it('finds a vault entry that came or went', async () => {
+  it('detects an added or removed vault entry', async () => {
     const { reason } = await tamper((db) => db.put(Buffer.from('vdata-key/x'), Buffer.alloc(80)));
     assert.match(reason, /altered|vault/);
   });
 
-  it('mends a head file that was spoiled while the log is whole', () =>
+  it('repairs a corrupt head file if the log is intact', () =>
     withLog(async (log, folder) => {
       await log.append([draft('thing/1')], { expect: 'any' });
       const path = join(folder, 'head');

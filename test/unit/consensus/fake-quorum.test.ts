@@ -1,4 +1,4 @@
-/** The fake against the contract of the port, and the ways in which it errs on purpose. */
+/** Runs the port's contract against the fake, and tests its fault injection. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
@@ -30,7 +30,7 @@ describe('the fake quorum', () => {
     ['unclear-undone', 'unclear', false],
     ['unclear-done', 'unclear', true],
   ] as const) {
-    it(`${fate}: the request is ${done ? '' : 'not '}done`, async () => {
+    it(`${fate}: the request is ${done ? '' : 'not '}applied`, async () => {
       const quorum = new FakeQuorum();
       const client = quorum.client({ ...NO_FAULTS, fate: (): Fate => fate });
       await assert.rejects(put(client, 'a'), { code });
@@ -38,7 +38,7 @@ describe('the fake quorum', () => {
     });
   }
 
-  it('unclear-late: the request is done after its caller has given up', async () => {
+  it('unclear-late: the request is applied after its caller has given up', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client({ ...NO_FAULTS, fate: (): Fate => 'unclear-late' });
     await assert.rejects(put(client, 'a'), { code: 'unclear' });
@@ -47,7 +47,7 @@ describe('the fake quorum', () => {
     assert.equal(quorum.store.range({ key: 'a' }).values.length, 1);
   });
 
-  it('a full store refuses every put, and lets keys be read and deleted', async () => {
+  it('a full store rejects every put, but allows reads and deletes', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client();
     await put(client, 'a');
@@ -58,7 +58,7 @@ describe('the fake quorum', () => {
     assert.deepEqual((await client.range({ key: 'a' })).values, []);
   });
 
-  it('without a majority only serializable reads are answered', async () => {
+  it('without a majority, only serializable reads succeed', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client();
     await put(client, 'a');
@@ -67,7 +67,7 @@ describe('the fake quorum', () => {
     assert.equal((await client.range({ key: 'a', serializable: true })).values.length, 1);
   });
 
-  it('tells a watcher nothing, or the same twice, when it errs so', async () => {
+  it('can drop or duplicate watch events', async () => {
     const rates = { latencyMsMax: 0, lost: 0, unclear: 0, watchShuffled: 0, watchBroken: 0, watchOld: 0 };
     for (const [watchLost, watchRepeated, times] of [
       [1, 0, 0],

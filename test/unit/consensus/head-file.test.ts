@@ -1,5 +1,6 @@
 /**
- * The head file in a cluster: written a moment later, one write for many; whatever a crash leaves, a state is there.
+ * The head file in a cluster. Writes are delayed and batched, and a valid state survives any crash.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -22,7 +23,7 @@ after(() => removeFolder(folder));
 const slotOf = (octets: Buffer, slot: 0 | 1): Buffer =>
   octets.subarray(slot * SLOT_BYTES, slot * SLOT_BYTES + STATE_BYTES);
 
-/** As a power cut in the middle of a write leaves it. */
+/** Simulates a power failure in the middle of a write. */
 async function spoil(path: string, slot: 0 | 1): Promise<void> {
   const octets = await readFile(path);
   octets.fill(0xff, slot * SLOT_BYTES, slot * SLOT_BYTES + 64);
@@ -33,8 +34,8 @@ async function known(path: string): Promise<bigint | undefined> {
   return (await readHeadFile(path))?.state?.writes;
 }
 
-describe('a head file that trails', () => {
-  it('holds the newest of many states once it has settled, and after a close', async () => {
+describe('a delayed head file', () => {
+  it('holds the newest state once it has settled, and after closing', async () => {
     const path = join(folder, 'head');
     const file = await HeadFile.open(path, at(0n));
     for (let n = 1n; n <= 7n; n++) file.writeSoon(at(n));
@@ -46,7 +47,7 @@ describe('a head file that trails', () => {
     assert.equal(await known(path), 9n);
   });
 
-  it('never writes over the newest state, however many writes lie between, and when it is opened anew', async () => {
+  it('never overwrites the newest state, however many writes are batched, also after reopening', async () => {
     const path = join(folder, 'head');
     for (const writes of [11n, 13n, 20n]) {
       const before = (await known(path))!;
@@ -63,7 +64,7 @@ describe('a head file that trails', () => {
     }
   });
 
-  it('may be behind a crashed log without a word, where one write is all that another log allows', async () => {
+  it('may lag behind a crashed log without an error, whereas other logs allow a lag of only one write', async () => {
     const log = join(folder, 'log-of-it');
     const writer = await openLog(log);
     const old = await readFile(join(log, 'head'));

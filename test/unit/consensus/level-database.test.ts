@@ -5,13 +5,13 @@ import { test } from 'node:test';
 import { LevelDatabase } from '#consensus/level-database.ts';
 import { removeFolder, scratchFolder } from '../../support/consensus/scratch-log.ts';
 
-test('a table that cannot be read is damage, whether few keys are asked for or many', async () => {
+test('an unreadable table is reported as corruption, whether few or many keys are read', async () => {
   const folder = await scratchFolder();
   const key = Buffer.from('ia');
   const first = await LevelDatabase.open(folder);
   await first.write([{ type: 'put', key, value: Buffer.from('x') }]);
   await first.close();
-  await (await LevelDatabase.open(folder)).close(); // Makes a table of what was written.
+  await (await LevelDatabase.open(folder)).close(); // Reopening flushes the written data into a table.
   const database = await LevelDatabase.open(folder);
   try {
     for (const name of readdirSync(folder)) if (name.endsWith('.ldb')) rmSync(join(folder, name));

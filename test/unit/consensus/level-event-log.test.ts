@@ -1,5 +1,6 @@
 /**
- * The embedded engine against the contract of the port.
+ * Runs the port's contract against the embedded event log.
+ *
  * @story
  */
 import type { LevelEventLog } from '#consensus/level-event-log.ts';

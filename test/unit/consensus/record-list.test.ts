@@ -1,4 +1,4 @@
-/** Events come out of a list of records as they went in, whatever they share with the one before. */
+/** Events survive a round trip through a record list, whatever they share with the previous one. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeCanonical, hashOf, NO_HASH } from '#consensus/event-codec.ts';
@@ -15,20 +15,20 @@ function eventOf(position: bigint, prev: Uint8Array, text: string): StoredEvent 
 }
 
 describe('a list of records', () => {
-  it('keeps texts that are like those before', () => {
+  it('preserves strings that resemble the previous one', () => {
     const events: StoredEvent[] = [];
-    // The codes of the fifth are the octets of the sixth.
+    // The code points of the fifth string equal the UTF-8 bytes of the sixth.
     for (const text of ['ab', 'ab', 'ac', 'a', 'Ã¼', 'ü', 'ü', ''])
       events.push(eventOf(BigInt(events.length + 1), events.at(-1)?.hash ?? NO_HASH, text));
     assert.deepEqual(decodeRecordList(encodeRecordList(events)), events);
   });
 
-  it('keeps places and links of events that do not follow each other, as those of a stream', () => {
+  it('preserves the positions and links of non-consecutive events, such as those of one stream', () => {
     const events = [eventOf(3n, NO_HASH, 'a'), eventOf(2n ** 40n, new Uint8Array(32).fill(1), 'a')];
     assert.deepEqual(decodeRecordList(encodeRecordList(events)), events);
   });
 
-  it('is refused when it is cut off', () => {
+  it('is rejected if it is truncated', () => {
     const list = encodeRecordList([eventOf(1n, NO_HASH, 'a')]);
     assert.throws(() => decodeRecordList(list.subarray(0, -1)), RangeError);
   });

@@ -1,9 +1,9 @@
-/** docs/security/asvs.tsv is whole and names files that exist; and the sources lack what it says they lack. */
+/** Checks that docs/security/asvs.tsv is complete and names existing files, and that the sources avoid what it says they avoid. */
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 
-/** Of version 5.0.0, by level. */
+/** The number of requirements in version 5.0.0, by level. */
 const REQUIREMENTS = { 1: 70, 2: 183 };
 
 const rows = readFileSync('docs/security/asvs.tsv', 'utf8')
@@ -21,7 +21,7 @@ const having = (files: string, pattern: RegExp): string[] => {
 };
 
 describe('docs/security/asvs.tsv', () => {
-  it('has each requirement of levels 1 and 2 once, a file for each Yes and a note for all others', () => {
+  it('lists each level 1 and 2 requirement once, with a file for each Yes and a note for all others', () => {
     assert.deepEqual(counted(1), REQUIREMENTS);
     assert.equal(new Set(rows.map(([id]) => id)).size, rows.length);
     for (const row of rows) {
@@ -34,7 +34,7 @@ describe('docs/security/asvs.tsv', () => {
     }
   });
 
-  it('is counted rightly in docs/security/asvs.md', () => {
+  it('matches the counts in docs/security/asvs.md', () => {
     const text = readFileSync('docs/security/asvs.md', 'utf8');
     for (const [state, count] of Object.entries(counted(3)))
       assert.ok(text.includes(`| ${state} | ${count} |`), `${state}: ${count}`);
@@ -42,17 +42,17 @@ describe('docs/security/asvs.tsv', () => {
 });
 
 describe('the sources', () => {
-  it('write no raw HTML into the page', () => {
+  it('write no raw HTML into the admin UI', () => {
     const raw = /dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML|document\.write/;
     assert.deepEqual(having('admin-ui/src/**/*.{ts,tsx}', raw), []);
   });
 
-  it('run no text as code, and start no shell', () => {
+  it('evaluate no strings as code, and start no shell', () => {
     const runs = /\beval\(|new Function\(|shell: true|\b(exec|execSync)\b.*from 'node:child_process'/;
     assert.deepEqual(having('{node,domain,projections,admin-ui/src}/**/*.{ts,tsx}', runs), []);
   });
 
-  it('take no secret of the management from Math.random', () => {
+  it('derive no admin secret from Math.random', () => {
     assert.deepEqual(having('node/{admin/server,admin/features,platform/auth}/**/*.ts', /Math\.random/), []);
   });
 });

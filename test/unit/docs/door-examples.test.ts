@@ -1,14 +1,17 @@
-/** The page about mail flow is right about connections: `sealgate door explain` says what stands behind each example. */
+/** Checks the connection rule examples in the mail flow guide against the output of the explain command. */
 
 import assert from 'node:assert/strict';
-import { OPTIONAL_FEATURES, RULE_KEYS } from '#domain/mail/connection-rules/connection-rule.ts';
-import { connectionPolicyDecider } from '#domain/mail/connection-rules/connection-policy.ts';
-import { connectionRulesService, type ConnectionQuery } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import { describe, it } from 'node:test';
 import { readFileSync } from 'node:fs';
-import { runWith } from '../../support/node/admin/cli/run-with.ts';
+import { describe, it } from 'node:test';
+import { connectionPolicyDecider } from '#domain/mail/connection-rules/connection-policy.ts';
+import { OPTIONAL_FEATURES, RULE_KEYS } from '#domain/mail/connection-rules/connection-rule.ts';
+import {
+  type ConnectionQuery,
+  connectionRulesService,
+} from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { runWith } from '../../support/node/admin/cli/run-with.ts';
 
 const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
 const section = page.slice(page.indexOf('## Who may connect'), page.indexOf('## What counts as inside'));
@@ -35,7 +38,7 @@ describe('docs/guides/mail-flow.md, connections', () => {
       assert.ok(said.includes(told), said);
     });
 
-  it('has an example of each key, and names each word', () => {
+  it('has an example of each key, and mentions each value', () => {
     assert.ok(examples.length > 0);
     const written = blocks.join('\n');
     assert.deepEqual(

@@ -1,6 +1,7 @@
 /**
- * Arrows between folders go one way: who works in a folder needs to know those it imports, never those that import it.
- * `npm run check` sees to it for files; a folder is more than its files, and a parent does not stand for its subfolders.
+ * Imports between folders must not form cycles, so that working in a folder requires knowing only the folders it
+ * imports. `npm run check` enforces this for files. This test does so for folders, treating each subfolder separately
+ * from its parent.
  */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
@@ -12,7 +13,7 @@ const IMPORTED = /(?:\bfrom|\bimport\(?)\s*'([#.][^']+)'/g;
 
 type Arrows = Map<string, Map<string, string>>;
 
-/** Folder → folders that its files import, each with one such file. */
+/** Maps each folder to the folders it imports, each with one importing file as an example. */
 function arrowsOf(files: readonly { readonly path: string; readonly text: string }[]): Arrows {
   const arrows: Arrows = new Map();
   for (const { path, text } of files) {
@@ -26,7 +27,7 @@ function arrowsOf(files: readonly { readonly path: string; readonly text: string
   return arrows;
 }
 
-/** The files of one circle of folders, or none. */
+/** The files that form one folder cycle; empty if there is none. */
 function circleIn(arrows: Arrows): readonly string[] {
   const done = new Set<string>();
   const visit = (folder: string, way: readonly { folder: string; by: string }[]): readonly string[] => {
@@ -55,7 +56,7 @@ describe('folders', () => {
     assert.deepEqual(circleIn(arrows), []);
   });
 
-  it('would be told when they did not', () => {
+  it('are reported if they form a cycle', () => {
     const files = [
       { path: 'a/one.ts', text: "import { two } from '#b/two.ts';" },
       { path: 'b/two.ts', text: "import type { Three } from './deep/three.ts';" },

@@ -1,17 +1,17 @@
-/** Who reads a comment or a page finds what it refers to. */
+/** Everything that a comment or a page refers to must exist. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { openReferences, readRepository } from './references.ts';
 
 const repository = readRepository();
 
-describe('comments, titles of tests and pages', () => {
-  it('refer to nothing that is not here', () => {
+describe('comments, test titles and pages', () => {
+  it('have no broken references', () => {
     const open = [...repository.texts].flatMap(([file, text]) => openReferences(file, text, repository));
     assert.deepEqual(open, []);
   });
 
-  /** Made up, each to be found: none of them is a reference of this file. */
+  /** Made-up references that must each be detected. They are test data, not references of this file. */
   const wrong: Readonly<Record<string, string>> = {
     'a file': 'see `node/mail/receive/gone.ts`',
     'a page': 'as plans.md says',
@@ -24,7 +24,7 @@ describe('comments, titles of tests and pages', () => {
     'an id without its title': 'two of them (K9)',
   };
   for (const [what, text] of Object.entries(wrong))
-    it(`are told when they refer to ${what} that is not here`, () => {
+    it(`are reported when they refer to ${what} that does not exist`, () => {
       assert.equal(
         openReferences('README.md', `# Made up\n${text.replace('\n * ', ' ')}\n`, repository).length,
         1,
@@ -36,7 +36,7 @@ describe('comments, titles of tests and pages', () => {
       assert.deepEqual(openReferences('made-up.ts', `const a = ${JSON.stringify(text)};\n`, repository), []);
     });
 
-  it('may refer to what is here', () => {
+  it('may refer to things that exist', () => {
     const text =
       'RFC 5322 §3.4, `node/main.ts`, [rules](docs/guides/rules.md#who-signs) (docs/guides/rules.md, Who signs)';
     assert.deepEqual(openReferences('README.md', text, repository), []);

@@ -1,6 +1,6 @@
 /**
- * Finds references that lead nowhere: to files, folders and headings that are not there, and to numbers of lists that
- * no reader has. Of code only comments and titles of tests are read, of everything else the whole text.
+ * Finds broken references: to files, folders and headings that do not exist, and to items of lists that readers do not
+ * have. In code it checks only comments and test titles; in other files, the whole text.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
@@ -9,17 +9,17 @@ const LEFT_OUT = /^(?:\..*|node_modules|dist|data)$/;
 const CODE = /\.(?:tsx?|mjs|cjs|js|css)$/;
 const READ = /\.(?:tsx?|mjs|cjs|js|css|md|tsv|json|html)$/;
 const NOT_OURS = /\/fixtures\/|^package-lock\.json$/;
-/** What `§` may belong to, somewhere in the same file. */
+/** A `§` is valid if one of these standards is named somewhere in the same file. */
 const STANDARD =
   /\b(?:RFC \d|draft-[a-z]+-|ISO |ITU-T|X\.\d{3}|CSS |HTML Standard|WCAG|OWASP|NIST|Baseline|S\/MIME BR|MS-OX|GIF89a|W3C|Web Authentication|YAML|Exif|Autocrypt Level 1)/;
-/** Paper sizes, levels of headings, a JavaScript engine, a kind of store, rules of Unicode: these look like ids of features. */
+/** Paper sizes, heading levels, a JavaScript engine, a storage service and Unicode rules, all of which look like feature IDs. */
 const NO_IDS = /\bA[45]\b|\bH[1-6]\b|\bV8\b|\bS3\b|\bUAX #9 L\d\b.*?\bL\d\b/g;
 const IDS_AT_HOME = /^(?:docs\/reference\/(?:features\.tsv|benchmarks\.md)|test\/manual\/bench\/.*)$/;
 
 interface Repository {
   /** The files to read, with their text. */
   readonly texts: ReadonlyMap<string, string>;
-  /** Every path of a file or folder, and every end of one: `test/unit/docs/references.ts`, `docs/references.ts`, `references.ts`. */
+  /** Every file and folder path, with all its suffixes: `test/unit/docs/references.ts`, `docs/references.ts`, `references.ts`. */
   readonly ends: ReadonlySet<string>;
 }
 
@@ -39,7 +39,7 @@ export function readRepository(): Repository {
   return { texts, ends };
 }
 
-/** Each wrong reference of one file, as `file:line: what`. */
+/** The broken references in one file, as `file:line: what`. */
 export function openReferences(file: string, text: string, { texts, ends }: Repository): string[] {
   const found: string[] = [];
   const folder = posix.dirname(file);
@@ -87,7 +87,7 @@ export function openReferences(file: string, text: string, { texts, ends }: Repo
   return found;
 }
 
-/** Comments, each without the stars at its lines but as long as it was, and titles of tests. */
+/** Extracts test titles and comments. Leading asterisks are blanked, so that offsets are preserved. */
 function remarks(code: string): { at: number; text: string }[] {
   const parts = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*|\b(?:it|describe)\(\s*(['"`]).*?\1/g;
   return [...code.matchAll(parts)].map((part) => ({
@@ -96,7 +96,7 @@ function remarks(code: string): { at: number; text: string }[] {
   }));
 }
 
-/** As GitHub makes the anchor of a heading. */
+/** Builds a heading's anchor the way GitHub does. */
 function slug(heading: string): string {
   return heading
     .toLowerCase()

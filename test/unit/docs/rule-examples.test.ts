@@ -1,4 +1,4 @@
-/** The page about rules is right: each example does what stands behind it, and no word of the language lacks one. */
+/** Checks that each example in the rules guide has its documented result, and that every condition and action has an example. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';

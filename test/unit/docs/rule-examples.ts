@@ -1,6 +1,6 @@
 /**
- * The examples in docs/guides/rules.md: a mail in the words of `sealgate policy explain`, and what becomes of it. They are decided as
- * that command decides them: by the mail line's own stages.
+ * The examples in docs/guides/rules.md. Each gives a message as arguments to `sealgate policy explain`, and its
+ * expected outcome. Like that command, this uses the mail pipeline's own stages.
  */
 
 import { CONDITION_KINDS, type Condition } from '#domain/policy/condition.ts';
@@ -14,18 +14,18 @@ import { factsAbout } from '../../support/node/mail/protect/known-people.ts';
 
 interface Example {
   readonly line: number;
-  /** What stands in the book, beside its version. */
+  /** The rule set, without its version. */
   readonly book: Readonly<Record<string, unknown>>;
-  /** Of the mail. */
+  /** The arguments that describe the message. */
   readonly words: string;
-  /** What the answer has to hold; null: that the first rule decides. */
+  /** Text that the output must contain. If null, the first rule must apply. */
   readonly result: string | null;
 }
 
 const LINE = /^- (?<value>.+?)\s+# (?<words>--.*?)?\s*(?:→ (?<result>.+))?$/;
 const MAIL = /^# (?<words>--.*?)?\s*→ (?<result>.+)$/;
 
-/** Of each block in YAML that names a mail. */
+/** One example per YAML block that describes a message. */
 export function examplesOf(page: string): Example[] {
   const lines = page.split('\n');
   const found: Example[] = [];
@@ -63,7 +63,7 @@ function yamlValue(yaml: string): unknown {
   return read.value;
 }
 
-/** As `explain` prints it. */
+/** Returns the result as `explain` prints it. */
 export async function decide({ book, words }: Example): Promise<{ rule: string | null; told: string }> {
   const read = parseRuleSet({ version: 1, ...book });
   if ('problems' in read) throw new Error(JSON.stringify(read.problems));
@@ -81,7 +81,7 @@ export async function decide({ book, words }: Example): Promise<{ rule: string |
   return { rule: decisions[0]?.rule ?? null, told };
 }
 
-/** Nobody else is asked: no key servers are set. */
+/** There are no other calls, because no key servers are configured. */
 const ask = (async (question: string, params: unknown) =>
   question === 'facts' ? factsAbout(params as FactsRequest) : { sources: [], waitMs: 0 }) as Ask;
 

@@ -1,6 +1,4 @@
-/**
- * The tables in docs/ stay true in what a machine can see: every row is complete, every file that it names exists.
- */
+/** Checks the tables in docs/ as far as a program can: every row is complete, and every file they name exists. */
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -17,7 +15,7 @@ function rowsOf(file: string, columns: number): string[][] {
 }
 
 describe('docs/reference/features.tsv', () => {
-  it('tells Yes, Partial or No for each feature once, with the test that shows it', () => {
+  it('gives Yes, Partial or No for each feature once, with the test that proves it', () => {
     const rows = rowsOf('docs/reference/features.tsv', 5);
     assert.equal(new Set(rows.map((r) => r[0])).size, rows.length);
     for (const [id, title, state, test, note] of rows) {
@@ -50,7 +48,7 @@ describe('docs/reference/rfc.tsv', () => {
 });
 
 describe('docs/reference/benchmarks.md', () => {
-  it('names each measure whose id a benchmark says', () => {
+  it('names every measurement that a benchmark reports', () => {
     const named = readFileSync('docs/reference/benchmarks.md', 'utf8').matchAll(
       /^\| ([PR]\d+) +\| [^|]*\w/gm,
     );
@@ -62,7 +60,7 @@ describe('docs/reference/benchmarks.md', () => {
 });
 
 describe('docs/development/dependencies.md', () => {
-  it('has a line for every direct dependency, and for none that is gone', () => {
+  it('has a row for every direct dependency, and none for removed ones', () => {
     const text = readFileSync('docs/development/dependencies.md', 'utf8');
     const listed = [...text.matchAll(/^\| `([^`]+)` \|/gm)].map((m) => m[1] as string);
     const names = ['package.json', 'admin-ui/package.json'].flatMap((file) => {
@@ -76,7 +74,7 @@ describe('docs/development/dependencies.md', () => {
 });
 
 describe('docs/development/adr', () => {
-  it('numbers its records without a gap or a double', () => {
+  it('numbers its records without gaps or duplicates', () => {
     const numbers = readdirSync('docs/development/adr')
       .sort()
       .map((name) => Number(name.slice(0, 4)));
@@ -88,7 +86,7 @@ describe('docs/development/adr', () => {
 });
 
 describe('ARCHITECTURE.md', () => {
-  it('tells what each process reads, holds and reaches', () => {
+  it('describes what each process reads, holds and connects to', () => {
     const [, table = ''] = readFileSync('ARCHITECTURE.md', 'utf8').split('| Process | Untrusted input |');
     const told = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name);
     assert.deepEqual(told.sort(), [...PROCESS_NAMES].sort());

@@ -1,6 +1,6 @@
 /**
- * Page, command line and API can do the same: each procedure is called by the page and by a command, and each command calls one.
- * It reads the sources, so a procedure has to stand there with its whole name.
+ * The admin UI, the CLI and the API have the same capabilities: the UI and a command call each procedure, and each
+ * command calls one. The test searches the sources, so procedure names must be written out in full.
  */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 
-/** Why → names. */
+/** Names, by the reason for the exception. */
 type Exceptions = Readonly<Record<string, string>>;
 
 const WITHOUT_COMMAND: Exceptions = {
@@ -48,7 +48,7 @@ const found = (text: string, pattern: RegExp): Set<string> =>
 const procedures = ADMIN_PROCEDURES.map(({ name }) => name);
 const commandText = textOf('node/admin/{cli,apply}/**/*.ts');
 
-/** What lacks is exactly what the exceptions name: one that is not needed any more has to go, too. */
+/** The missing names must equal the exceptions exactly, so that obsolete exceptions are removed. */
 function assertOnly(lacking: readonly string[], exceptions: Exceptions): void {
   const named = Object.values(exceptions)
     .flatMap((names) => names.split(/,|(?<=\.\S+)\s/).map((name) => name.trim()))
@@ -60,7 +60,7 @@ function assertOnly(lacking: readonly string[], exceptions: Exceptions): void {
   assert.deepEqual({ unexplained, needless }, { unexplained: [], needless: [] });
 }
 
-/** The text of each declaration at the top of a file, by its name; those with the same name together. */
+/** The text of each top-level declaration, by name. Declarations with the same name are concatenated. */
 const declarations = new Map<string, string>();
 for (const text of commandText.split(/^(?=(?:export )?(?:async )?(?:function|const) )/m)) {
   const name = /^(?:export )?(?:async )?(?:function|const) (\w+)/.exec(text)?.[1] ?? '';
@@ -76,7 +76,7 @@ function asksGateway(code: string, seen = new Set<string>()): boolean {
   return called.some((name) => asksGateway(declarations.get(name) ?? '', seen));
 }
 
-describe('procedures, page and commands', () => {
+describe('procedures, the admin UI and commands', () => {
   it('each procedure is called by a command', () => {
     const called = found(commandText.replace(/\s+\./g, '.'), /(?:\bapi\.|(?<!put<)')(\w+\.\w+)/g);
     assertOnly(
@@ -85,7 +85,7 @@ describe('procedures, page and commands', () => {
     );
   });
 
-  it('each procedure is called by the page', () => {
+  it('each procedure is called by the admin UI', () => {
     const page = textOf('admin-ui/src/**/*.{ts,tsx}').replace(/\s+\./g, '.');
     const called = found(page, /(?<!typeof )\bapi\.(\w+\.\w+)/g);
     assertOnly(
@@ -102,7 +102,7 @@ describe('procedures, page and commands', () => {
     );
   });
 
-  it('no command has the name of a process, but for those that node/main.ts tells apart', () => {
+  it('no command has the name of a process, except those that node/main.ts distinguishes', () => {
     const firstWords = COMMANDS.map(([words]) => words.split(' ')[0]);
     assert.deepEqual(PROCESS_NAMES.filter((name) => firstWords.includes(name)).sort(), [
       'hsm',

@@ -1,4 +1,4 @@
-/** Canonical JSON: one byte sequence for one value, and back. */
+/** Canonical JSON: each value has exactly one encoding, and round-trips. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -18,15 +18,15 @@ describe('canonical JSON (RFC 8785)', () => {
       '{"B":{},"a":"x","b":[1,null,true],"€":0}',
     );
   });
-  it('leaves out what is undefined', () => {
+  it('omits undefined properties', () => {
     assert.equal(text({ a: undefined, b: 1 }), '{"b":1}');
   });
-  it('refuses what JSON cannot carry exactly', () => {
+  it('rejects values that JSON cannot represent exactly', () => {
     for (const bad of [Number.NaN, Infinity, 1n, new Uint8Array(1), '\ud800', new Date(0), [undefined]]) {
       assert.throws(() => canonicalJson(bad), TypeError);
     }
   });
-  it('is the same whatever the order of properties was, and reads back', () => {
+  it('does not depend on property order, and round-trips', () => {
     const json = fc.dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue({ noUnicodeString: false }));
     const property = fc.property(json, (value) => {
       fc.pre(JSON.stringify(value).isWellFormed() && !/\\ud[89a-f]/i.test(JSON.stringify(value)));
@@ -36,7 +36,7 @@ describe('canonical JSON (RFC 8785)', () => {
     });
     fc.assert(property, { seed: 1, numRuns: 200 });
   });
-  it('carries octets as base64url', () => {
+  it('encodes bytes as base64url', () => {
     const octets = Uint8Array.from({ length: 256 }, (_, i) => i);
     assert.deepEqual(fromBase64Url(toBase64Url(octets)), octets);
     assert.match(toBase64Url(octets), /^[\w-]+$/);

@@ -1,4 +1,4 @@
-/** The storage format of events: what a newer program wrote is refused, not misread. */
+/** The storage format of events. Events from a newer version are rejected rather than misread. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decodeEvent, EventFormatError, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
@@ -17,7 +17,7 @@ describe('a stored event', () => {
     const state = foldStream(mailDomainDecider, [encodeEvent(mailDomainDecider, removed)]);
     assert.deepEqual(state, { status: 'removed' });
   });
-  it('of an unknown kind or a newer schema is refused', () => {
+  it('is rejected if its kind is unknown or its schema is newer', () => {
     const stored = encodeEvent(mailDomainDecider, removed);
     assert.throws(() => decodeEvent(mailDomainDecider, { ...stored, kind: 'toString' }), EventFormatError);
     assert.throws(() => decodeEvent(mailDomainDecider, { ...stored, schema: 2 }), { code: 'unknown-event' });

@@ -1,13 +1,13 @@
-/** The formats of the log name every form that is written; what the log has reached never goes back. */
+/** The log formats list every event schema that is written, and a log's format never decreases. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { formatOf, LOG_FORMAT, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { formsWritten } from '../../support/domain/forms-written.ts';
 
-const KINDS_MIN = 60; // Fewer found: this test sees nothing.
+const KINDS_MIN = 60; // Finding fewer means that the test's search is broken.
 
-describe('the formats of the log', () => {
-  it('name every form that is written: a new one belongs to the newest format', async () => {
+describe('the log formats', () => {
+  it('list every event schema that is written; a new one belongs to the newest format', async () => {
     const forms = await formsWritten();
     assert.ok(forms.length >= KINDS_MIN);
     const missing = forms
@@ -16,7 +16,7 @@ describe('the formats of the log', () => {
     assert.deepEqual(missing, [], 'add them in domain/kernel/log-format.ts');
   });
 
-  it('never change for what was written under them', () => {
+  it('never change once events were written under them', () => {
     assert.equal(formatOf({ kind: 'MailDomainAdded', schema: 1 }), 1);
     assert.equal(formatOf({ kind: 'PdfPolicySet', schema: 1 }), 2);
     assert.equal(LOG_FORMAT, 4);
@@ -24,7 +24,7 @@ describe('the formats of the log', () => {
     assert.equal(formatOf({ kind: 'MailDomainAdded', schema: 99 }), null);
   });
 
-  it('are reached once and never left', () => {
+  it('are reached once and never reverted', () => {
     const { zero, decide, evolve } = logFormatDecider;
     const raised = { type: 'LogFormatRaised', format: 2, at: 1 } as const;
     assert.deepEqual(decide({ type: 'RaiseLogFormat', format: 2, at: 1 }, zero), {

@@ -1,7 +1,7 @@
 /**
- * given / when / then over a decider, so that a test reads as the specification.
+ * given / when / then for a decider, so that a test reads as a specification.
  *
- * `given` are recorded events: they go through the storage format and back before they are folded.
+ * The `given` events are serialised to the storage format and parsed again before they are folded.
  */
 import assert from 'node:assert/strict';
 import { type Decider, decodeEvent, encodeEvent } from '#domain/kernel/decider.ts';

@@ -1,4 +1,4 @@
-/** Whom an operator is told about in time: lists and authorities that end. */
+/** Early warnings to operators about expiring CRLs and CAs. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ActiveAuthority } from '#projections/authorities.ts';
@@ -27,20 +27,20 @@ function codes(
   return authorityConcerns({ authorities: () => authorities }, NOW).map((c) => `${c.name} ${c.code}`);
 }
 
-describe('concerns about our own authorities', () => {
-  it('are none while lists are renewed and nothing ends', () => {
+describe("warnings about the gateway's own CAs", () => {
+  it('do not appear while CRLs are renewed and nothing expires', () => {
     assert.deepEqual(codes({}, { below: true }), []);
   });
-  it('come two days before the end of a list that was not renewed', () => {
+  it('appear two days before a CRL that was not renewed expires', () => {
     assert.deepEqual(codes({ list: 1 }), ['CN=0 authority-list-ending']);
   });
-  it('come a month before, when the key has to be fetched from a safe, and when its list lacks a revocation', () => {
+  it('appear a month ahead if the key is kept offline, and when its CRL lacks a revocation', () => {
     const away = { keyIsAway: true } as const;
     assert.deepEqual(codes({ ...away, list: 31 }), []);
     assert.deepEqual(codes({ ...away, list: 29 }), ['CN=0 authority-list-ending']);
     assert.deepEqual(codes({ ...away, list: 200, crlIsDue: true }), ['CN=0 authority-list-incomplete']);
   });
-  it('come a year before the end of the authority that issues, not of those before it', () => {
+  it('appear a year before the issuing CA expires, but not for its predecessors', () => {
     const below = { below: true } as const;
     assert.deepEqual(codes({ ...below, ends: 300 }, below), []);
     assert.deepEqual(codes(below, { ...below, ends: 300 }), ['CN=1 authority-ending']);

@@ -1,4 +1,4 @@
-/** Certificates: the rows after a history. */
+/** The certificate projection. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CertificatesProjection } from '#projections/certificates.ts';
@@ -15,7 +15,7 @@ const idsOf = (rows: Iterable<{ facts: { sha256: string } }>): string[] =>
   [...rows].map((row) => row.facts.sha256);
 
 describe('the certificates', () => {
-  it('are found by fingerprint and by address, whatever its case', () => {
+  it('are found by fingerprint and by address, ignoring case', () => {
     const rows = given(certificateArrives('aa', { addresses: ['Bob@Partner.example', 'b@partner.example'] }));
     assert.equal(rows.get('aa')?.trust, 'by-path');
     assert.deepEqual(idsOf(rows.ofAddress('bob@PARTNER.example')), ['aa']);
@@ -24,7 +24,7 @@ describe('the certificates', () => {
     assert.equal(rows.get('bb'), null);
   });
 
-  it('of one address stand in the order they became known, also after changes: a conflict is seen', () => {
+  it('of one address keep their order of arrival, even after changes, so that a conflict is visible', () => {
     const rows = given(
       certificateArrives('bb'),
       certificateArrives('aa'),
@@ -41,7 +41,7 @@ describe('the certificates', () => {
     );
   });
 
-  it('stay when they are revoked, and say so', () => {
+  it('stay when they are revoked, and are marked as such', () => {
     const rows = given(certificateArrives('aa'), {
       certificate: 'aa',
       event: { type: 'CertificateRevoked', reason: 'keyCompromise', at: 40 },
@@ -51,7 +51,7 @@ describe('the certificates', () => {
     assert.deepEqual(idsOf(rows.ofAddress('bob@partner.example')), ['aa']);
   });
 
-  it('keep who brought them, not who changed them', () => {
+  it('record who imported them, not who changed them', () => {
     const rows = given(
       { ...certificateArrives('aa'), actor: 'node/one' },
       { certificate: 'aa', event: { type: 'CertificateTrusted', at: 20 }, actor: 'operator/otto' },
@@ -68,7 +68,7 @@ describe('the certificates', () => {
     assert.deepEqual(idsOf(rows.all()), ['ca', 'leaf']);
   });
 
-  it('of CAs are made into objects after a change only: each mail looks at all of them', () => {
+  it('of CAs are materialised only after a change, because every message reads all of them', () => {
     const history = recorded(
       certificateArrives('ca', { usages: ['ca'], addresses: [] }),
       certificateArrives('leaf'),
@@ -86,7 +86,7 @@ describe('the certificates', () => {
     );
   });
 
-  it('name all addresses a public key is recorded for', () => {
+  it('list all addresses for which a public key is recorded', () => {
     const rows = given(
       certificateArrives('aa', { publicKeySha256: 'one key' }),
       certificateArrives('bb', { publicKeySha256: 'one key', addresses: ['eve@partner.example'] }),

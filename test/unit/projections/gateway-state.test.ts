@@ -1,4 +1,4 @@
-/** The gateway's state as rows, what differs between two of them, and the shape that snapshots have. */
+/** The gateway's state as rows, the diff between two states, and the shape of snapshots. */
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -47,7 +47,7 @@ const NODE_ADDRESSES = { peerAddress: 'gw:2528', etcdClient: 'https://gw:2379', 
 
 const SEALED = { v: 1, subject: 's', nonce: 'bm9uY2U', ciphertext: 'Y2lwaGVy' } as const;
 
-/** One of everything, so that every kind of row has its shape. */
+/** One of everything, so that every kind of row appears. */
 const everything: Happening[] = [
   {
     cluster: true,
@@ -410,7 +410,7 @@ const everything: Happening[] = [
 ];
 
 describe('the state of the gateway', () => {
-  it('has a row of everything, and neither a secret nor a password hash', () => {
+  it('has a row for everything, and neither a secret nor a password hash', () => {
     const state = stateAfter(...everything);
     assert.equal(state.position, String(everything.length));
     assert.equal(state.ruleBook?.position, '19');
@@ -446,10 +446,10 @@ describe('the state of the gateway', () => {
   });
 });
 
-describe('the difference between two states', () => {
+describe('the diff between two states', () => {
   const before = stateAfter(certificateArrives('aa'), operator);
-  it('is empty for the same', () => assert.deepEqual(stateDifference(before, before), []));
-  it('names what came, what went, and what changed in what', () => {
+  it('is empty for equal states', () => assert.deepEqual(stateDifference(before, before), []));
+  it('lists what was added and removed, and which fields changed', () => {
     const after = stateAfter(
       certificateArrives('aa'),
       operator,
@@ -483,7 +483,7 @@ describe('the difference between two states', () => {
   });
 });
 
-/** Names and types without values. The rule book has a version of its own. */
+/** Names and types without values. The rule set has its own version. */
 function shapeOf(value: unknown): unknown {
   if (value instanceof Map) return ['map', ...[...value.values()].slice(0, 1).map(shapeOf)];
   if (ArrayBuffer.isView(value)) return value.constructor.name;
@@ -495,7 +495,7 @@ function shapeOf(value: unknown): unknown {
 }
 
 describe('the shape of a snapshot', () => {
-  it('is the one of its format: whoever changes the rows raises READ_MODELS_FORMAT and writes the new one here', () => {
+  it('matches its format: when you change the rows, raise READ_MODELS_FORMAT and record the new shape here', () => {
     const { parts } = modelsAfter(...everything).save();
     const shape = createHash('sha256')
       .update(JSON.stringify(parts.map(shapeOf)))

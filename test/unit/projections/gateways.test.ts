@@ -1,4 +1,4 @@
-/** Whose signature counts where: the key ring of the log. */
+/** The log's key ring, which determines whose signature is valid at which position. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -55,7 +55,7 @@ describe('the key ring of the log', () => {
     assert.equal(gateways.signerAt('c', 81n), null);
   });
 
-  it('keeps what a removed gateway has signed, and takes nothing new from it', () => {
+  it('accepts what a removed gateway has already signed, but nothing new', () => {
     const gateways = fold(...history);
     assert.equal(gateways.signerAt('b', 85n), 'key of b');
     assert.equal(gateways.signerAt('b', 91n), null);
@@ -65,7 +65,7 @@ describe('the key ring of the log', () => {
     );
   });
 
-  it('tells that the key a removed gateway knows is still in use, until it was replaced', () => {
+  it('reports that a key known to a removed gateway is still in use, until it is replaced', () => {
     const gateways = fold(...history);
     assert.equal(gateways.removedKeyIsKnown, true);
     const after = fold(...history, [95n, { type: 'ClusterKeyRotated', rotation: 'r', at: 3 }]);

@@ -1,4 +1,4 @@
-/** Our keys and partners' OpenPGP keys: the rows after a history. */
+/** The projections of the gateway's keys and of partners' OpenPGP keys. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { KeyEvent, KeyOwner } from '#domain/pki/keys/key-record.ts';
@@ -30,8 +30,8 @@ function ours(...happenings: Happening[]): OwnKeysProjection {
   return rows;
 }
 
-describe('our keys', () => {
-  it('are found by id and by owner, in their order', () => {
+describe("the gateway's keys", () => {
+  it('are found by ID and by owner, in order', () => {
     const rows = ours(generated('k2', alice), generated('k1', alice));
     assert.deepEqual(
       rows.ofAddress('alice@EXAMPLE.org').map((k) => k.facts.keyId),
@@ -40,12 +40,12 @@ describe('our keys', () => {
     assert.equal(rows.get('k1')?.status, 'active');
     assert.equal(rows.get('k3'), null);
   });
-  it('of an authority have no address', () => {
+  it('of a CA have no address', () => {
     const rows = ours(generated('k1', { kind: 'authority', id: 'internal' }));
     assert.deepEqual(rows.ofAddress('internal'), []);
     assert.equal([...rows.all()].length, 1);
   });
-  it('stay when retired and revoked: they still read old mail', () => {
+  it('stay when they are retired or revoked, because they still decrypt old mail', () => {
     const rows = ours(
       generated('k1', alice),
       generated('k2', alice),
@@ -86,13 +86,13 @@ function partners(...happenings: Happening[]): PartnerKeysProjection {
 }
 
 describe("partners' OpenPGP keys", () => {
-  it('are found by fingerprint and address, and whoever mails one does not decide its trust', () => {
+  it('are found by fingerprint and address, and the sender of a key does not decide its trust', () => {
     const rows = partners(partnerKey('PartnerKeyImported', 'f1', ['Bob@partner.example']));
     assert.equal(rows.get('f1')?.status, 'untrusted');
     assert.equal(rows.ofAddress('bob@partner.example')[0]?.fingerprint, 'f1');
     assert.equal(rows.get('f1')?.importedAtMs, 10);
   });
-  it('of one address in conflict are both there, in their order', () => {
+  it('that conflict for one address are both listed, in order', () => {
     const rows = partners(
       partnerKey('PartnerKeyImported', 'f2', ['bob@partner.example']),
       partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example']),

@@ -1,4 +1,4 @@
-/** Thousands of certificates or keys for one address: the work grows with their number, not with its square. */
+/** With thousands of certificates or keys for one address, the work is linear rather than quadratic. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
@@ -9,7 +9,7 @@ import { undecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { certificateArrives, type Happening, recorded } from '../../support/projections/history.ts';
 
-const MANY = 600; // More than an index has room for at first.
+const MANY = 600; // More than an index's initial capacity.
 const NOW_MS = 1000;
 const BOB = 'bob@partner.example';
 
@@ -25,7 +25,7 @@ const certificates = Array.from({ length: MANY }, (_, i) =>
   cameAt(i, certificateArrives(`c${i}`, { notAfter: 5000 + i })),
 );
 
-/** Counts the rows that are made into objects. */
+/** Counts the rows that are materialised as objects. */
 function inFewLooks<T>({ mock }: TestContext, work: () => T): T {
   const at = mock.method(CertificateTable.prototype, 'at');
   const done = work();
@@ -33,8 +33,8 @@ function inFewLooks<T>({ mock }: TestContext, work: () => T): T {
   return done;
 }
 
-describe('many certificates of one address', () => {
-  it('are folded with a few looks at each, and found in the order they came', (t) => {
+describe('many certificates for one address', () => {
+  it('are folded with a few reads each, and found in order of arrival', (t) => {
     const models = inFewLooks(t, () => modelsAfter(certificates));
     assert.deepEqual(
       models.certificates.ofAddress(BOB).map(({ facts }) => facts.sha256),
@@ -42,7 +42,7 @@ describe('many certificates of one address', () => {
     );
   });
 
-  it('wait for a decision, all but the first', (t) => {
+  it('all await a decision, except the first', (t) => {
     const models = modelsAfter(certificates);
     assert.deepEqual(
       inFewLooks(t, () => undecidedKeys(models, NOW_MS)),
@@ -50,7 +50,7 @@ describe('many certificates of one address', () => {
     );
   });
 
-  it('end with the last one', (t) => {
+  it('expire with the last one', (t) => {
     const parts = {
       models: modelsAfter(certificates),
       settings: { receive: {} },
@@ -63,7 +63,7 @@ describe('many certificates of one address', () => {
     );
   });
 
-  it('wait behind the first of another key that is older, whatever their keys and times are', () => {
+  it('wait behind the first older one with a different key, whatever their keys and times are', () => {
     const arrivals = fc.array(fc.record({ key: fc.constantFrom('a', 'b', 'c'), at: fc.nat(5) }));
     fc.assert(
       fc.property(arrivals, (all) => {
@@ -81,8 +81,8 @@ describe('many certificates of one address', () => {
   });
 });
 
-describe('many OpenPGP keys of one address', () => {
-  it('wait for a decision after one look at the address', ({ mock }) => {
+describe('many OpenPGP keys for one address', () => {
+  it('await a decision after a single lookup of the address', ({ mock }) => {
     const facts = {
       publicKey: 'mQ',
       addresses: [BOB],

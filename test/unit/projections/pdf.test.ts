@@ -1,4 +1,4 @@
-/** PDF mail: the rows after a history. */
+/** The PDF mail projections. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { currentPassword, type PdfPairEvent } from '#domain/partners/pdf/pdf-pair.ts';
@@ -36,7 +36,7 @@ describe('the passwords of pairs', () => {
     assert.equal(rows.pair(bob, alice).version, 0);
     assert.doesNotMatch(JSON.stringify([...rows.pairs()]), /bm9uY2U|Y2lwaGVy/);
   });
-  it('are of a pair, or of a recipient, as the policy says', () => {
+  it('belong to a pair or to a recipient, depending on the policy', () => {
     const policy = { ...DEFAULT_PDF_POLICY, passwordPer: 'recipient' as const };
     assert.equal(rowsAfter().senderOfPair(alice, 'first'), alice);
     const rows = rowsAfter({ pdfPolicy: true, event: { type: 'PdfPolicySet', policy, at: 5 } });
@@ -45,7 +45,7 @@ describe('the passwords of pairs', () => {
   });
 });
 
-describe('invitations, lock-outs and templates', () => {
+describe('invitations, lockouts and templates', () => {
   it('are found by their pair and domain', () => {
     const template = { ...EMPTY_TEMPLATE, company: 'Clinic' };
     const invitation = { sender: alice, recipient: bob, spoolId: 's', invitedBy: alice, expiresAt: 99 };

@@ -1,4 +1,4 @@
-/** People, mail domains and operators: the rows after a history. */
+/** The projections of users, mail domains and operators. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
@@ -26,8 +26,8 @@ function people(...happenings: Happening[]): PeopleProjection {
   return rows;
 }
 
-describe('our mail domains', () => {
-  it('are found by address, whatever its case', () => {
+describe('the mail domains', () => {
+  it('are found by address, ignoring case', () => {
     const rows = people(domainAdded(10));
     assert.deepEqual(rows.domainOf('Alice@EXAMPLE.org')?.settings, settings);
     assert.equal(rows.domainOf('alice@sub.example.org'), null);
@@ -54,7 +54,7 @@ describe('our mail domains', () => {
   });
 });
 
-describe('our people', () => {
+describe('the users', () => {
   it('have a row from enrolment to removal', () => {
     const history = [enrolled('alice@example.org', 10), enrolled('bert@example.org', 20)];
     assert.equal(people(...history).person('ALICE@example.org')?.sinceMs, 10);
@@ -68,7 +68,7 @@ describe('our people', () => {
       ['bert@example.org'],
     );
   });
-  it('carry their newest equipment', () => {
+  it('carry their most recently provisioned keys', () => {
     const openPgp = { keyId: 'k2', fingerprint: 'f2', notAfter: null };
     const rows = people(
       enrolled('alice@example.org', 10),

@@ -1,4 +1,4 @@
-/** The rule book, authorities and anchors: the state after a history. */
+/** The projections of the rule set, CAs and trust anchors. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
@@ -21,14 +21,14 @@ function policy(...happenings: Happening[]): PolicyProjection {
   return state;
 }
 
-describe('the rule book', () => {
-  it('is a draft first, which binds nobody', () => {
+describe('the rule set', () => {
+  it('starts as a draft, which has no effect', () => {
     const state = policy(draftSaved);
     assert.equal(state.published, null);
     assert.deepEqual(state.draft, { book, savedAtMs: 10, by: 'operator/anna' });
     assert.equal(state.version, 1);
   });
-  it('names position, time, person and reason of its publication', () => {
+  it('records the position, time, operator and reason of its publication', () => {
     const state = policy(draftSaved, published);
     assert.deepEqual(state.published, {
       book,
@@ -40,7 +40,7 @@ describe('the rule book', () => {
     assert.equal(state.draft, null);
     assert.equal(state.version, 2);
   });
-  it('stays in force when a later draft is thrown away', () => {
+  it('stays in effect when a later draft is discarded', () => {
     const state = policy(draftSaved, published, draftSaved, {
       rules: true,
       event: { type: 'RuleBookDraftDiscarded', at: 40 },
@@ -73,7 +73,7 @@ function authorities(...happenings: Happening[]): AuthoritiesProjection {
   return state;
 }
 
-describe('anchors and authorities', () => {
+describe('trust anchors and CAs', () => {
   it('count an anchor from its addition to its removal', () => {
     const added: Happening = { anchor: 'aa', event: { type: 'TrustAnchorAdded', ...anchor, at: 10 } };
     assert.equal([...authorities(added).anchors()].length, 1);

@@ -1,4 +1,4 @@
-/** All read models together: no gap, and a snapshot is as good as a replay. */
+/** All read models together: they allow no gaps, and a snapshot is equivalent to a replay. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deserialize, serialize } from 'node:v8';
@@ -160,7 +160,7 @@ function replayed(events: readonly RecordedEvent[], onto = new ReadModels()): Re
   return onto;
 }
 
-/** Everything that can be asked of the models, in the order in which they answer. */
+/** The results of every query that the models support, in the order they are returned. */
 const answers = (models: ReadModels): unknown => ({
   saved: models.save(),
   certificates: [...models.certificates.all()],
@@ -180,7 +180,7 @@ const answers = (models: ReadModels): unknown => ({
 });
 
 describe('the read models', () => {
-  it('refuse an event that does not follow: a fold with a hole would serve a wrong policy', () => {
+  it('reject an out-of-sequence event, because a fold with a gap would serve the wrong policy', () => {
     const [first, second, third] = recorded(
       certificateArrives('a'),
       certificateArrives('b'),
@@ -193,12 +193,12 @@ describe('the read models', () => {
     assert.equal(models.position, 2n);
   });
 
-  it('refuse an event of a newer program', () => {
+  it('reject an event from a newer version', () => {
     const [event] = recorded(certificateArrives('a')) as [RecordedEvent];
     assert.throws(() => new ReadModels().apply({ ...event, schema: 99 }), { code: 'unknown-event' });
   });
 
-  it('restored from a snapshot at any point and fed the rest are what a replay gives', () => {
+  it('equal a full replay when restored from a snapshot at any point and fed the remaining events', () => {
     fc.assert(
       fc.property(fc.array(happening, { maxLength: 60 }), fc.nat(60), (history, cut) => {
         const events = recorded(...history);
@@ -211,7 +211,7 @@ describe('the read models', () => {
     );
   });
 
-  it('can be written down with a CRL of very many lines', () => {
+  it('can be serialised with a very long CRL', () => {
     const models = new ReadModels();
     const lines = 30_000;
     const revoked: Happening[] = Array.from({ length: lines }, (_, n) => ({

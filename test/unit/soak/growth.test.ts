@@ -1,4 +1,4 @@
-/** The soak's verdict tells a leak from a warm-up, from peaks, and from what is kept on purpose. */
+/** The soak test's verdict distinguishes a leak from warm-up, peaks and intentional retention. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Unit } from '../../manual/soak/gauges.ts';
@@ -13,7 +13,7 @@ function fails(of: string, unit: Unit, valueAt: (mails: number) => number): bool
   return growthIn(samples).some(isTooMuch);
 }
 
-it('fails for a hundred octets or a rare descriptor that mails leave behind', () => {
+it('fails if messages leak a hundred bytes each, or an occasional descriptor', () => {
   assert.equal(
     fails('receive', 'heap MB', (mails) => 20 + mails * 0.0001),
     true,
@@ -35,12 +35,12 @@ it('passes a cache that fills early, and peaks', () => {
   );
 });
 
-it('lets `send` remember which mails have left, and no more', () => {
+it('allows `send` to remember delivered messages, and nothing more', () => {
   const failsAt = (bytes: number): boolean => fails('send', 'heap MB', (mails) => 20 + (mails * bytes) / 1e6);
   assert.deepEqual([250, 500].map(failsAt), [false, true]);
 });
 
-it('lets only those folders grow that keep something of each mail, and only by so much', () => {
+it('allows bounded growth only in folders that keep data for each message', () => {
   assert.equal(
     fails('trace/', 'disk MB', (mails) => mails * 0.001),
     false,

@@ -1,4 +1,4 @@
-/** Members come and go, and a full store is emptied again, with a real etcd. */
+/** Adding and removing members, and reclaiming space in a full store, with a real etcd. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { EtcdRefusal } from '#consensus/etcd/call-failure.ts';
@@ -30,7 +30,7 @@ describe('members', () => {
   });
   after(() => etcd.remove());
 
-  it('one joins as a learner, is promoted when it is in step, and is removed', async () => {
+  it('a member joins as a learner, is promoted once it has caught up, and is removed', async () => {
     const { administration } = etcd;
     await etcd.quorum().txn({ compare: [], success: [{ type: 'put', key: 'before', value: text }] });
     const { index, id } = await etcd.join();
@@ -54,7 +54,7 @@ describe('members', () => {
     etcd.members.pop();
   });
 
-  it('a member tells of itself', async () => {
+  it('a member reports its own status', async () => {
     const status = await etcd.administration.status(etcd.addresses[0]!);
     assert.equal(status.version, formatEtcdVersion(installedVersion));
     assert.equal(status.leader, status.memberId);
@@ -62,7 +62,7 @@ describe('members', () => {
     assert.deepEqual(status.errors, []);
   });
 
-  it('what is asked wrongly is a bug of the caller, not a failure', async () => {
+  it('an invalid request is a caller bug, not a failure', async () => {
     const put = { type: 'put', key: 'twice', value: text } as const;
     const quorum = etcd.quorum();
     await assert.rejects(quorum.txn({ compare: [], success: [put, put] }), EtcdRefusal);
@@ -71,14 +71,14 @@ describe('members', () => {
   });
 });
 
-describe('a learner, while access needs a certificate', () => {
+describe('a learner, with certificate authentication enabled', () => {
   let etcd: EtcdMembers;
   before(async () => {
     etcd = await EtcdMembers.start({ count: 1 });
   });
   after(() => etcd.remove());
 
-  it('is promoted, also by who asks a member that does not lead', async () => {
+  it('is promoted, even through a member that is not the leader', async () => {
     const follower = await etcd.join();
     await until(() => promotes(etcd.administration, follower.id), 60_000, notInStep);
     await enableAccess(etcd.administration, 'gw-1-0a1b2c3d');
@@ -98,7 +98,7 @@ describe('without a majority', () => {
   });
   after(() => etcd.remove());
 
-  it('whoever is left still tells who the members are', async () => {
+  it('the remaining member still lists the members', async () => {
     await etcd.kill(1);
     const { administration } = etcd;
     await until(
@@ -112,7 +112,7 @@ describe('without a majority', () => {
 
 const QUOTA_BYTES = 16 * 1024 * 1024;
 
-describe('the store is full', () => {
+describe('a full store', () => {
   let etcd: EtcdMembers;
   let quorum: EtcdQuorum;
   before(async () => {
@@ -127,7 +127,7 @@ describe('the store is full', () => {
   const put = (key: string) =>
     quorum.txn({ compare: [], success: [{ type: 'put', key, value: Buffer.alloc(100_000) }] });
 
-  it('it says so, still reads and deletes, and takes everything again when space is reclaimed', async () => {
+  it('reports the condition, still reads and deletes, and accepts writes again once space is reclaimed', async () => {
     const done = new Set<string>();
     const refused = new Set<string>();
     for (let i = 0; refused.size === 0; i += 4) {
@@ -145,7 +145,7 @@ describe('the store is full', () => {
       );
     }
     const there = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
-    const found = new Set(there.values.map(({ key }) => key)); // Of the refused ones, some may be there.
+    const found = new Set(there.values.map(({ key }) => key)); // Some of the rejected writes may have been applied.
     assert.deepEqual(
       [...done].filter((key) => !found.has(key)),
       [],

@@ -1,4 +1,7 @@
-/** The adapter to a real etcd against the contract of the port: one member, and three where the gateways ask different ones. */
+/**
+ * Runs the port's contract against the adapter for a real etcd: with one member, and with three that different gateways
+ * connect to.
+ */
 
 import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
 import { keyValueQuorumContract } from '../../../support/consensus/key-value-quorum-contract.ts';

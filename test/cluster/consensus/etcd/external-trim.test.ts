@@ -1,4 +1,4 @@
-/** A log in somebody else's etcd: trimmed within its own prefix by a user that may do nothing but read and write there. */
+/** Trimming a log in an external etcd, as a user that may only read and write under its own prefix. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { trimLog } from '#consensus/replicated/trim-log.ts';
@@ -18,7 +18,7 @@ after(async () => {
   await etcd?.remove();
 });
 
-it('takes out what all gateways hold, leaves what is not its own, and calls nothing that is the operator’s', async () => {
+it('deletes the events that all gateways have, leaves other keys alone, and makes no administrative calls', async () => {
   const theirs = etcd.members.quorum({ prefix: '/tenants/' });
   const value = Buffer.from('theirs');
   await theirs.txn({ compare: [], success: [{ type: 'put', key: 'other/key', value }] });
@@ -42,6 +42,6 @@ it('takes out what all gateways hold, leaves what is not its own, and calls noth
   assert.equal(values.length, 5);
   assert.equal((await theirs.range({ key: 'other/key' })).values.length, 1);
   assert.deepEqual(await etcd.operatorsCalls(), before);
-  await quorum.compact(1n).catch(() => {}); // 3.4 lets anybody do it: the count would have seen it.
+  await quorum.compact(1n).catch(() => {}); // etcd 3.4 lets any user compact, so the counter would have shown such a call.
   assert.equal((await etcd.operatorsCalls()).Compact, before.Compact! + 1);
 });

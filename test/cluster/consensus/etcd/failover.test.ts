@@ -1,4 +1,4 @@
-/** Three real members, one of them killed or stopped: what an answer still means, and where the next call goes. */
+/** Three real members, one of which is killed or stopped: what a response still guarantees, and where the next call goes. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
@@ -10,14 +10,14 @@ const value = Buffer.from('v');
 const put = (quorum: EtcdQuorum, key: string, options = {}) =>
   quorum.txn({ compare: [], success: [{ type: 'put', key, value }] }, options);
 
-describe('a member fails', () => {
+describe('a member failure', () => {
   let etcd: EtcdMembers;
   before(async () => {
     etcd = await EtcdMembers.start({ count: 3 });
   });
   after(() => etcd.remove());
 
-  /** Puts one key after the other until `enough`; gives those that were answered, and those of which nothing is sure. */
+  /** Puts keys one at a time until `enough`. Returns the acknowledged keys and those whose outcome is unknown. */
   async function write(quorum: EtcdQuorum, name: string, enough: (done: number) => boolean) {
     const done: string[] = [];
     const never: string[] = [];
@@ -41,7 +41,7 @@ describe('a member fails', () => {
     ['killed', 'SIGKILL'],
     ['stopped', 'SIGSTOP'],
   ] as const)
-    it(`the leader is ${name} under load: no answered key is lost, no refused one is there`, async () => {
+    it(`the leader is ${name} under load: no acknowledged key is lost, and no rejected key is stored`, async () => {
       const leader = await etcd.leader();
       const quorum = etcd.quorum({ first: leader });
       let after = 0;
@@ -70,7 +70,7 @@ describe('a member fails', () => {
       await etcd.ready();
     });
 
-  it('a change that a stopped leader holds is given up when the next one leads, long before its time is over', async () => {
+  it('a write pending at a stopped leader is abandoned once a new leader is elected, long before its timeout', async () => {
     async function heldByLeader(): Promise<unknown> {
       const leader = await etcd.leader();
       const quorum = etcd.quorum({ first: (leader + 1) % 3 });
@@ -83,7 +83,8 @@ describe('a member fails', () => {
         await etcd.ready();
       }
     }
-    // A caller that stands still during the election does not see it, and waits for etcd's own word: then another round.
+    // A caller that is stalled during the election misses it and waits for etcd's own error. Try another round in that
+    // case.
     const isGivenUp = (told: unknown): boolean => /the leader it was sent to is gone/.test(String(told));
     let told = await heldByLeader();
     for (let round = 1; round < 5 && !isGivenUp(told); round += 1) told = await heldByLeader();
@@ -91,7 +92,7 @@ describe('a member fails', () => {
     assert.equal((told as QuorumError).code, 'unclear');
   });
 
-  it('the member that is asked first is gone: the next one answers, and the first again when it is back', async () => {
+  it('fails over to the next member when the preferred one is gone, and returns to it when it is back', async () => {
     const leader = await etcd.leader();
     const first = (leader + 1) % 3;
     const quorum = etcd.quorum({ first });
@@ -103,7 +104,7 @@ describe('a member fails', () => {
     await put(quorum, 'afterwards');
   });
 
-  it('a watch whose member is stopped says so, and one at another member goes on', async () => {
+  it('a watch on a stopped member reports the failure, and a watch on another member continues', async () => {
     const first = ((await etcd.leader()) + 1) % 3;
     const quorum = etcd.quorum({ first });
     const seen: string[] = [];
@@ -128,7 +129,7 @@ describe('a member fails', () => {
     }
   });
 
-  it('a lease outlives the member it was granted by', async () => {
+  it('a lease outlives the member that granted it', async () => {
     const first = await etcd.leader();
     const quorum = etcd.quorum({ first });
     const { id } = await quorum.grant(60_000);
@@ -139,7 +140,7 @@ describe('a member fails', () => {
     await assert.rejects(quorum.keepAlive(id), { code: 'not-found' });
   });
 
-  it('without a quorum: a write surely not applied once the leader is missed, reads of the own member only', async () => {
+  it('without a quorum, writes are definitely not applied once the leader is missed, and only local reads work', async () => {
     const leader = await etcd.leader();
     const [second, third] = [(leader + 1) % 3, (leader + 2) % 3];
     const quorum = etcd.quorum({ first: third });
@@ -157,7 +158,7 @@ describe('a member fails', () => {
     assert.deepEqual((await quorum.range({ key: 'lost' })).values, []);
   });
 
-  it('a call that is given up before it is sent is surely not applied, and a closed quorum answers nobody', async () => {
+  it('a call aborted before it is sent is definitely not applied, and a closed quorum rejects all calls', async () => {
     const quorum = etcd.quorum();
     await assert.rejects(put(quorum, 'x', { signal: AbortSignal.abort() }), { code: 'unavailable' });
     const watch = quorum.watch({ key: 'x' }, () => {});

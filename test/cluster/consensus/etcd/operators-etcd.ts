@@ -1,6 +1,6 @@
 /**
- * An etcd of somebody else with users: what an operator has and lets a cluster use. Who calls what is counted by etcd
- * itself (its metrics).
+ * An external etcd with authentication, as an operator would provide it to a cluster. Calls are counted through etcd's
+ * own metrics.
  */
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -11,7 +11,7 @@ import { enableAccess } from '#consensus/etcd/gateway-access.ts';
 import { prefixEnd } from '#consensus/key-value-quorum.ts';
 import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
 
-/** What a guest in an etcd has no business with. */
+/** The administrative calls that a tenant of an etcd must not make. */
 const OPERATORS_OWN =
   /^(Compact|Defragment|Alarm|Snapshot|MoveLeader|Downgrade|Hash|HashKV|Member.*|Auth.*|User.*|Role.*)$/;
 
@@ -29,7 +29,7 @@ export class OperatorsEtcd {
     return new OperatorsEtcd(members);
   }
 
-  /** A user that may read and write under the prefix, and nothing else; without one it may do nothing. */
+  /** Creates a user that may only read and write under the prefix. With a null prefix, it has no permissions. */
   async user(name: string, prefix: string | null): Promise<ClientCredentials> {
     const { administration, clients } = this.members;
     await administration.change(ROLE_ADD, { name });
@@ -42,7 +42,7 @@ export class OperatorsEtcd {
     return clients.credentials(name);
   }
 
-  /** As `cluster.external` of the settings. */
+  /** The value of the `cluster.external` setting. */
   settings(credentials: ClientCredentials, prefix: string) {
     this.#guests += 1;
     const guest = `guest-${this.#guests}`;
@@ -61,7 +61,7 @@ export class OperatorsEtcd {
     };
   }
 
-  /** All calls so far that are its operator's own, by method. */
+  /** The number of administrative calls so far, by method. */
   async operatorsCalls(): Promise<Record<string, number>> {
     const { address } = this.members.members[0]!;
     const { ca, certificate: cert, key } = this.members.root;

@@ -1,5 +1,6 @@
 /**
- * The replicated engine on real members: the contract of the log, and what happens while members die.
+ * The replicated log on real etcd members: the log's contract, and its behaviour while members die.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -15,7 +16,7 @@ import {
 } from '../../../support/consensus/replicated/scratch-cluster.ts';
 import { all, draft } from '../../../support/consensus/scratch-log.ts';
 
-const LONG = { timing: { pollMs: 200, ackMs: 200 } }; // Usual patience: two busy cores and fsyncs.
+const LONG = { timing: { pollMs: 200, ackMs: 200 } }; // Uses the normal timeouts, to allow for two busy cores and fsyncs.
 
 eventLogContract('ReplicatedEventLog on etcd', async () => {
   const etcd = await EtcdMembers.start({ count: 1 });
@@ -46,7 +47,7 @@ describe('three gateways on three members', () => {
     await etcd.remove();
   });
 
-  it('loses, doubles and reorders nothing while leaders die', async () => {
+  it('does not lose, duplicate or reorder events while leaders die', async () => {
     const told: { batch: Draft[]; appended: Appended }[] = [];
     let stopped = false;
     const writers = cluster.gateways.flatMap((gateway, i) =>
@@ -82,7 +83,7 @@ describe('three gateways on three members', () => {
   });
 });
 
-/** Asks with the same ids until the answer is clear. */
+/** Retries with the same IDs until the outcome is known. */
 async function persist({ log }: ScratchGateway, batch: Draft[], version: number): Promise<Appended> {
   for (;;) {
     try {

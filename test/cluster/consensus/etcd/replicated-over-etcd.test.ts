@@ -1,5 +1,6 @@
 /**
- * The replicated engine against the contract of the port, over three real members.
+ * Runs the port's contract against the replicated log on three real members.
+ *
  * @story
  */
 import { formLog } from '#consensus/replicated/form-log.ts';

@@ -1,5 +1,6 @@
 /**
- * Who gets in, and who may do what: TLS on both ports, users and permissions as 3.4.23 enforces them.
+ * Authentication and authorisation: TLS on both ports, and users and permissions as etcd 3.4.23 enforces them.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -26,7 +27,7 @@ const put = (quorum: EtcdQuorum, key: string) =>
   quorum.txn({ compare: [], success: [{ type: 'put', key, value }] });
 const denied = { name: 'QuorumError', code: 'denied' };
 
-describe('who gets in', () => {
+describe('authentication', () => {
   let etcd: EtcdMembers;
   before(async () => {
     etcd = await EtcdMembers.start({ count: 1 });
@@ -36,7 +37,7 @@ describe('who gets in', () => {
   const clientPort = (): number => port(etcd.members[0]!.start.clientUrl);
   const peerPort = (): number => port(etcd.members[0]!.start.self.peerUrl);
 
-  /** Resolves with what came back; TLS 1.3 tells a refused client certificate with the first read. */
+  /** Resolves with the response. TLS 1.3 reports a rejected client certificate on the first read. */
   const tlsTalk = (at: number, credentials: { ca: string; certificate?: string; key?: string }) =>
     new Promise<string>((resolve, reject) => {
       const { ca, certificate: cert, key } = credentials;
@@ -51,7 +52,7 @@ describe('who gets in', () => {
       socket.on('close', () => resolve(answer));
     });
 
-  it('nobody without TLS, on either port', async () => {
+  it('rejects connections without TLS on both ports', async () => {
     for (const at of [clientPort(), peerPort()]) {
       const answer = await new Promise<string>((resolve) => {
         let got = '';
@@ -66,13 +67,13 @@ describe('who gets in', () => {
     }
   });
 
-  it('no client of another authority, and the caller is told why', async () => {
+  it('rejects a client from another CA, and reports the reason', async () => {
     const other = new TestAuthority(etcd.folder, 'others');
     const quorum = etcd.quorum({ credentials: other.credentials('root', etcd.clients) });
     await assert.rejects(quorum.range({ key: 'a' }, { timeoutMs: 2_000 }), { code: 'unavailable' });
   });
 
-  it('no server of another authority', async () => {
+  it('rejects a server from another CA', async () => {
     const other = new TestAuthority(etcd.folder, 'elsewhere');
     const credentials = { ...etcd.root, ca: readFileSync(other.certificate, 'utf8') };
     const quorum = etcd.quorum({ credentials });
@@ -81,12 +82,12 @@ describe('who gets in', () => {
     await assert.rejects(put(quorum, 'a'), refused);
   });
 
-  it('no client without a certificate', async () => {
+  it('rejects a client without a certificate', async () => {
     await assert.rejects(tlsTalk(clientPort(), { ca: etcd.root.ca }));
     assert.match(await tlsTalk(clientPort(), etcd.root), /etcdserver/);
   });
 
-  it('no client on the port of the members, no member on that of the clients', async () => {
+  it('rejects a client on the peer port, and a member on the client port', async () => {
     const peerCa = readFileSync(etcd.peers.certificate, 'utf8');
     await assert.rejects(tlsTalk(peerPort(), { ...etcd.root, ca: peerCa }));
     const peer: ClientCredentials = etcd.peers.credentials('peer', etcd.clients);
@@ -94,7 +95,7 @@ describe('who gets in', () => {
     assert.match(await tlsTalk(peerPort(), { ...peer, ca: peerCa }), /etcdserver/);
   });
 
-  it('nothing over the gateway from JSON', async () => {
+  it('serves nothing through the JSON gateway', async () => {
     const { ca, certificate: cert, key } = etcd.root;
     const asked = {
       host: 'localhost',
@@ -112,7 +113,7 @@ describe('who gets in', () => {
     assert.equal(status, 404);
   });
 
-  it('a certificate that names the address, when the member is called by its address', async () => {
+  it('requires the certificate to name the IP address when a member is called by address', async () => {
     const quorum = etcd.quorum();
     await put(quorum, 'by-name');
     const { EtcdQuorum } = await import('#consensus/etcd/etcd-quorum.ts');
@@ -126,7 +127,7 @@ describe('who gets in', () => {
   });
 });
 
-describe('who may do what', () => {
+describe('authorisation', () => {
   let etcd: EtcdMembers;
   let root: EtcdQuorum;
   let one: EtcdQuorum;
@@ -135,7 +136,7 @@ describe('who may do what', () => {
     root = etcd.quorum();
     await put(root, 'floor');
     await admitGateway(etcd.administration, PREFIX, 'gw-1');
-    await admitGateway(etcd.administration, PREFIX, 'gw-1'); // Again is fine.
+    await admitGateway(etcd.administration, PREFIX, 'gw-1'); // Idempotent.
     await enableAccess(etcd.administration);
     await enableAccess(etcd.administration);
     one = etcd.quorum({ credentials: etcd.clients.credentials('gw-1') });
@@ -144,7 +145,7 @@ describe('who may do what', () => {
   });
   after(() => etcd.remove());
 
-  it('a gateway is given no more than the prefix to read, and its folders and keys to write', () => {
+  it('a gateway may only read the prefix and write its own folders and keys', () => {
     const written = gatewayPermissions('/p/', 'gw').filter(({ access }) => access !== 'read');
     assert.deepEqual(gatewayPermissions('/p/', 'gw')[0], { access: 'read', key: '/p/', end: '/p0' });
     assert.deepEqual(
@@ -159,7 +160,7 @@ describe('who may do what', () => {
     );
   });
 
-  it('a gateway writes the log and what is its own', async () => {
+  it('a gateway can write the log and its own keys', async () => {
     for (const key of [
       'head',
       'events/1',
@@ -177,13 +178,13 @@ describe('who may do what', () => {
     assert.ok((await one.keepAlive(lease.id)) > 0);
   });
 
-  it('a gateway writes nothing of the others, nor what the supervisor keeps', async () => {
+  it('a gateway cannot write the keys of other gateways or of the supervisor', async () => {
     for (const key of ['ack/gw-2', 'node/gw-2', 'alive/gw-2', 'floor', 'meta', 'ack/gw-11', 'else'])
       await assert.rejects(put(one, key), denied, key);
     await assert.rejects(one.txn({ compare: [], success: [{ type: 'delete', key: 'floor' }] }), denied);
   });
 
-  it('a gateway reads and watches all of the cluster, nothing beside it', async () => {
+  it('a gateway can read and watch the whole cluster, and nothing outside it', async () => {
     assert.equal((await one.range({ key: 'floor' })).values.length, 1);
     const seen = Promise.withResolvers<string>();
     const watch = one.watch({ key: 'm', end: 'n', from: 1n }, ([change]) => seen.resolve(change!.value.key));
@@ -195,11 +196,11 @@ describe('who may do what', () => {
     await assert.rejects(beside.watch({ key: 'head' }, () => {}).done, denied);
   });
 
-  it('whoever is no user gets nothing, and a dismissed gateway is none', async () => {
+  it('an unknown user has no access, and neither has a removed gateway', async () => {
     const stranger = etcd.quorum({ credentials: etcd.clients.credentials('stranger') });
     await assert.rejects(stranger.range({ key: 'head' }), denied);
     await dismissGateway(etcd.administration, 'gw-1');
-    await dismissGateway(etcd.administration, 'gw-1'); // Again is fine.
+    await dismissGateway(etcd.administration, 'gw-1'); // Idempotent.
     await assert.rejects(one.range({ key: 'head' }), denied);
     await assert.rejects(put(one, 'head'), denied);
   });

@@ -1,4 +1,4 @@
-/** What a member had written and did not know to be committed is there when a copy of it is read. */
+/** Entries that a member had written but did not know to be committed are present when a copy of its data is read. */
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ const ATTEMPTS_MAX = 10;
 describe('the write-ahead log of a member', () => {
   let etcd: EtcdMembers;
   before(async () => {
-    // A leader that hears nobody gives up after ten heartbeats: time enough to take one more change.
+    // An isolated leader steps down after ten heartbeats, which is long enough to accept one more write.
     etcd = await EtcdMembers.start({ count: 3, heartbeatMs: 500 });
   });
   after(() => etcd.remove());
@@ -24,7 +24,7 @@ describe('the write-ahead log of a member', () => {
     return join(folder, names.sort().at(-1)!);
   }
 
-  /** A leader and a key that it alone has written: the others stand still. */
+  /** Returns a leader and a key that only it has written, because the other members are paused. */
   async function writtenOnly(): Promise<[leader: number, key: string]> {
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
       const leader = await etcd.leader();
@@ -46,13 +46,13 @@ describe('the write-ahead log of a member', () => {
         () => 'neither written nor refused',
       );
       if (isWritten()) return [leader, key];
-      for (const i of others) etcd.resume(i); // It had given up leading before it was asked.
+      for (const i of others) etcd.resume(i); // It stepped down before the request arrived.
       await etcd.ready();
     }
     throw new Error('no leader took a change without the others');
   }
 
-  it('counts as committed to its end when the record is added, and the member takes it so', async () => {
+  it('counts as fully committed once the record is appended, and the member accepts it', async () => {
     const [leader, key] = await writtenOnly();
     const { start } = etcd.members[leader]!;
     for (const i of [0, 1, 2]) await etcd.kill(i);
@@ -77,7 +77,7 @@ describe('the write-ahead log of a member', () => {
     assert.deepEqual(await alone(), ['before', key]);
   });
 
-  it('is left as it is when it cannot be read', () => {
+  it('is left unchanged if it cannot be read', () => {
     assert.equal(commitOfAll(Buffer.alloc(4096)), null);
     assert.equal(commitOfAll(Buffer.from('no log of etcd')), null);
   });

@@ -1,4 +1,4 @@
-/** What a failed call means: only what was surely not applied may be called so. */
+/** The classification of failed calls. A call is reported as not applied only if that is certain. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { status } from '@grpc/grpc-js';
@@ -64,7 +64,7 @@ describe('a failed call', () => {
       assert.deepEqual([failure.code, failure.message], [code, text]);
     });
   for (const [reason, name, text] of REFUSALS)
-    it(`${name} "${text}" is refused: ${reason}`, () => {
+    it(`${name} "${text}" is rejected: ${reason}`, () => {
       const failure = failureOf(status[name], text);
       assert.ok(failure instanceof EtcdRefusal);
       assert.deepEqual([failure.reason, failure.message], [reason, text]);

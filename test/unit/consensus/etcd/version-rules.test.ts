@@ -1,4 +1,4 @@
-/** Which etcd may run, what its command line is, and which upgrade is allowed. */
+/** The supported etcd versions, their command lines and the allowed upgrades. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { commandLine, type MemberStart, startEnvironment } from '#consensus/etcd/command-line.ts';
@@ -11,8 +11,8 @@ import {
 
 const version = (text: string) => parseEtcdVersion(text)!;
 
-describe('the version of etcd', () => {
-  it('is read from what the program prints', () => {
+describe('the etcd version', () => {
+  it("is parsed from the program's output", () => {
     const printed =
       'etcd Version: 3.4.23\nGit SHA: Not provided (use ./build instead of go build)\nGo Version: go1.19.8\n';
     assert.deepEqual(parseEtcdVersion(printed), { major: 3, minor: 4, patch: 23 });
@@ -34,7 +34,7 @@ describe('the version of etcd', () => {
       }
     });
 
-  it('goes up one minor version at a time, to 3.6 from 3.5.26, never down', () => {
+  it('is upgraded one minor version at a time, to 3.6 only from 3.5.26, and never downgraded', () => {
     const judged = (from: string, to: string) => checkUpgrade(version(from), version(to)).verdict;
     for (const [from, to] of [
       ['3.4.23', '3.5.33'],
@@ -78,10 +78,10 @@ const START: MemberStart = {
   corruptCheck: true,
 };
 
-describe('the start line', () => {
+describe('the command line', () => {
   const line = (text: string, start = START): string => commandLine(version(text), start).join(' ');
 
-  it('names the cluster, the addresses, both authorities and the limits', () => {
+  it('names the cluster, the addresses, both CAs and the limits', () => {
     const written = line('3.5.33');
     for (const part of [
       '--name a-00112233',
@@ -97,7 +97,7 @@ describe('the start line', () => {
       assert.ok(written.includes(part), part);
   });
 
-  it('has each flag under the name its version knows', () => {
+  it('uses the flag names of the given version', () => {
     for (const old of ['3.4.23', '3.5.33']) {
       assert.match(line(old), /--enable-v2=false/);
       assert.match(line(old), /--experimental-corrupt-check-time 6h/);
@@ -110,14 +110,14 @@ describe('the start line', () => {
     assert.doesNotMatch(line('3.5.33', { ...START, corruptCheck: false }), /corrupt/);
   });
 
-  it('never forces a cluster, nor leaves out a sync, and takes no name that would be more than one', () => {
+  it('never forces a new cluster or disables sync, and rejects a name that would parse as several', () => {
     for (const text of ['3.4.23', '3.5.33', '3.6.14', '3.7.1'])
       assert.doesNotMatch(line(text), /force|unsafe/);
     for (const name of ['', 'a,b=https://c', '-a', 'a b', 'a=b'])
       assert.throws(() => line('3.5.33', { ...START, self: { ...START.self, name } }), RangeError);
   });
 
-  it('gives 3.4 leave to run elsewhere than on amd64', () => {
+  it('allows 3.4 to run on architectures other than amd64', () => {
     assert.deepEqual(startEnvironment(version('3.4.23'), 'arm64'), { ETCD_UNSUPPORTED_ARCH: 'arm64' });
     assert.deepEqual(startEnvironment(version('3.4.23'), 'x64'), {});
     assert.deepEqual(startEnvironment(version('3.5.33'), 'arm64'), {});

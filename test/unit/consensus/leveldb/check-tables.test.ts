@@ -1,4 +1,4 @@
-/** Our check of LevelDB's files, against files that LevelDB itself wrote. */
+/** Tests the integrity check for LevelDB files against files that LevelDB itself wrote. */
 import assert from 'node:assert/strict';
 import { readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -33,15 +33,15 @@ async function withTables(run: (folder: string) => Promise<void>): Promise<void>
   }
 }
 
-describe("the check of LevelDB's files", () => {
-  it('knows the sum (RFC 3720 B.4)', () => {
+describe('the integrity check for LevelDB files', () => {
+  it('computes the checksum (RFC 3720 B.4)', () => {
     assert.equal(crc32c(Buffer.alloc(32)), 0x8a9136aa);
     assert.equal(crc32c(Buffer.alloc(32, 0xff)), 0x62a8ab43);
     assert.equal(crc32c(Buffer.from(Array.from({ length: 32 }, (_, i) => i))), 0x46dd794e);
     assert.equal(crc32c(Buffer.from('x123456789y'), 1, 10), 0xe3069283);
   });
 
-  it('finds every table that LevelDB wrote whole, and only those in use', () =>
+  it('accepts every table that LevelDB wrote, and checks only those in use', () =>
     withTables(async (folder) => {
       assert.equal(await tablesProblem(folder), '');
       const inUse = (await tablesInUse(folder))!.sort();
@@ -51,7 +51,7 @@ describe("the check of LevelDB's files", () => {
       assert.ok((await tablesBytes(folder)) > 10_000);
     }));
 
-  it('finds any flipped octet of a table', () =>
+  it('detects any flipped byte in a table', () =>
     withTables(async (folder) => {
       const [name] = (await tablesInUse(folder))!;
       const file = await readFile(join(folder, name!));
@@ -64,7 +64,7 @@ describe("the check of LevelDB's files", () => {
       assert.equal(tableProblem(file), '');
     }));
 
-  it('says what is missing', () =>
+  it('reports missing files', () =>
     withTables(async (folder) => {
       const [name] = (await tablesInUse(folder))!;
       await rename(join(folder, name!), join(folder, 'elsewhere'));
@@ -73,7 +73,7 @@ describe("the check of LevelDB's files", () => {
       assert.equal(await tablesProblem(folder), '', 'no database yet');
     }));
 
-  it('survives any octets (fuzz)', () => {
+  it('survives arbitrary bytes (fuzz)', () => {
     const octets = fc.uint8Array({ maxLength: 300 });
     const footer = Buffer.from('57fb808b247547db', 'hex');
     fc.assert(

@@ -1,4 +1,4 @@
-/** Several gateways over one quorum: the same log everywhere, its loss, its generations, who may write. */
+/** Several gateways on one quorum: identical logs, loss of the quorum, generations and write permission. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -18,7 +18,7 @@ const IMPATIENT = {
   timing: { ...SHORT_TIMING, appendTimeoutMs: 300, lookTimeoutMs: 200, txnTimeoutMs: 200 },
 };
 
-describe('gateways over one quorum', () => {
+describe('gateways on one quorum', () => {
   let cluster: ScratchCluster;
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
@@ -28,7 +28,7 @@ describe('gateways over one quorum', () => {
   const haveAll = (gateway: ScratchGateway, position: bigint): Promise<void> =>
     eventually('the gateway has everything', () => gateway.log.status().localHead === position);
 
-  it('have the same log, whoever appends', async () => {
+  it('have the same log, whichever appends', async () => {
     const gateways = [await cluster.join(), await cluster.join(), await cluster.join()];
     const writers = gateways.flatMap((gateway, i) =>
       Array.from({ length: 5 }, async (_, j) => {
@@ -48,7 +48,7 @@ describe('gateways over one quorum', () => {
     assert.deepEqual({ mode, quorumHead, writable, reason, notice }, wanted);
   });
 
-  it('let one of many win who expect the same version', async () => {
+  it('let exactly one of several appends with the same expected version succeed', async () => {
     const gateways = [await cluster.join(), await cluster.join(), await cluster.join()];
     for (let round = 0; round < 20; round++) {
       const stream = `once/${round}`;
@@ -62,7 +62,7 @@ describe('gateways over one quorum', () => {
     }
   });
 
-  it('do not refuse a version that another gateway has just told of', async () => {
+  it('do not reject a version that another gateway has just reported', async () => {
     const [one, two] = [await cluster.join(), await cluster.join()];
     for (let version = 0; version < 30; version++) {
       const { log } = version % 2 === 0 ? one : two;
@@ -70,7 +70,7 @@ describe('gateways over one quorum', () => {
     }
   });
 
-  it('record the same ids once, asked on two gateways', async () => {
+  it('record the same IDs once when they are appended on two gateways', async () => {
     const [one, two] = [await cluster.join(), await cluster.join()];
     const batch = [draft('a'), draft('b')];
     const [first, second] = await Promise.all([
@@ -81,7 +81,7 @@ describe('gateways over one quorum', () => {
     assert.notEqual(first.repeated, second.repeated);
   });
 
-  it('carry on the log of a single gateway, position by position', async () => {
+  it('continue the log of a standalone gateway at the same positions', async () => {
     const gateway = await cluster.join();
     await gateway.log.close();
     const { folder } = gateway;
@@ -98,13 +98,13 @@ describe('gateways over one quorum', () => {
     const { first } = await gateway.log.append([draft('old/1')], { expect: { stream: 'old/1', version: 2 } });
     assert.equal(first, 3n);
     assert.deepEqual(await all(gateway.log.read(1n, 2n)), old);
-    // Who joins has neither events nor vault yet.
+    // A joining gateway has neither events nor a vault yet.
     const late = await cluster.join({ quorum: quorum.client() });
     await haveAll(late, 3n);
     assert.deepEqual(await late.log.vault.get('data-key/old'), Buffer.from('wrapped'));
   });
 
-  it('read without a quorum, take no appends, say why, and go on when it is back', async () => {
+  it('without a quorum, serve reads, reject appends with the reason, and resume when it is back', async () => {
     const gateway = await cluster.join(IMPATIENT);
     const { log } = gateway;
     await log.append([draft('a')], { expect: 'any' });
@@ -123,7 +123,7 @@ describe('gateways over one quorum', () => {
     assert.equal(first, 2n);
   });
 
-  it('catch up after they were cut off', async () => {
+  it('catch up after a partition', async () => {
     const [one, two] = [await cluster.join(), await cluster.join()];
     await two.log.close();
     for (let i = 0; i < 250; i += 5) {
@@ -137,7 +137,7 @@ describe('gateways over one quorum', () => {
     assert.deepEqual(await all(two.log.read(1n)), await all(one.log.read(1n)));
   });
 
-  it('refuse a quorum of an older generation, of another cluster, and none without a log', async () => {
+  it('reject a quorum from an older generation or another cluster, or one without a log', async () => {
     const gateway = await cluster.join(IMPATIENT);
     const refused = async (
       quorum: FakeQuorum,
@@ -160,7 +160,7 @@ describe('gateways over one quorum', () => {
     });
   });
 
-  it('stop when a new generation begins under them', async () => {
+  it('stop when a new generation starts underneath them', async () => {
     const { log } = await cluster.join();
     await log.append([draft('a')], { expect: 'any' });
     const value = encodeMeta({ clusterId: CLUSTER, generation: 2 });
@@ -170,7 +170,7 @@ describe('gateways over one quorum', () => {
     assert.equal((await all(log.read(1n))).length, 1);
   });
 
-  it('go on with the longest log in a new generation', async () => {
+  it('continue with the longest log in a new generation', async () => {
     const [one, two] = [await cluster.join(), await cluster.join()];
     await one.log.append([draft('a'), draft('b')], { expect: 'any' });
     await haveAll(two, 2n);
@@ -181,12 +181,12 @@ describe('gateways over one quorum', () => {
     const { first } = await next.append([draft('a')], { expect: { stream: 'a', version: 1 } });
     const [event] = await all(next.read(first));
     assert.deepEqual([event!.position, event!.generation, next.status().generation], [3n, 2, 2]);
-    // The old members still run: a gateway that has seen the new generation has no part in theirs.
+    // The old members are still running, but a gateway that has seen the new generation must not use them.
     await cluster.reopen(two, IMPATIENT);
     assert.match(two.log.status().reason, /at generation 1, this gateway has seen 2/);
   });
 
-  it('say so when the quorum is behind their own logs, or has another history', async () => {
+  it('report a quorum that is behind their own logs or has a different history', async () => {
     const gateway = await cluster.join(IMPATIENT);
     await gateway.log.append([draft('a'), draft('a')], { expect: 'any' });
     for (const [position, fill, reason] of [
@@ -203,7 +203,7 @@ describe('gateways over one quorum', () => {
     }
   });
 
-  it('admit a gateway by an event, and take its events from there on only', async () => {
+  it('admit a gateway with an event, and accept its events only from that position on', async () => {
     const admitted = new Set(['gateway-1']);
     const folded: string[] = [];
     const keys: KeyRing = (node) => (admitted.has(node) ? cluster.keys(node) : null);
@@ -233,8 +233,8 @@ describe('gateways over one quorum', () => {
     assert.equal(late.log.status().localHead, 3n);
   });
 
-  it('write nothing behind the event that removes them, though both waited together', async () => {
-    // Each gateway has its own view of who belongs to the cluster: one is ahead of the other.
+  it('write nothing after the event that removes them, even if both were queued together', async () => {
+    // Each gateway has its own view of the membership, and one is ahead of the other.
     const ownView = () => {
       const removed = new Set<string>();
       return {

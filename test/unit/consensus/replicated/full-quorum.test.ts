@@ -1,18 +1,21 @@
-/** A quorum without space: etcd refuses for want of it what it has just done, and what it will not do. */
+/**
+ * A quorum that is out of space. etcd returns the same error for writes that it has just applied and for writes that it
+ * rejects.
+ */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { EVENTS } from '#consensus/replicated/quorum-keys.ts';
 import { eventually, ScratchCluster } from '../../../support/consensus/replicated/scratch-cluster.ts';
 import { all, draft } from '../../../support/consensus/scratch-log.ts';
 
-describe('the quorum is full', () => {
+describe('a full quorum', () => {
   let cluster: ScratchCluster;
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
   });
   afterEach(() => cluster.dispose());
 
-  it('an append that was done and refused is recorded, once, and told so', async () => {
+  it('an append that was applied despite the error is recorded once and reported as successful', async () => {
     const { log } = await cluster.join();
     const other = (await cluster.join()).log;
     await log.append([draft('thing/1')], { expect: 'any' });
@@ -27,7 +30,7 @@ describe('the quorum is full', () => {
     );
   });
 
-  it('an append that was not done is refused, and done when there is space again', async () => {
+  it('an append that was not applied is rejected, and succeeds when there is space again', async () => {
     const { log } = await cluster.join();
     cluster.quorum.store.full = true;
     const given = draft('thing/1');
@@ -38,7 +41,7 @@ describe('the quorum is full', () => {
     assert.equal(repeated, false);
   });
 
-  it('a vault entry that was put and refused stands', async () => {
+  it('a vault entry that was stored despite the error stays', async () => {
     const { vault } = (await cluster.join()).log;
     cluster.quorum.store.fillsUpWith = 'vault/';
     await vault.put('key/1', Buffer.from('sealed'));

@@ -1,4 +1,4 @@
-/** The pair without a third box: the voter's appends wait for the standby's disk while the standby is there. */
+/** A pair without a witness: while the standby is up, the voter's appends wait until it has stored them. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import {
@@ -9,9 +9,9 @@ import {
 } from '../../../support/consensus/replicated/scratch-cluster.ts';
 import { all, draft } from '../../../support/consensus/scratch-log.ts';
 
-const timing = { ...SHORT_TIMING, ackMs: 60_000 }; // Only the acknowledgements at once can be in time.
+const timing = { ...SHORT_TIMING, ackMs: 60_000 }; // Only immediate acknowledgements can arrive in time.
 
-describe('a pair without a third box', () => {
+describe('a pair without a witness', () => {
   let cluster: ScratchCluster;
   let voter: ScratchGateway;
   let standby: ScratchGateway;
@@ -27,7 +27,7 @@ describe('a pair without a third box', () => {
   });
   afterEach(() => cluster.dispose());
 
-  it('has every answered event on both', async () => {
+  it('has every acknowledged event on both gateways', async () => {
     const answers = Array.from({ length: 50 }, async () => {
       const { last } = await voter.log.append([draft('a')], { expect: 'any' });
       assert.ok(standby.log.status().localHead >= last);
@@ -38,7 +38,7 @@ describe('a pair without a third box', () => {
     await standby.log.append([draft('b')], { expect: 'any' });
   });
 
-  it('waits while the standby is there but slow, and goes on alone when it is gone, counted', async () => {
+  it('waits for a slow standby, and continues alone and counts that when the standby is gone', async () => {
     await voter.log.append([draft('a')], { expect: 'any' });
     await standby.log.close();
     let answered = false;
@@ -56,7 +56,7 @@ describe('a pair without a third box', () => {
     await eventually('the standby has caught up', () => standby.log.status().localHead === 2n);
   });
 
-  it('answers what waits when it is closed', async () => {
+  it('settles pending appends when it is closed', async () => {
     await standby.log.close();
     const append = voter.log.append([draft('a')], { expect: 'any' });
     await eventually('it is recorded', () => voter.log.status().localHead === 1n);

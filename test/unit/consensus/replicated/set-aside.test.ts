@@ -1,4 +1,4 @@
-/** Two histories: the one of the new generation goes on, the other one's events are kept beside the log. */
+/** Diverged histories: that of the new generation continues, and the other's events are kept next to the log. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { formLog } from '#consensus/replicated/form-log.ts';
@@ -12,7 +12,7 @@ import {
 } from '../../../support/consensus/replicated/scratch-cluster.ts';
 import { all, CLUSTER, draft } from '../../../support/consensus/scratch-log.ts';
 
-describe('a gateway that comes back from an older generation', () => {
+describe('a gateway that returns from an older generation', () => {
   let cluster: ScratchCluster;
   let old: ScratchGateway;
   let survivor: ScratchGateway;
@@ -29,7 +29,7 @@ describe('a gateway that comes back from an older generation', () => {
   });
   afterEach(() => cluster.dispose());
 
-  /** The survivor begins generation 2 with what it has. */
+  /** The survivor starts generation 2 from its own log. */
   const recover = async (): Promise<void> => {
     survivor.log = await cluster.open(survivor, { timing: { ...SHORT_TIMING, lookTimeoutMs: 100 } });
     const head = await survivor.log.head('local');
@@ -40,7 +40,7 @@ describe('a gateway that comes back from an older generation', () => {
   const aside = (): ReturnType<typeof setDivergedAside> =>
     setDivergedAside({ folder: old.folder, clusterId: CLUSTER }, cluster.peersOf(old.folder), 2);
 
-  it('keeps its surplus, and follows the new one', async () => {
+  it('keeps its extra events, and follows the new generation', async () => {
     cluster.quorum.reachable = false;
     await recover();
     cluster.quorum.reachable = true;
@@ -68,7 +68,7 @@ describe('a gateway that comes back from an older generation', () => {
     await old.log.append([draft('surplus')], { expect: { stream: 'surplus', version: 0 } });
   });
 
-  it('without surplus has nothing to set aside', async () => {
+  it('sets nothing aside if it has no extra events', async () => {
     cluster.quorum.reachable = false;
     await recover();
     await old.log.close();
@@ -78,7 +78,7 @@ describe('a gateway that comes back from an older generation', () => {
     await eventually('it has the new history', () => old.log.status().localHead === 23n);
   });
 
-  it('touches nothing when nothing is shared', async () => {
+  it('changes nothing if the histories have nothing in common', async () => {
     await old.log.close();
     const nobody = { segments: async function* empty() {} };
     const options = { folder: old.folder, clusterId: CLUSTER };

@@ -1,5 +1,6 @@
 /**
- * A vault value that was replaced: the same on all gateways, and none that was away brings the old one back.
+ * A replaced vault value is the same on all gateways, and a gateway that was down does not bring back the old one.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -36,8 +37,8 @@ async function stands(gateway: ScratchGateway, value: Buffer | null): Promise<vo
   await until(same, APPEARS_MS, () => `not ${value}`);
 }
 
-describe('a replaced value of the vault', () => {
-  it('stands on all gateways, once, and only in the place of the one that was meant', async () => {
+describe('a replaced vault value', () => {
+  it('appears on all gateways once, and replaces only the expected value', async () => {
     await first.log.vault.put(NAME, one);
     await stands(second, one);
     assert.equal(await second.log.vault.replace(NAME, three, two), false);
@@ -47,7 +48,7 @@ describe('a replaced value of the vault', () => {
     assert.deepEqual(await second.log.vault.names('data-key/'), [NAME]);
   });
 
-  it('is erased for good, also when a gateway that was away still holds the one before', async () => {
+  it('is erased permanently, even if a gateway that was down still holds the previous value', async () => {
     await second.log.close();
     assert.equal(await first.log.vault.replace(NAME, two, three), true);
     await first.log.vault.delete(NAME);

@@ -1,4 +1,4 @@
-/** The vault of a cluster: the same everywhere, erased everywhere, and nobody else's to change. */
+/** A cluster's vault: entries and erasures replicate to all gateways, and only gateways can change it. */
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ describe('the vault of a cluster', () => {
     const found = await log.vault.get(name);
     return found && Buffer.from(found).toString();
   };
-  /** Entries on a gateway's own disk, whatever the quorum says. */
+  /** Checks the gateway's own disk, regardless of the quorum. */
   const onDisk = async ({ folder }: ScratchGateway): Promise<boolean> => {
     for (;;) {
       try {
@@ -41,17 +41,17 @@ describe('the vault of a cluster', () => {
         const octets = await Promise.all(files.map((name) => readFile(join(folder, 'log', name))));
         return octets.some((file) => file.includes(SECRET));
       } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error; // LevelDB has put another in its place.
+        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error; // LevelDB has replaced the file.
       }
     }
   };
 
-  it('has on every gateway what one has put, also without the quorum', async () => {
+  it('replicates an entry to every gateway, where it is readable without the quorum', async () => {
     await one.log.vault.put('data-key/a', SECRET);
     assert.equal(await has(two, 'data-key/a'), String(SECRET));
     await eventually('it is on the disk of the other', () => onDisk(two));
     cluster.quorum.reachable = false;
-    // What is under way to the disk is not read yet.
+    // An entry that is still being written cannot be read yet.
     const known = (): Promise<boolean> =>
       has(two, 'data-key/a').then(
         (value) => value === String(SECRET),
@@ -64,7 +64,7 @@ describe('the vault of a cluster', () => {
     assert.equal(await has(two, 'data-key/unknown'), null);
   });
 
-  it('lets one of many win who put what must not be there yet', async () => {
+  it('lets exactly one of several concurrent creates succeed', async () => {
     const stood = await Promise.all(
       [one, two, one, two].map(({ log }, i) =>
         log.vault.put('data-key/a', Buffer.from(`value ${i}`), { onlyIfAbsent: true }),
@@ -86,7 +86,7 @@ describe('the vault of a cluster', () => {
     await eventually('the first has the new one', async () => (await has(one, 'settings')) === 'new');
   });
 
-  it('erases everywhere, from all files, and bars the very entry from coming back', async () => {
+  it('erases an entry from all files on all gateways, and prevents it from coming back', async () => {
     await one.log.vault.put('data-key/a', SECRET);
     await eventually('it is on the disk of the other', () => onDisk(two));
     await two.log.vault.delete('data-key/a');
@@ -99,7 +99,7 @@ describe('the vault of a cluster', () => {
     await two.log.vault.delete('data-key/never-there');
   });
 
-  it('erases on a gateway that was away, and in a later generation, too', async () => {
+  it('also erases on a gateway that was down, and in a later generation', async () => {
     await one.log.vault.put('data-key/a', SECRET);
     await one.log.vault.put('data-key/b', Buffer.from('stays'));
     await eventually(
@@ -111,7 +111,7 @@ describe('the vault of a cluster', () => {
     const head = await one.log.head('local');
     const quorum = new FakeQuorum();
     await formLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
-    // Whoever comes first to the new quorum.
+    // Regardless of which gateway reaches the new quorum first.
     two.log = await cluster.open(two, { quorum: quorum.client() });
     await eventually(
       'it has brought its own',
@@ -125,7 +125,7 @@ describe('the vault of a cluster', () => {
     assert.equal(quorum.store.range({ key: 'vault/v/data-key/a' }).values.length, 0);
   });
 
-  it('puts back what somebody has deleted from the quorum', async () => {
+  it('restores entries that were deleted from the quorum', async () => {
     await one.log.vault.put('data-key/a', SECRET);
     await eventually('it is on the disk of the other', () => onDisk(two));
     await cluster.client().txn({ compare: [], success: [{ type: 'delete', key: 'vault/', end: 'vault0' }] });
@@ -135,7 +135,7 @@ describe('the vault of a cluster', () => {
     assert.equal(await has(late, 'data-key/a'), String(SECRET));
   });
 
-  it('takes nothing that no gateway has signed, neither an entry nor an erasure', async () => {
+  it('ignores entries and erasures that no gateway has signed', async () => {
     await one.log.vault.put('data-key/a', SECRET);
     await eventually('it is on the disk of the other', () => onDisk(two));
     const { value } = cluster.quorum.store.range({ key: 'vault/v/data-key/a' }).values[0]!;
@@ -161,7 +161,7 @@ describe('the vault of a cluster', () => {
     assert.equal(await has(two, 'data-key/b'), null);
   });
 
-  it('ends every put and erasure as one of them, whatever answers are lost', async () => {
+  it('gives every put and erasure a definite outcome, whichever responses are lost', async () => {
     const chance = new Chance(7);
     const rates = { latencyMsMax: 0, lost: 0, unclear: 0.4, watchLost: 0, watchRepeated: 0, watchOld: 0 };
     const faults = chanceOfFaults({ ...rates, watchShuffled: 0, watchBroken: 0 }, chance.next);

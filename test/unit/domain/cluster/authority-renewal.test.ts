@@ -1,4 +1,4 @@
-/** The cluster's own CAs after a removal, as a specification. */
+/** The specification of renewing the cluster's own CAs after a gateway is removed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -79,7 +79,7 @@ function state(...events: readonly ClusterEvent[]): Extract<Cluster, { status: '
   return cluster;
 }
 
-/** Series of the CA of gateways: whose certificates are issued, and which are trusted. */
+/** The series of the gateway CA that issues certificates, and the series that are trusted. */
 function series(...events: readonly ClusterEvent[]): { issues: number; trusts: number[] } {
   const cluster = state(...events);
   const trusted = trustedOf('gateway', cluster.authorities, alsoTrusted(cluster));
@@ -87,7 +87,7 @@ function series(...events: readonly ClusterEvent[]): { issues: number; trusts: n
 }
 
 describe('the CAs of a cluster', () => {
-  it('are announced anew once a gateway was removed, and only then', () => {
+  it('are renewed after a gateway is removed, and only then', () => {
     given(...four)
       .when(announce(0))
       .records();
@@ -102,14 +102,14 @@ describe('the CAs of a cluster', () => {
       .records();
   });
 
-  it('are not those whose keys were made before another one was removed', () => {
+  it('do not accept keys that were generated before another removal', () => {
     given(...left, removed(c))
       .when(announce(1))
       .records();
     assert.notEqual(nextSeries(old, 1), nextSeries(old, 2));
   });
 
-  it('go from step to step when every member has taken the one before', () => {
+  it('advance to the next step when every member has completed the previous one', () => {
     given(...trusting, taken(a, 'trust'))
       .when(take(b, 'trust'))
       .records(taken(b, 'trust'));
@@ -121,7 +121,7 @@ describe('the CAs of a cluster', () => {
       .records(taken(b, 'retire'), advanced('done'));
   });
 
-  it('take each step of each member once, and nothing of who is none', () => {
+  it('record each step once per member, and ignore non-members', () => {
     given(...trusting, taken(a, 'trust'))
       .when(take(a, 'trust'))
       .records();
@@ -136,7 +136,7 @@ describe('the CAs of a cluster', () => {
       .refuses('unknown-member');
   });
 
-  it('are trusted before their certificates are shown, and the old ones until nobody shows theirs', () => {
+  it('are trusted before their certificates are presented, and the old ones stay trusted until no one presents theirs', () => {
     assert.deepEqual(series(...left), { issues: 1, trusts: [1] });
     assert.deepEqual(series(...trusting), { issues: 1, trusts: [1, 2] });
     assert.deepEqual(series(...issuing), { issues: 2, trusts: [1, 2] });
@@ -144,29 +144,29 @@ describe('the CAs of a cluster', () => {
     assert.deepEqual(series(...done), { issues: 2, trusts: [2] });
   });
 
-  it('wait for who comes meanwhile, and no more for who is removed', () => {
+  it('wait for a member that joins meanwhile, and stop waiting for one that is removed', () => {
     const joined = [...trusting, admitted(w, 'gateway'), taken(a, 'trust'), taken(b, 'trust')];
     given(...joined)
       .when(take(c, 'trust'))
       .records(taken(c, 'trust'));
     given(...joined, taken(c, 'trust'))
       .when(remove(w))
-      .records(advanced('issue'), removed(w)); // Its own removal last: it may be the one that signs this.
+      .records(advanced('issue'), removed(w)); // Its own removal comes last, because it may be the gateway that signs these events.
   });
 
-  it('are renewed once more when another gateway was removed meanwhile', () => {
+  it('are renewed again if another gateway was removed meanwhile', () => {
     const twice = [...left, admitted(w, 'gateway'), announced, removed(w)];
     assert.equal(state(...twice).authoritiesAreKnown, true);
     given(...twice)
       .when(announce(2))
-      .records(); // One after the other.
+      .records(); // The renewals run in sequence.
     const ended = [...twice, ...done.slice(trusting.length)];
     given(...ended)
       .when(announce(2))
       .records(announced);
   });
 
-  it('of gateways go on with their renewal in a new generation, whose engine has others of its own', () => {
+  it("continue the gateway CA's renewal in a new generation, whose etcd has new CAs of its own", () => {
     const begun = { ...authoritiesOf(7), gateway: old.gateway };
     const generation = { generation: 2, from: '9', dead: [], authorities: begun, at: 1 };
     const { authorities, renewal } = state(...issuing, taken(a, 'issue'), {
@@ -177,7 +177,7 @@ describe('the CAs of a cluster', () => {
   });
 });
 
-describe('a witness, which comes for its certificates by hand', () => {
+describe('a witness, which fetches its certificates manually', () => {
   const voting = [
     formed,
     admitted(a, 'voter'),
@@ -187,18 +187,18 @@ describe('a witness, which comes for its certificates by hand', () => {
   ];
   const begun = [...voting, removed(d), announced];
 
-  it('gets those of the next CAs as soon as all gateways trust them, and trusts both', () => {
+  it('gets certificates from the next CAs as soon as all gateways trust them, and trusts both series', () => {
     assert.equal(renewalForWitness(state(...begun, taken(a, 'trust'))), null);
     const given = renewalForWitness(state(...begun, taken(a, 'trust'), taken(b, 'trust')));
     assert.deepEqual(given?.authorities, next);
     assert.deepEqual(given && alsoTrusted(given), old);
   });
 
-  it('is given what all have when nothing is renewed', () => {
+  it('gets the current series when no renewal is in progress', () => {
     assert.deepEqual(renewalForWitness(state(...voting))?.authorities, old);
   });
 
-  it('trusts the next ones alone at last', () => {
+  it('finally trusts only the next CAs', () => {
     const all = [a, b, w];
     const last = [
       ...begun,

@@ -1,4 +1,4 @@
-/** Membership of a cluster, as a specification. */
+/** The specification of cluster membership. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { clusterDecider } from '#domain/cluster/cluster.ts';
@@ -57,7 +57,7 @@ const forming = (external: boolean): ClusterCommand => {
 };
 
 describe('a cluster', () => {
-  it('is formed once, by one gateway that votes', () => {
+  it('is formed once, with one voting gateway', () => {
     const form = forming(false);
     given()
       .when(form)
@@ -68,7 +68,7 @@ describe('a cluster', () => {
     given().when(admit(a)).refuses('not-formed');
   });
 
-  it('has another standby when it loses one and somebody is there', () => {
+  it('appoints a new standby when it loses one and a candidate exists', () => {
     given(...pair, admitted(c, 'gateway'))
       .when(remove(b))
       .records(role(c, 'standby'), removed(b));
@@ -77,7 +77,7 @@ describe('a cluster', () => {
       .records(removed(d));
   });
 
-  it('over an external database has no voters, whoever comes, goes or recovers it', () => {
+  it('has no voters with an external database, through joins, removals and recovery', () => {
     const chosen: ClusterEvent = { type: 'ExternalEngineChosen', at: 1 };
     const outside = [formed, chosen, admitted(a, 'gateway')];
     given()
@@ -103,7 +103,7 @@ describe('a cluster', () => {
       .records({ type: 'GenerationStarted', generation: 2, from: '3', dead: [], authorities, at: 1 });
   });
 
-  it('takes a second gateway as standby, and with the third the first three vote', () => {
+  it('makes the second gateway a standby, and all three voters when a third joins', () => {
     given(...one)
       .when(admit(b))
       .records(admitted(b, 'standby'));
@@ -115,7 +115,7 @@ describe('a cluster', () => {
       .records(admitted(d, 'gateway'));
   });
 
-  it('takes a witness as the third', () => {
+  it('accepts a witness as the third member', () => {
     given(...pair)
       .when(admit(c, 'witness'))
       .records(admitted(c, 'witness'), role(b, 'voter'));
@@ -124,7 +124,7 @@ describe('a cluster', () => {
       .refuses('two-voters');
   });
 
-  it('refuses two voters, and four', () => {
+  it('rejects two or four voters', () => {
     given(...one)
       .when(admit(b, 'voter'))
       .refuses('two-voters');
@@ -133,7 +133,7 @@ describe('a cluster', () => {
       .refuses('even-voters');
   });
 
-  it('has five voters when two more are asked for, and never more', () => {
+  it('has five voters when two more are requested, and never more', () => {
     const five = [...three, admitted(d, 'gateway'), admitted(e, 'voter'), role(d, 'voter')];
     given(...three, admitted(d, 'gateway'))
       .when(admit(e, 'voter'))
@@ -143,7 +143,7 @@ describe('a cluster', () => {
       .refuses('too-many-voters');
   });
 
-  it('needs one standby, and only while one gateway votes', () => {
+  it('needs one standby, and only while there is a single voter', () => {
     given(...pair)
       .when(admit(c, 'standby'))
       .refuses('no-standby-needed');
@@ -155,7 +155,7 @@ describe('a cluster', () => {
       .records(admitted(c, 'voter'), role(d, 'voter'), role(b, 'gateway'));
   });
 
-  it('admits a gateway once; its name belongs to it while it is a member', () => {
+  it('admits a gateway once, and reserves its name while it is a member', () => {
     given(...pair)
       .when(admit(b))
       .recordsNothing();
@@ -174,8 +174,8 @@ describe('a cluster', () => {
   });
 });
 
-describe('who leaves a cluster', () => {
-  it('goes without more ado when it does not vote; asked twice, recorded once', () => {
+describe('a member that leaves', () => {
+  it('is simply removed if it does not vote; a repeated request is recorded once', () => {
     given(...pair)
       .when(remove(b))
       .records(removed(b));
@@ -187,13 +187,13 @@ describe('who leaves a cluster', () => {
       .refuses('unknown-member');
   });
 
-  it('is replaced by a gateway that follows', () => {
+  it('is replaced by a follower', () => {
     given(...three, admitted(d, 'gateway'))
       .when(remove(c))
       .records(role(d, 'voter'), removed(c));
   });
 
-  it('is not the only one that votes: nobody could copy the engine from it any more', () => {
+  it("cannot be the only voter, because etcd's data could no longer be copied from it", () => {
     for (const toPair of [false, true])
       given(...pair)
         .when(remove(a, toPair))
@@ -203,7 +203,7 @@ describe('who leaves a cluster', () => {
       .records(removed(b));
   });
 
-  it('does not leave two voters behind, but a pair when that is asked for', () => {
+  it('does not leave two voters behind, but leaves a pair on request', () => {
     given(...three)
       .when(remove(c))
       .refuses('three-to-two');
@@ -218,7 +218,7 @@ describe('who leaves a cluster', () => {
       .records(role(b, 'standby'), { type: 'WitnessRemoved', node: c.node, at: 1 });
   });
 
-  it('is never the last gateway', () => {
+  it('cannot be the last gateway', () => {
     given(...one)
       .when(remove(a))
       .refuses('last-gateway');
@@ -237,7 +237,7 @@ describe('a new generation', () => {
     } as const;
     return { ...common, dead: names, at: 1 };
   };
-  it('begins with one voter; the dead are gone, the others follow', () => {
+  it('starts with one voter; dead members are removed and the others follow', () => {
     const generation: ClusterEvent = {
       type: 'GenerationStarted',
       generation: 2,
@@ -255,7 +255,7 @@ describe('a new generation', () => {
     const state = given(...three, generation, role(c, 'gateway'), removed(a)).state();
     assert.equal(state.status === 'formed' && state.generation, 2);
   });
-  it('follows the one before, and does not begin with a dead gateway', () => {
+  it('must follow the previous one, and cannot start with a dead gateway', () => {
     given(...three)
       .when(start(3, [a]))
       .refuses('not-the-next-generation');
@@ -266,7 +266,7 @@ describe('a new generation', () => {
 });
 
 describe('addresses of a member', () => {
-  it('are recorded when they have changed', () => {
+  it('are recorded when they change', () => {
     const { site, peerAddress, etcdClient, etcdPeer } = b;
     const same = { node: b.node, site, peerAddress, etcdClient, etcdPeer, at: 1 };
     given(...pair)

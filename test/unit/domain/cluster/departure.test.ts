@@ -1,4 +1,4 @@
-/** A gateway that is told to give away its mails, as a specification. */
+/** The specification of a gateway that is asked to hand over its messages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { clusterDecider } from '#domain/cluster/cluster.ts';
@@ -55,8 +55,8 @@ const departureAfter = (...events: ClusterEvent[]) => {
   return state.departure;
 };
 
-describe('a gateway that shall leave', () => {
-  it('is told so once, and is removed when it has nothing left', () => {
+describe('a departing gateway', () => {
+  it('is asked to leave once, and is removed when it has no messages left', () => {
     given(...four)
       .when(begin('c'))
       .records(begun('c'));
@@ -69,7 +69,7 @@ describe('a gateway that shall leave', () => {
     assert.equal(departureAfter(...four, begun('c'), promoted, removed), null);
   });
 
-  it('is not told so when its removal would be refused in the end', () => {
+  it('is not asked to leave if its removal would ultimately be rejected', () => {
     given(...three)
       .when(begin('c'))
       .refuses('three-to-two');
@@ -85,7 +85,7 @@ describe('a gateway that shall leave', () => {
       .refuses('has-no-mail');
   });
 
-  it('stays when that was called off, whatever else is under way at that moment', () => {
+  it('stays if the departure is cancelled, whatever else is in progress', () => {
     given(...four, begun('c'))
       .when(callOff('c'))
       .records(calledOff);
@@ -102,7 +102,7 @@ describe('a gateway that shall leave', () => {
     }
   });
 
-  it('accepts mail again when it cannot get rid of its own, and the reason stands until it is tried again', () => {
+  it('accepts mail again if it cannot hand over its messages, and the reason is kept until the next attempt', () => {
     given(...four, begun('c'))
       .when(giveUp('c'))
       .records(givenUp);
@@ -116,7 +116,7 @@ describe('a gateway that shall leave', () => {
     assert.equal(departureAfter(...four, begun('c'), givenUp, begun('c', 'out', false, 7))?.givenUp, '');
   });
 
-  it('is the only one at a time: the others take its mails', () => {
+  it('is the only one at a time, because the others take its messages', () => {
     given(...four, begun('c'))
       .when(begin('d'))
       .refuses('another-departure');
@@ -125,7 +125,7 @@ describe('a gateway that shall leave', () => {
       .records(begun('d'));
   });
 
-  it('is needed again when a new generation begins', () => {
+  it('is needed again when a new generation starts', () => {
     const started: ClusterEvent = {
       ...{ type: 'GenerationStarted', generation: 2, from: '9', dead: [nodeOf('a')], authorities, at: 4 },
     };
@@ -133,8 +133,8 @@ describe('a gateway that shall leave', () => {
   });
 });
 
-describe('a gateway that shall be emptied', () => {
-  it('stays a member, and may be told to leave afterwards', () => {
+describe('a draining gateway', () => {
+  it('stays a member, and can be asked to leave afterwards', () => {
     given(...three)
       .when(begin('c', 'empty'))
       .records(begun('c', 'empty'));

@@ -1,4 +1,4 @@
-/** What the tokens of the gateways have told, and what follows for the security officers. */
+/** What the gateways' tokens have reported, and what the security officers must do as a result. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type GatewayToken, missingForTokens, surplusTrust } from '#domain/cluster/master-key-store.ts';
@@ -11,20 +11,20 @@ const told = (node: string, trusts: readonly string[], device = node): GatewayTo
 });
 
 describe('trust in the token of a removed gateway', () => {
-  it('is to be withdrawn where it stands', () => {
+  it('must be withdrawn wherever it was granted', () => {
     const tokens = [told('a', ['b', 'c']), told('b', ['a']), told('c', ['a', 'b'])];
     assert.deepEqual(surplusTrust({ tokens }, ['a', 'b', 'c']), []);
     assert.deepEqual(surplusTrust({ tokens }, ['a', 'b']), [{ node: 'a', of: tokens[2] }]);
   });
 
-  it('stays when that token serves another gateway now', () => {
+  it('stays if that token now serves another gateway', () => {
     const tokens = [told('a', ['c', 'new']), told('c', ['a']), told('new', ['a'], 'c')];
     assert.deepEqual(surplusTrust({ tokens }, ['a', 'new']), []);
   });
 });
 
 describe('before the cluster key moves into tokens', () => {
-  it('gateways on one device need no trust, and a copy of it does', () => {
+  it('gateways that share a device need no trust, but a copy of the device does', () => {
     const tokens = [told('a', [], 'net'), told('b', [], 'net')];
     assert.deepEqual(missingForTokens({ tokens }, ['a', 'b']), []);
     const copy = { ...told('b', ['a'], 'net'), token: 'pkcs11:serial=copy' };
@@ -33,7 +33,7 @@ describe('before the cluster key moves into tokens', () => {
     ]);
   });
 
-  it('nobody is asked to trust a token that gives the key away', () => {
+  it('no one is asked to trust a token that would expose the key', () => {
     const lacks = { to: 'seal', mechanism: 'CKA_WRAP_WITH_TRUSTED' } as const;
     const tokens = [told('a', []), { ...told('b', []), lacks }];
     assert.deepEqual(missingForTokens({ tokens }, ['a', 'b']), [
@@ -41,7 +41,7 @@ describe('before the cluster key moves into tokens', () => {
     ]);
   });
 
-  it('a token that cannot share a key will do only while it is the only one', () => {
+  it('a token that cannot share a key is acceptable only while it is the only one', () => {
     const tokens = [
       { ...told('a', ['b']), lacks: { to: 'share', mechanism: 'CKM_X' } } as const,
       told('b', ['a']),

@@ -1,4 +1,4 @@
-/** That another member is wanted in the place of one, as a specification. */
+/** The specification of a request to replace a member. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Replacement, replacementDecider } from '#domain/cluster/replacement.ts';
@@ -17,20 +17,20 @@ const begin = { type: 'BeginReplacement', ...lost, withoutDrain: false } as cons
 const end = { type: 'EndReplacement', node: null, at: 2 } as const;
 
 describe('a replacement', () => {
-  it('is recorded with who was there when it began', () => given().when(begin).records(begun));
+  it('is recorded with the members at its start', () => given().when(begin).records(begun));
   it('is recorded once', () =>
     given(begun)
       .when({ ...begin, at: 2 })
       .records());
-  it('is refused while another one is under way', () =>
+  it('is rejected while another is in progress', () =>
     given(begun)
       .when({ ...begin, node: 'gw-2-00000001', name: 'gw-2' })
       .refuses('another-replacement'));
-  it('need not wait for the mails any more when that is said later; who was there at its beginning stays known', () =>
+  it('can later be told not to wait for the messages, and keeps its initial member list', () =>
     given(begun)
       .when({ ...begin, known: [], voters: 0, withoutDrain: true, at: 2 })
       .records({ ...begun, withoutDrain: true, at: 2 }));
-  it('of an older version waits until it is asked for again', () => {
+  it('started by an older version waits until it is requested again', () => {
     const { withoutDrain: _, ...older } = begun;
     const stored = {
       kind: 'ReplacementBegun',
@@ -41,7 +41,7 @@ describe('a replacement', () => {
     assert.equal(running?.withoutDrain, null);
     assert.deepEqual(replacementDecider.decide({ ...begin, at: 2 }, running), accept({ ...begun, at: 2 }));
   });
-  it('ends, complete or called off, and another one may begin', () => {
+  it('ends by completion or cancellation, after which another can start', () => {
     given(begun).when(end).records(ended);
     given(begun, ended).when(end).records();
     given(begun)

@@ -1,4 +1,4 @@
-/** An upgrade of all gateways, as a specification. */
+/** The specification of a cluster-wide upgrade. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { keepsDrained, type UpgradeStep, upgradeDecider } from '#domain/cluster/upgrade.ts';
@@ -30,7 +30,7 @@ describe('an upgrade', () => {
     given().when(begin).records(begun);
     given(begun).when(begin).recordsNothing();
   });
-  it('is refused while another one is under way or has stopped, and when no gateway needs it', () => {
+  it('is rejected while another is in progress or stopped, and if no gateway needs it', () => {
     given(begun)
       .when({ ...begin, version: '3.0' })
       .refuses('another-upgrade');
@@ -39,7 +39,7 @@ describe('an upgrade', () => {
       .when({ ...begin, gateways: [] })
       .refuses('nothing-to-upgrade');
   });
-  it('goes step by step, gateway by gateway, and is complete with the last', () => {
+  it('proceeds step by step and gateway by gateway, and completes with the last', () => {
     given(begun).when(advance(1)).records(inStep('drain'));
     given(begun, inStep('accept')).when(advance(2)).records(upgraded('a'));
     given(begun, upgraded('a')).when(advance(2)).records(inStep('drain', 'b'));
@@ -47,30 +47,30 @@ describe('an upgrade', () => {
       .when(advance(3))
       .records(upgraded('b'), { type: 'UpgradeEnded', end: 'complete', at });
   });
-  it('takes no word about a step that is over, also of an earlier upgrade', () => {
+  it('ignores reports about a past step, including those of an earlier upgrade', () => {
     given(begun, inStep('drain')).when(advance(1)).recordsNothing();
     given(begun, inStep('drain'))
       .when({ type: 'StopUpgrade', revision: 1, cause: 'why', at })
       .recordsNothing();
     given(begun, calledOff, begun).when(advance(1)).recordsNothing();
   });
-  it('stops with gateway, step and cause, and then goes no further', () => {
+  it('stops with the gateway, step and cause, and then does not proceed', () => {
     given(begun, inStep('check'))
       .when({ type: 'StopUpgrade', revision: 2, cause: 'why', at })
       .records(stopped('check'));
     given(begun, stopped('wait')).when(advance(2)).recordsNothing();
   });
-  it('goes on before the installation, so that the others are looked at again', () =>
+  it('resumes before the installation step, so that the other gateways are checked again', () =>
     given(begun, inStep('install'), stopped('install'))
       .when(resume('a-1', 'b-1'))
       .records({ ...resumed, step: 'drain' }));
-  it('goes on without a gateway that was removed', () =>
+  it('continues without a gateway that was removed', () =>
     given(begun, inStep('check'), stopped('check'))
       .when(resume('b-1'))
       .records({ ...resumed, gateways: [b], step: 'wait' }));
-  it('cannot go on when it was called off', () =>
+  it('cannot be resumed after it is cancelled', () =>
     given(begun, calledOff).when(resume('a-1')).refuses('no-upgrade'));
-  it('keeps a gateway at fault drained until it is called off', () => {
+  it('keeps a faulty gateway drained until it is cancelled', () => {
     assert.equal(keepsDrained(given(begun, inStep('check'), stopped('check')).state(), 'a-1'), true);
     assert.equal(keepsDrained(given(begun, inStep('check'), calledOff).state(), 'a-1'), false);
   });

@@ -1,4 +1,4 @@
-/** Who of ours a mail from inside is by. */
+/** Determining which internal user is the author of a message from inside. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type AuthorClaim, authorOf, externalSenderOf, plainClaim } from '#domain/mail/author.ts';
@@ -13,8 +13,8 @@ const people = {
 const by = (from: string | null, mailFrom: string | null, more: Partial<AuthorClaim> = {}): string | null =>
   authorOf({ ...plainClaim(from), ...more }, mailFrom, people).address;
 
-describe('the author of a mail from inside', () => {
-  it('is the address in From, wherever reports go', () => {
+describe('the author of a message from inside', () => {
+  it('is the From address, wherever bounces go', () => {
     for (const mailFrom of [
       'bounce-4711@example.org',
       'billing+bob=partner.example@example.org',
@@ -27,16 +27,16 @@ describe('the author of a mail from inside', () => {
     }
   });
 
-  it('is the one on whose behalf somebody says to write', () => {
+  it('is the user on whose behalf the sender declares to write', () => {
     assert.equal(by(boss, alice, { sentBy: alice }), boss);
   });
 
-  it('is not whom a colleague only claims to be: the signature says who it was', () => {
+  it('is not a user whom a colleague impersonates: the signature names the real sender', () => {
     assert.equal(by(boss, alice), alice);
     assert.equal(by(boss, alice, { sentBy: 'secretary@example.org' }), alice);
   });
 
-  it('is nobody of ours for the mail of a stranger, whatever became of its sender on the way', () => {
+  it("is no internal user for an external author's message, however its sender was rewritten", () => {
     for (const mailFrom of [
       zoe,
       'SRS0=x1=ab=third.example=zoe@example.org',
@@ -46,7 +46,7 @@ describe('the author of a mail from inside', () => {
       assert.equal(by(zoe, mailFrom), null, `MAIL FROM ${mailFrom}`);
   });
 
-  it('is nobody for a forged From of ours that came in from outside and is passed on', () => {
+  it('is no one for a forged internal From that came from outside and is forwarded', () => {
     for (const mailFrom of [boss, 'list-bounces@example.org', alice, null])
       assert.equal(by(boss, mailFrom, { passedOn: true, sentBy: alice }), null, `MAIL FROM ${mailFrom}`);
     assert.equal(by(boss, zoe), null);
@@ -55,25 +55,25 @@ describe('the author of a mail from inside', () => {
     assert.equal(by(boss, 'srs1=y2=other.example==x1=ab=third.example=zoe@example.org'), null);
   });
 
-  it('is the envelope sender where From cannot be read as one address', () => {
+  it('is the envelope sender if From is not a single valid address', () => {
     assert.equal(by(null, alice), alice);
     assert.equal(by(null, zoe), null);
     assert.equal(by(null, null), null);
   });
 });
 
-describe('a stranger whose mail is passed on', () => {
+describe('an external author whose message is forwarded', () => {
   const stranger = (mailFrom: string, addressedTo: readonly string[]) => {
     const claim = { ...plainClaim(zoe), addressedTo };
     return externalSenderOf(claim, mailFrom, authorOf(claim, mailFrom, people), people);
   };
 
-  it('knows the address of ours that he wrote to', () => {
+  it('knows the internal address that the message was sent to', () => {
     assert.deepEqual(stranger(zoe, ['joe@third.example', alice]), { wroteTo: alice });
     assert.deepEqual(stranger('SRS0=x1=ab=third.example=zoe@example.org', []), { wroteTo: null });
   });
 
-  it('is none when the reports go to one of ours', () => {
+  it('is not assumed if bounces go to an internal user', () => {
     assert.equal(stranger(alice, [alice]), null);
   });
 });

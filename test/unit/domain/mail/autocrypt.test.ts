@@ -1,4 +1,4 @@
-/** Which Autocrypt fields are believed (Autocrypt Level 1 §2.1). */
+/** Which Autocrypt fields are accepted (Autocrypt Level 1 §2.1). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
@@ -12,7 +12,7 @@ const headerOf = (...fields: string[]): Header =>
 const field = (attributes: string): string => `Autocrypt: ${attributes}`;
 const good = field(`addr=${bob}; prefer-encrypt=mutual; keydata=${keydata}`);
 
-describe('the Autocrypt field of a partner', () => {
+describe('an incoming Autocrypt field', () => {
   const cases: Readonly<Record<string, readonly [fields: string[], isBelieved: boolean]>> = {
     'with a key': [[good], true],
     'with a note that is not known': [[field(`addr=${bob}; _note=x; keydata=${keydata}`)], true],
@@ -29,20 +29,20 @@ describe('the Autocrypt field of a partner', () => {
     'that a third party tells': [[`Autocrypt-Gossip: addr=${bob}; keydata=${keydata}`], false],
   };
   for (const [name, [fields, isBelieved]] of Object.entries(cases)) {
-    it(`${name} is ${isBelieved ? 'read' : 'left'}`, () => {
+    it(`${name} is ${isBelieved ? 'accepted' : 'ignored'}`, () => {
       const key = autocryptKey(headerOf(...fields), bob);
       assert.deepEqual(key && Buffer.from(key), isBelieved ? KEY : null);
     });
   }
 });
 
-describe('the Autocrypt field of ours', () => {
-  it('is read again', () => {
+describe("the gateway's Autocrypt field", () => {
+  it('round-trips', () => {
     const written = autocryptField(bob, KEY) ?? assert.fail();
     assert.deepEqual(Buffer.from(autocryptKey(parseHeader(written, 0)!, bob) ?? ''), KEY);
   });
 
-  it('is not written for a key that is too large, nor for an address that it cannot hold', () => {
+  it('is omitted if the key is too large or the address cannot be represented', () => {
     assert.equal(autocryptField(bob, Buffer.alloc(8000)), null);
     assert.equal(autocryptField('bøb@partner.example', KEY), null);
     assert.equal(autocryptField('"a;b"@partner.example', KEY), null);

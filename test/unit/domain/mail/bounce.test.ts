@@ -1,4 +1,4 @@
-/** Reports of mail systems, and what else has no envelope sender. */
+/** Distinguishing delivery reports from other messages without an envelope sender. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -18,8 +18,8 @@ const report = (type: string, second: string): [string[], string] => [
   `--r\r\n\r\ntext\r\n--r\r\nContent-Type: ${second}\r\n\r\nfield: value\r\n--r--`,
 ];
 
-describe('a mail without an envelope sender', () => {
-  it('is a reply or a receipt of a person by its form (RFC 3834, RFC 8098)', () => {
+describe('a message without an envelope sender', () => {
+  it('is recognised as an automatic reply or a read receipt by its form (RFC 3834, RFC 8098)', () => {
     assert.equal(bounce([FROM, 'Auto-Submitted: auto-replied']), false);
     assert.equal(bounce([FROM, 'Auto-Submitted: auto-generated (vacation)']), false);
     assert.equal(bounce([FROM, 'X-Auto-Response-Suppress: All']), false);
@@ -31,7 +31,7 @@ describe('a mail without an envelope sender', () => {
     assert.equal(bounce(...report('', 'message/disposition-notification')), false);
   });
 
-  it('is a report of a mail system otherwise', () => {
+  it('is otherwise a delivery report', () => {
     assert.equal(bounce(...report('; report-type=delivery-status', 'message/delivery-status')), true);
     assert.equal(bounce(...report('; report-type="Delivery-Status"', 'message/delivery-status')), true);
     assert.equal(bounce(...report('', 'message/delivery-status')), true);

@@ -23,7 +23,7 @@ const picture = binaryPart('image/png; name=logo.png', 'png', 'Content-ID: <logo
 const related = (html: string): string => multipart('related', [part('text/html', html), picture]);
 
 describe('attachments', () => {
-  it('do not include the pictures that the text shows', () => {
+  it('do not include inline images', () => {
     const withPictures = Object.entries(PROGRAM_MAILS).filter(([name]) => name.includes('within the text'));
     assert.ok(withPictures.length > 0);
     for (const [name, entity] of withPictures) assert.deepEqual(files(entity), [], name);
@@ -31,7 +31,7 @@ describe('attachments', () => {
     assert.deepEqual(files(related('<p>No picture</p>')), ['logo.png']);
   });
 
-  it('include a picture that only an attached message refers to', () => {
+  it('include an image that only an attached message refers to', () => {
     const attached = part('message/rfc822; name=a.eml', part('text/html', '<img src="cid:logo@x">'));
     assert.deepEqual(files(multipart('related', [attached, picture])), ['a.eml', 'logo.png']);
   });
@@ -46,7 +46,7 @@ describe('attachments', () => {
     ]);
   });
 
-  it('are found in a long text, wherever it is cut into pieces', () => {
+  it('are found in a long text, however it is chunked', () => {
     const text = Buffer.from(`${'prose\r\n'.repeat(10)}begin 644 a.pdf\r\n\r\n#86)C\r\nend\r\n`);
     for (let at = 0; at < text.length; at += 1)
       assert.deepEqual(filesInText([text.subarray(0, at), text.subarray(at)]), [{ name: 'a.pdf', type: '' }]);

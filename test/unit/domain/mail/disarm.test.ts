@@ -1,4 +1,4 @@
-/** Active HTML of unauthenticated content. */
+/** Neutralising active HTML in unauthenticated content. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -17,7 +17,7 @@ const IMAGES = new Map([['cid:shot@x.example', 'shot@x.example']]);
 const body = (html: string): string =>
   /<body[^>]*>\r\n([\s\S]*)\r\n<\/body>/.exec(disarmHtml(html, IMAGES))![1]!;
 
-/** Every element of the result, as an independent parser reads it. */
+/** Checks every element of the result with an independent parser. */
 function assertHarmless(html: string): void {
   const made = disarmHtml(html, IMAGES);
   new Parser({
@@ -51,7 +51,7 @@ describe('disarmed HTML', () => {
     assert.equal(body('1 < 2 & 3 > "2"'), '1 &#60; 2 &#38; 3 &#62; &#34;2&#34;');
     assert.equal(body('a<embed src=x><svg/>b'), 'a  b');
   });
-  it('applies style sheets to their elements, and lets no style reach the next part', () => {
+  it('inlines style sheets, and lets no style affect the next part', () => {
     const sheet =
       '<!-- @import "x"; p.old, #gone {text-decoration:line-through} p {margin:0} @media print {p {color:red}} -->';
     assert.equal(
@@ -64,7 +64,7 @@ describe('disarmed HTML', () => {
       'background:#eee url(//e.example/a;b);display:none;position:fixed;margin:-90px;color:u\\72l(x);width:expression(x)';
     assert.equal(body(`<p style="${style}">x</p>`), '<p style="background:#eee">x</p>');
   });
-  it('shows link targets as text that no client makes a link of', () => {
+  it('shows link targets as text that no client turns into a link', () => {
     const cases = {
       '<a href="https://x.example/d?a=1&amp;b=2">here</a>.': 'here <https[:]//x[.]example/d?a=1&b=2>.',
       '<a href="https://x.example/">https://x.example</a>': 'https[:]//x[.]example',
@@ -86,9 +86,9 @@ describe('disarmed HTML', () => {
     for (const source of ['cid:secret', 'https://x.example/a.png', 'data:image/svg+xml;base64,AAAA'])
       assert.equal(body(`<img src="${source}" alt="Logo">`), '[Logo]');
   });
-  it('writes no reference and no script, however the markup is broken', () => {
+  it('emits no external reference and no script, however broken the markup is', () => {
     const attacks = [
-      '<img src="http://evil.example/?secret', // the gadget of EFAIL: a quote that never ends
+      '<img src="http://evil.example/?secret', // The EFAIL gadget: an unterminated quote.
       '<img src="http://evil.example/?">secret">',
       "<img/src='http://evil.example/'>",
       '<IMG\nSRC=http://evil.example/>',
@@ -127,7 +127,7 @@ describe('disarmed HTML', () => {
     }
     assert.ok(body('<img src="http://evil.example/?secret').includes('secret'));
   });
-  it('is harmless for any text, and stays so when done again', () => {
+  it('is harmless for any input, and stays so when disarmed again', () => {
     const unit = fc.constantFrom(
       '<',
       '>',
@@ -178,7 +178,7 @@ describe('disarmed HTML', () => {
       numRuns: 5_000,
     });
   });
-  it('is made in linear time', () => {
+  it('is produced in linear time', () => {
     const started = cpuMs();
     for (const hostile of [
       '<',
@@ -208,8 +208,8 @@ describe('disarmed HTML', () => {
   });
 });
 
-describe('a disarmed mail', () => {
-  it('has its HTML parts written anew, and all other octets as they were', () => {
+describe('a disarmed message', () => {
+  it('has its HTML parts rewritten, and all other bytes unchanged', () => {
     const bytes = fixture('outlook-mixed.eml');
     const out = bytesOf(disarmMail(octetsOf(bytes), parsed(bytes))!.pieces);
     const before = [...entitiesOf(parsed(bytes))];
@@ -228,7 +228,7 @@ describe('a disarmed mail', () => {
     const html = after.find((e) => e.contentType.value === 'text/html')!;
     assert.ok(textOf(decodedBody(octetsOf(out), html)).includes('Grüße'));
   });
-  it('hands out each original byte for byte, and only once', () => {
+  it('provides each original byte for byte, and only once', () => {
     const html = Buffer.from('<meta charset="windows-1250"><a href="https://x.example/">\xe8</a>', 'latin1');
     const bytes = Buffer.concat([mail('Content-Type: text/html\n\n'), html]);
     const made = disarmMail(octetsOf(bytes), parsed(bytes))!;
@@ -252,7 +252,7 @@ describe('a disarmed mail', () => {
     assert.deepEqual(html.match(/<img[^>]*>/g), Array(2).fill('<img src="cid:Logo@x.example">'));
     assert.equal(disarmMail(octetsOf(out), parsed(out)), null);
   });
-  it('hands out an attached message as a whole, so that its signature can still be verified', () => {
+  it('provides an attached message as a whole, so that its signature can still be verified', () => {
     const html = '--s\nContent-Type: text/html\n\n<img src="https://x.example/">\n';
     const attached = `Subject: Old\nContent-Type: multipart/mixed; boundary=s\n\n${html}${html}--s--`;
     const bytes = mail(
@@ -265,7 +265,7 @@ describe('a disarmed mail', () => {
     );
     assert.doesNotMatch(bytesOf(pieces).toString(), /<img/);
   });
-  it('stays within the limit of parts', () => {
+  it('stays within the part limit', () => {
     const bytes = mail(
       `Content-Type: multipart/mixed; boundary=b\n\n${'--b\nContent-Type: text/html\n\nx\n'.repeat(900)}--b--\n`,
     );
@@ -274,11 +274,11 @@ describe('a disarmed mail', () => {
     assert.equal(types.filter((type) => type === 'text/html').length, originals.length);
     assert.ok(originals.length > 0 && types.length + originals.length < PARTS_MAX);
   });
-  it('is the same mail when it has no HTML', () => {
+  it('is unchanged if it has no HTML', () => {
     const bytes = fixture('plain-7bit.eml');
     assert.equal(disarmMail(octetsOf(bytes), parsed(bytes)), null);
   });
-  it('reads HTML in the charset it claims, and makes an attachment of what it cannot disarm', () => {
+  it('decodes HTML in its declared charset, and turns what it cannot disarm into an attachment', () => {
     const utf16 = Buffer.concat([
       mail('Content-Type: text/html; charset=utf-16le\n\n'),
       Buffer.from('<img src=x>gr\u00fc\u00df', 'utf16le'),
@@ -295,7 +295,7 @@ describe('a disarmed mail', () => {
       ['from', 'content-type', 'content-disposition', 'content-transfer-encoding'],
     );
   });
-  it('keeps names, and the type of XML that is data', () => {
+  it('keeps file names, and the type of XML data', () => {
     const disarmed = (head: string, body: string) => {
       const bytes = mail(`Content-Type: ${head}\n\n${body}\n`);
       const out = bytesOf(disarmMail(octetsOf(bytes), parsed(bytes))!.pieces);

@@ -37,7 +37,7 @@ const part = (bytes: Buffer, i: number): string =>
   textOf(decodedBody(octetsOf(bytes), parsed(bytes).children[i]!));
 
 describe('a delivery report', () => {
-  it('has the three parts of RFC 6522 and says that a program wrote it', () => {
+  it('has the three parts of RFC 6522 and is marked as automatically generated', () => {
     const bytes = report();
     const root = parsed(bytes);
     assert.deepEqual(
@@ -53,7 +53,7 @@ describe('a delivery report', () => {
     assert.equal(firstValue(root.header, 'date'), 'Mon, 02 Nov 2026 10:00:00 +0000');
     assert.ok(isSevenBit(inspect([bytes])));
   });
-  it('gives each recipient a group of RFC 3464', () => {
+  it('has an RFC 3464 field group for each recipient', () => {
     const remote = { mta: 'mx.example.org', reply: '550 5.1.1 no\r\nInjected: yes' };
     const second: DsnRecipient = {
       address: 'lee@example.org',
@@ -74,20 +74,20 @@ describe('a delivery report', () => {
       ].join('\r\n'),
     ); // biome-ignore format: a list
   });
-  it('speaks English and German, without the content', () => {
+  it("is written in English and German, without the message's content", () => {
     const bytes = report();
     const text = part(bytes, 0);
     assert.match(text, /could not be delivered[\s\S]*konnte den unten genannten Empfängern/);
     assert.doesNotMatch(bytes.toString(), /Tabelle|\.xls/);
   });
-  it('names the mail in its subject, but not one that was opened', () => {
+  it('repeats the original subject, unless the message was decrypted', () => {
     const subject = (change: Partial<Facts>) =>
       firstValue(parsed(report({ languages: ['de'], ...change })).header, 'subject');
     assert.equal(subject({}), 'Nachricht nicht zugestellt: Report');
     assert.equal(subject({ opened: true }), 'Nachricht nicht zugestellt');
     assert.equal(subject({ original: null }), 'Nachricht nicht zugestellt');
   });
-  it("tells the gateway's own reasons in each language of the report", () => {
+  it("gives the gateway's own reasons in each language of the report", () => {
     for (const [failure, english, other] of [
       [
         'recipient-key-missing',
@@ -105,7 +105,7 @@ describe('a delivery report', () => {
       assert.match(rest, english);
     }
   });
-  it('quotes a few fields of the mail as it came, and only id and date of one that was opened', () => {
+  it('quotes a few original header fields, and only the ID and date of a decrypted message', () => {
     const asCame = part(report(), 2);
     assert.match(asCame, /^Subject: Report\r$/m);
     assert.doesNotMatch(asCame, /X-Priority|Content-Type|Sensitivity/);
@@ -117,7 +117,7 @@ describe('a delivery report', () => {
     const bcc = parsed(mail('Bcc: x@y.example\nSubject: Gr\u00fc\u00dfe \u0000\n\nx')).header;
     assert.equal(part(report({ original: bcc }), 2), 'Subject: =?UTF-8?B?R3LDvMOfZQ==?=\r\n');
   });
-  it('quotes encoded fields as they are, and makes ASCII of all others', () => {
+  it('quotes encoded fields unchanged, and converts all others to ASCII', () => {
     const quoted = (lines: string): string =>
       part(report({ original: parsed(mail(`${lines}\n\nx`)).header }), 2);
     const encoded = 'From: =?utf-8?Q?J=C3=B6rg?= <jo@example.com>\r\nSubject: =?iso-8859-1?Q?Gr=FC=DFe?=\r\n';
@@ -141,7 +141,7 @@ describe('a delivery report', () => {
     );
     assert.match(status, /^Final-Recipient: utf-8; j\\x\{F6\}\\x\{5C\}@example\.org\r$/m);
   });
-  it('comes about whatever foreign texts it holds', () => {
+  it('is generated whatever untrusted text it contains', () => {
     const text = fc.string({ unit: 'binary', maxLength: 80 });
     fc.assert(
       fc.property(text, text, text, text, (reply, orcpt, about, envid) => {
@@ -166,14 +166,14 @@ describe('a notice', () => {
     messageId: '<n@x>',
     kind: 'auto-replied' as const,
   };
-  it('is a plain text that says it was made by a program', () => {
+  it('is plain text and is marked as automatically generated', () => {
     const bytes = bytesOf(buildNotice(notice));
     const root = parsed(bytes);
     assert.equal(firstValue(root.header, 'auto-submitted'), 'auto-replied');
     assert.equal(textOf(decodedBody(octetsOf(bytes), root)), 'Zeile eins\r\nZeile zwei ü\r\n');
     assert.ok(parseAddressList(firstValue(root.header, 'to')!).ok);
   });
-  it('refuses line breaks in its fields', () => {
+  it('rejects line breaks in its fields', () => {
     for (const change of [
       { subject: 'a\r\nBcc: x' },
       { to: 'a@b\r\nBcc: x' },
@@ -186,7 +186,7 @@ describe('a notice', () => {
       });
     }
   });
-  it('answers persons only (RFC 3834 §2)', () => {
+  it('is not sent in reply to automatic messages (RFC 3834 §2)', () => {
     const plain = parsed(fixture('plain-7bit.eml')).header;
     assert.equal(mayAutoReply('jo@example.com', plain), true);
     for (const sender of [

@@ -1,7 +1,7 @@
 /**
- * Mutated real mail through everything that reads hostile mail bytes: documented results only.
+ * Runs mutated real messages through every parser of untrusted mail, and expects only documented results.
  *
- * SEALGATE_FUZZ_SECONDS and SEALGATE_FUZZ_SEED make longer and other runs; a failure prints its mail.
+ * SEALGATE_FUZZ_SECONDS and SEALGATE_FUZZ_SEED select longer or different runs. A failure prints its message.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -27,10 +27,10 @@ import { fuzzCases, fuzzSeed } from '../../../support/fault/mutation.ts';
 
 const CASES = 250;
 const seed = fuzzSeed(2026);
-/** One mail of some KiB must never take longer; the machine is shared. */
+/** The limit for one message of a few KiB, with a margin for a shared machine. */
 const MAIL_MS_MAX = 3_000;
 
-/** mulberry32: the same run for the same seed. */
+/** mulberry32, so that a seed reproduces its run. */
 function randomOf(start: number): (below: number) => number {
   let state = start >>> 0;
   return (below) => {
@@ -66,7 +66,7 @@ function mutate(mails: readonly Buffer[], random: (below: number) => number): Bu
   return bytes;
 }
 
-/** Each reader and rewriter once; what must hold of their results is asserted. */
+/** Runs each parser and rewriter once, and asserts the invariants of their results. */
 function exercise(bytes: Buffer, octets: Octets): void {
   const result = parseMime(octets);
   if (result.kind === 'failed') {
@@ -106,7 +106,7 @@ function exercise(bytes: Buffer, octets: Octets): void {
   assert.ok(isSevenBit(inspect(report)));
 }
 
-describe('readers of hostile mail', () => {
+describe('parsers of untrusted mail', () => {
   it(`give documented results for mutated mail (seed ${seed})`, () => {
     const random = randomOf(seed);
     const corpus = fixtureNames.map(fixture);
@@ -120,7 +120,7 @@ describe('readers of hostile mail', () => {
       } catch (error) {
         throw new Error(`mail ${n} of seed ${seed}, base64: ${bytes.toString('base64')}`, { cause: error });
       }
-      // Some mutants are mutated further; bounded in number and size.
+      // Some mutants are mutated further, up to a limit on number and size.
       if (n % 10 === 0 && bytes.length < 20_000 && mails.length < corpus.length * 3) mails.push(bytes);
     }
   });

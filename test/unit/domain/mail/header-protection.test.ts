@@ -44,7 +44,7 @@ x
 `),
 );
 
-describe('header protection of an outgoing mail', () => {
+describe('header protection of an outgoing message', () => {
   it('copies the fields into the encrypted part and hides the subject outside (hcp_baseline)', () => {
     const { outer, inner, sevenBit } = protectHeader(original, null, true, 'hidden');
     assert.ok(sevenBit);
@@ -57,7 +57,7 @@ describe('header protection of an outgoing mail', () => {
       'HP-Outer: Message-ID: <1@example.com>', 'Content-Type: text/plain; charset=utf-8; hp="cipher"; protected-headers="v1"',
     ]); // biome-ignore format: a list
   });
-  it('says all outside again when nothing is hidden, and nothing about outside when only signed', () => {
+  it('repeats all outer fields if nothing is hidden, and none if the message is only signed', () => {
     const copied = protectHeader(original, null, true, 'copied');
     assert.ok(lines(copied.inner).includes('HP-Outer: Subject: The secret plan'));
     assert.ok(lines(copied.outer).includes('Thread-Topic: The secret plan'));
@@ -69,7 +69,7 @@ describe('header protection of an outgoing mail', () => {
       'Content-Transfer-Encoding: base64',
     ]);
   });
-  it('marks a part without Content-Type, and one that bears a foreign mark', () => {
+  it('marks a part without a Content-Type, and one that already has a foreign marker', () => {
     const bare = parsed(mail('Subject: x\n\nx\n'));
     assert.ok(
       lines(protectHeader(bare, null, false, 'copied').inner).includes(
@@ -81,7 +81,7 @@ describe('header protection of an outgoing mail', () => {
       'Content-Type: text/html; charset=utf-8; hp="cipher"; protected-headers="v1"',
     ]);
   });
-  it('copies only what no filter on the way strips, in short lines of ASCII', () => {
+  it('copies only fields that filters in transit do not strip, in short ASCII lines', () => {
     const references = `References: ${'<0123456789@example.com> '.repeat(60).trim()}`;
     const text = `From: Jörg <jo@example.com>\nUser-Agent: x\nX-Mailer: x\nX-Originating-IP: [192.0.2.1]\nX-Priority: 1\nOrganization: y\n${references}`;
     for (const encrypts of [false, true]) {
@@ -94,7 +94,7 @@ describe('header protection of an outgoing mail', () => {
       assert.equal(entity(made.inner).header.fields[1]?.value, references.slice(12));
     }
   });
-  it('gives a part that reads back with its mark, whatever the mail', () => {
+  it('produces a part that parses with its marker, for any message', () => {
     for (const name of fixtureNames) {
       const root = parsed(fixture(name));
       for (const policy of ['copied', 'hidden'] satisfies HeaderPolicy[]) {
@@ -109,11 +109,11 @@ describe('header protection of an outgoing mail', () => {
   });
 });
 
-describe('header protection of an incoming mail', () => {
+describe('header protection of an incoming message', () => {
   const restore = (outerText: string, innerText: string, signers: string[] = []) =>
     restoreHeader(parsed(mail(`${outerText}\n\nx`)).header, parsed(mail(`${innerText}\n\nx`)), signers);
 
-  it('gives back what was protected', () => {
+  it('restores the protected fields', () => {
     const { outer, inner } = protectHeader(original, null, true, 'hidden');
     const restored = restoreHeader(entity(outer).header, entity(inner), []);
     assert.deepEqual(
@@ -131,7 +131,7 @@ describe('header protection of an incoming mail', () => {
     }
     assert.doesNotMatch(text.join('\n'), /hp=|HP-Outer|\[\.\.\.\]/);
   });
-  it('never takes Received and other traces from inside', () => {
+  it('never takes Received or other trace fields from the inner header', () => {
     const restored = restore(
       'Received: from real by us\nFrom: jo@example.com',
       'Received: from forged by them\nAuthentication-Results: us; dkim=pass\nX-Sealgate-Status: v=1\nBcc: x@example.org\nFrom: jo@example.com\nContent-Type: text/plain; hp="cipher"',
@@ -143,7 +143,7 @@ describe('header protection of an incoming mail', () => {
       'Content-Type: text/plain',
     ]);
   });
-  it('ends no line where only some readers would', () => {
+  it('emits no line break that only some parsers would recognise', () => {
     const inner = Buffer.from(
       'Subject: a\rFrom: boss@ours.example\nTo: z\r\r\nContent-Type: text/plain; hp=clear\r\n\r\nx',
     );
@@ -151,7 +151,7 @@ describe('header protection of an incoming mail', () => {
     assert.doesNotMatch(Buffer.from(fields).toString(), /\r(?!\n)|(?<!\r)\n/);
     assert.ok(lines(fields).includes('Subject: a From: boss@ours.example'));
   });
-  it('drops shown fields that were added outside', () => {
+  it('drops user-visible fields that were added to the outer header', () => {
     const restored = restore(
       'From: jo@example.com\nReply-To: thief@evil.example\nSubject: [...]\nList-Id: <l.example>\nX-Spam: no',
       'From: jo@example.com\nSubject: plan\nContent-Type: text/plain; hp="clear"',
@@ -160,7 +160,7 @@ describe('header protection of an incoming mail', () => {
       'List-Id: <l.example>', 'X-Spam: no', 'From: jo@example.com', 'Subject: plan', 'Content-Type: text/plain',
     ]); // biome-ignore format: a list
   });
-  it('keeps the outer From and tells, unless the valid signature is of the inner one', () => {
+  it('keeps the outer From and reports the mismatch, unless the inner From has a valid signature', () => {
     const outer = 'From: mallory@evil.example\nSubject: x';
     const inner = 'From: Boss <boss@ours.example>\nSubject: pay\nContent-Type: text/plain; hp="cipher"';
     const unsigned = restore(outer, inner);
@@ -178,7 +178,7 @@ describe('header protection of an incoming mail', () => {
     );
     assert.deepEqual(twice.fromMismatch, { outer: 'jo@example.com', inner: '' });
   });
-  it('leaves a part without the mark alone, whatever fields it has', () => {
+  it('leaves an unmarked part alone, whatever fields it has', () => {
     const restored = restore(
       'From: jo@example.com\nSubject: outer',
       'From: boss@ours.example\nSubject: inner\nContent-Type: text/plain',
@@ -188,7 +188,7 @@ describe('header protection of an incoming mail', () => {
       lines(restored.fields).includes('Subject: outer') && !lines(restored.fields).includes('Subject: inner'),
     );
   });
-  it('takes a whole mail inside for the mail itself (RFC 8551 §3.1), and one of somebody else for a file', () => {
+  it('unwraps an inner message (RFC 8551 §3.1), but treats one from another author as an attachment', () => {
     const outer = 'From: jo@example.com\nSubject: [...]\nReply-To: thief@evil.example';
     const wrap = (from: string, type = 'message/rfc822', inner = 'text/html') =>
       restore(outer, `Content-Type: ${type}\n\nFrom: ${from}\nSubject: plan\nContent-Type: ${inner}`);
@@ -209,7 +209,7 @@ describe('header protection of an incoming mail', () => {
       assert.deepEqual([scheme, payload.contentType.value], [null, 'message/rfc822']);
     }
   });
-  it('reads the protected-headers of older programs as replacements only', () => {
+  it('treats legacy protected-headers as replacements only', () => {
     const restored = restore(
       'From: jo@example.com\nTo: kim@example.org\nSubject: ...',
       'Subject: plan\nContent-Type: text/plain; protected-headers="v1"',
@@ -220,7 +220,7 @@ describe('header protection of an incoming mail', () => {
       ['From: jo@example.com', 'To: kim@example.org', 'Subject: plan', 'Content-Type: text/plain'],
     );
   });
-  it('makes a header with one well-formed structure of any two, and never a From that nobody sent', () => {
+  it('merges any two headers into one well-formed header, and never invents a From', () => {
     const line = fc.constantFrom(
       'From: a@x.example',
       'From: b@y.example',

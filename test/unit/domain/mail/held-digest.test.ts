@@ -1,4 +1,4 @@
-/** The daily mail about held mails: when it is due, and that of several gateways one sends it. */
+/** The daily quarantine digest: when it is due, and that only one of several gateways sends it. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -18,19 +18,19 @@ const set = (time: string): HeldDigest => {
   );
 };
 
-describe('the daily mail about held mails', () => {
-  it('is off until somebody sets it', () => {
+describe('the daily quarantine digest', () => {
+  it('is off until it is configured', () => {
     assert.equal(isDigestDue(heldDigestDecider.zero, { day: '2026-12-21', time: '23:59' }), false);
   });
 
-  it('is due from its time on, the same day when it was set before', () => {
+  it('is due from its configured time, on the same day if it was configured earlier', () => {
     assert.equal(isDigestDue(set('07:00'), { day: '2026-12-20', time: '07:59' }), false);
     assert.equal(isDigestDue(set('07:00'), { day: '2026-12-20', time: '08:00' }), true);
     assert.equal(isDigestDue(set('15:00'), { day: '2026-12-20', time: '15:01' }), false);
     assert.equal(isDigestDue(set('15:00'), { day: '2026-12-21', time: '08:00' }), true);
   });
 
-  it('is recorded once a day, whoever asks second', () => {
+  it('is recorded once a day, even if a second gateway tries', () => {
     const tell = { type: 'TellHeld', day: '2026-12-20', mails: 3, at: 2 } as const;
     const first = heldDigestDecider.decide(tell, set('07:00'));
     assert.equal(first.kind === 'accepted' && first.events.length, 1);
@@ -42,7 +42,7 @@ describe('the daily mail about held mails', () => {
     assert.equal(second.kind === 'accepted' && second.events.length, 0);
   });
 
-  it('refuses a time that is none, and no addresses', () => {
+  it('rejects an invalid time and an empty address list', () => {
     for (const wrong of [
       { ...settings, time: '24:00' },
       { ...settings, to: [] },

@@ -1,4 +1,4 @@
-/** What rules ask about a mail. */
+/** The message properties that rules can test. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -12,8 +12,8 @@ const named = (name: string) => of(fixture(name));
 const kindsOf = (bytes: Buffer) =>
   protectionsIn(octetsOf(bytes), parsed(bytes)).map((p) => `${p.technology} ${p.kind}`);
 
-describe('the properties of a mail', () => {
-  it('are its size, subject and id', () => {
+describe('the properties of a message', () => {
+  it('include its size, subject and ID', () => {
     const mixed = named('utf8-8bit.eml');
     assert.deepEqual(
       [mixed.subject, mixed.messageId, mixed.sizeBytes],
@@ -21,11 +21,11 @@ describe('the properties of a mail', () => {
     );
     assert.deepEqual([named('no-body.eml').messageId, of(mail('\nx')).subject], [null, '']);
   });
-  it('are its attachments by name and type, decoded', () => {
+  it('include its attachments, with decoded names and types', () => {
     assert.deepEqual(named('outlook-mixed.eml').attachments, [
       { name: 'Übersicht.xls', type: 'application/vnd.ms-excel' },
     ]);
-    assert.deepEqual(named('apple-rfc2231.eml').attachments, []); // A picture of the text.
+    assert.deepEqual(named('apple-rfc2231.eml').attachments, []); // An inline image.
     assert.deepEqual(named('tnef.eml').attachments, [
       { name: 'winmail.dat', type: 'application/ms-tnef', isPackage: true, isOpaque: true },
     ]);
@@ -47,7 +47,7 @@ describe('the properties of a mail', () => {
       { name: '..\\..\\a.txt', type: 'text/plain' },
     ]);
   });
-  it('are priority and sensitivity', () => {
+  it('include priority and sensitivity', () => {
     const mixed = named('outlook-mixed.eml');
     assert.deepEqual([mixed.priority, mixed.sensitivity], ['high', 'company-confidential']);
     const priority = (field: string) => of(mail(`${field}\n\nx`)).priority;
@@ -66,7 +66,7 @@ describe('the properties of a mail', () => {
     );
     assert.equal(of(mail('Sensitivity: whatever\n\nx')).sensitivity, null);
   });
-  it('are how it is protected, by structure', () => {
+  it('include its protection, as shown by its structure', () => {
     const flags = (name: string) => [named(name).isEncrypted, named(name).isSigned];
     assert.deepEqual(flags('plain-7bit.eml'), [false, false]);
     assert.deepEqual(flags('signed-smime.eml'), [false, true]);
@@ -74,7 +74,7 @@ describe('the properties of a mail', () => {
     assert.deepEqual(flags('encrypted-pgp.eml'), [true, false]);
     assert.deepEqual(flags('inline-pgp.eml'), [false, true]);
   });
-  it('are calendar, automatic, list', () => {
+  it('include whether it is a calendar, automatic or list message', () => {
     assert.deepEqual(
       fixtureNames.filter((name) => named(name).isCalendar),
       ['calendar.eml'],
@@ -99,7 +99,7 @@ describe('the properties of a mail', () => {
 });
 
 describe('the kind of protection', () => {
-  it('is read from types, parameters, names and armour', () => {
+  it('is derived from types, parameters, names and armour', () => {
     const kind = (head: string, body = 'x') => kindsOf(mail(`${head}\n\n${body}\n`));
     assert.deepEqual(kind('Content-Type: application/pkcs7-mime'), ['smime opaque']);
     assert.deepEqual(kind('Content-Type: application/x-pkcs7-mime; smime-type=Signed-Data'), [
@@ -146,7 +146,7 @@ describe('the kind of protection', () => {
       [],
     );
   });
-  it('is that of the entity alone, or of all in the mail', () => {
+  it('can be determined for one entity or for the whole message', () => {
     const nested = mail(
       'Content-Type: multipart/mixed; boundary=b\n\n--b\n\nhi\n--b\nContent-Type: application/pkcs7-mime; smime-type=enveloped-data\n\nMIA=\n--b--\n',
     );
@@ -162,7 +162,7 @@ describe('commands in a subject', () => {
     assert.deepEqual(wordsInBraces('{} { } {a{b}} {unclosed'), ['b']);
     assert.deepEqual(wordsInBraces(`{${'x'.repeat(61)}}`), []);
   });
-  it('vanish, and nothing else', () => {
+  it('are removed without changing anything else', () => {
     const commands = new Set(['encrypt', 'send keys']);
     assert.equal(withoutCommands('{encrypt} Offer  {Send Keys} for {you}', commands), 'Offer for {you}');
     assert.equal(withoutCommands('Offer  for {you}', commands), 'Offer  for {you}');
@@ -173,19 +173,19 @@ describe('commands in a subject', () => {
       '{encrypt} a b',
     );
   });
-  it('are the same in each composition of their letters', () => {
+  it('are the same in every Unicode normalisation form', () => {
     const commands = new Set(['schlüssel']);
     assert.deepEqual(wordsInBraces('{Schlu\u0308ssel}'), ['schlüssel']);
     assert.equal(withoutCommands('{Schlu\u0308ssel} x', commands), 'x');
   });
-  it('do not come out of each other', () => {
+  it('are not created by removing other commands', () => {
     const commands = new Set(['encrypt']);
     assert.equal(withoutCommands('{enc{encrypt}rypt} x', commands), 'x');
     const nested = `${'{enc'.repeat(50)}{encrypt}${'rypt}'.repeat(50)}`;
     assert.ok(!/[{}]/.test(withoutCommands(nested, commands)));
   });
   it('are found in linear time', () => {
-    const started = process.cpuUsage(); // Not the time of a busy machine.
+    const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.
     for (const hostile of ['{', '{ ', '{a', '{ a ', '}{', '{a }']) wordsInBraces(hostile.repeat(60_000));
     assert.ok(process.cpuUsage(started).user < 5_000_000);
   });

@@ -1,4 +1,4 @@
-/** Header edits; all other octets stay. */
+/** Header edits, which leave all other bytes unchanged. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -36,7 +36,7 @@ describe('header edits', () => {
     ];
     assert.equal(apply(bytes, both), 'X: 1\r\nA: 1\r\na: 3\r\nY: 2\r\n\r\nbody\r\n');
   });
-  it('work on a mail that is only a header without a last line end', () => {
+  it('work on a header-only message without a final line ending', () => {
     assert.equal(
       apply(Buffer.from('X-A: 1'), [{ kind: 'append', bytes: textField('B', '2') }]),
       'X-A: 1\r\nB: 2\r\n',
@@ -47,7 +47,7 @@ describe('header edits', () => {
     assert.throws(() => apply(bytes, [...deleteNamed(header, 'a'), ...deleteNamed(header, 'a')]), RangeError);
     assert.throws(() => apply(bytes, [{ kind: 'delete', start: 0, end: 999 }]), RangeError);
   });
-  it('none leave the mail as it is; added and deleted again, it is the same', () => {
+  it('leave the message unchanged if there are none, or if a field is added and deleted again', () => {
     for (const name of fixtureNames) {
       const original = fixture(name);
       assert.equal(apply(original, []), original.toString(), name);

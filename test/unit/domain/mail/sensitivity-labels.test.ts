@@ -1,4 +1,4 @@
-/** Sensitivity labels of Microsoft 365, in the forms in which mails carry them. */
+/** Microsoft 365 sensitivity labels, in the forms in which messages carry them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseHeader } from '#domain/formats/mime/header.ts';
@@ -16,7 +16,7 @@ const labelsIn = (...fields: string[]) => {
 const names = (...fields: string[]): string[] => labelsIn(...fields).map(({ name }) => name);
 
 describe('a sensitivity label', () => {
-  it('is read as Outlook and Exchange Online fold it', () => {
+  it('is parsed as Outlook and Exchange Online fold it', () => {
     const written = [
       `msip_labels: MSIP_Label_${A}_Enabled=true;`,
       ` MSIP_Label_${A}_SetDate=2026-06-03T15:09:46Z; `,
@@ -29,7 +29,7 @@ describe('a sensitivity label', () => {
     assert.deepEqual(labelsIn(...written), [{ guid: A, name: 'Highly Confidential - All Employees' }]);
   });
 
-  it('of each organisation counts, and none that is switched off', () => {
+  it('counts for every organisation, unless it is disabled', () => {
     const one = (guid: string, enabled: string, name: string): string =>
       `MSIP_Label_${guid}_Enabled=${enabled};MSIP_Label_${guid}_Name=${name}`;
     assert.deepEqual(names(`msip_labels: ${one(A, 'True', 'Secret')}; ${one(B, 'true', 'Open')};`), [
@@ -40,7 +40,7 @@ describe('a sensitivity label', () => {
     assert.deepEqual(labelsIn(`msip_labels: MSIP_Label_${A.toUpperCase()}_Name=`), [{ guid: A, name: '' }]);
   });
 
-  it('is read from a field for each property, and from encoded words', () => {
+  it('is parsed from one field per property, and from encoded words', () => {
     assert.deepEqual(names(`msip_label_${A}_enabled: true`, `msip_label_${A}_name: Public-AIP 2.0`), [
       'Public-AIP 2.0',
     ]);
@@ -50,14 +50,14 @@ describe('a sensitivity label', () => {
     assert.deepEqual(names(`MSIP_Labels: =?utf-8?B?${encoded}?=`), ['Öffentlich']);
   });
 
-  it('is none where the field holds something else', () => {
+  it('is not found if the field holds something else', () => {
     assert.deepEqual(
       labelsIn('msip_labels:', 'msip_labels: Secret; =;MSIP_Label_1_Name=x', 'msip_label_x: y'),
       [],
     );
   });
 
-  it('is asked for by name or GUID', () => {
+  it('is matched by name or GUID', () => {
     const labels = [{ guid: A, name: 'Highly Confidential' }];
     for (const label of ['highly confidential', '*confidential*', A.toUpperCase(), ['Secret', A], '*'])
       assert.ok(holds({ label }, {}, { labels }), String(label));

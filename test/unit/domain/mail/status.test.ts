@@ -1,4 +1,4 @@
-/** The status for the reader: ours, and what is removed because it only looks like ours. */
+/** The security status shown to the reader, and the removal of forged ones. */
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -67,9 +67,9 @@ const stripped = (bytes: Buffer): Buffer => {
   return bytesOf(applyEdits(octetsOf(bytes), entity.header, stripForged(entity)));
 };
 
-describe('our status', () => {
+describe("the gateway's status", () => {
   const bytes = fixture('plain-7bit.eml');
-  it('is a line of words with a MAC over it, over Message-ID, From and Date, and over the report', async () => {
+  it('is a line of keywords with a MAC that also covers Message-ID, From, Date and the report', async () => {
     const header = parsed(await stamped(bytes, verified)).header;
     const value = firstValue(header, 'x-sealgate-status')!;
     const match = /^(.*); mac=([A-Za-z0-9+/=]+)$/.exec(value)!;
@@ -80,7 +80,7 @@ describe('our status', () => {
     const covered = `sealgate-status 1\n${match[1]}\nfrom:Jo Doe <jo@example.com>\ndate:Mon, 2 Nov 2026 10:00:00 +0100\nmessage-id:<1@example.com>\nreport:${firstValue(header, 'x-sealgate-report')}\n`;
     assert.equal(match[2], macOf(Buffer.from(covered)).toString('base64'));
   });
-  it('is known again behind a scanner that folds its fields anew, and on no other mail', async () => {
+  it('is recognised after a scanner refolds its fields, but not on another message', async () => {
     const mail = await stamped(bytes, verified, false, 'de');
     const isOurs = (text: string): Promise<boolean> =>
       hasOurStatus(parsed(Buffer.from(text, 'latin1')).header, async (d) => macOf(d));
@@ -93,7 +93,7 @@ describe('our status', () => {
     assert.equal(await isOurs(`X-Sealgate-Report: another\r\n${text}`), false);
     assert.equal(await isOurs(bytes.toString('latin1')), false);
   });
-  it('names the algorithms of a signature that held, whoever made it', async () => {
+  it('names the algorithms of a valid signature, whoever made it', async () => {
     for (const outcome of ['valid', 'gateway', 'not-verified'] as const) {
       const layer = {
         kind: 'signed',
@@ -114,7 +114,7 @@ describe('our status', () => {
     assert.match(firstValue(header, 'x-sealgate-report') ?? '', /could NOT be checked: the CA certificate/);
     assert.match(firstValue(header, 'x-sealgate-status') ?? '', /signature=not-verified/);
   });
-  it('tells people in their language, weak algorithms and problems named', async () => {
+  it("is explained in the reader's language, naming weak algorithms and problems", async () => {
     const report = async (v: Verdict, language: 'en' | 'de') =>
       firstValue(parsed(await stamped(bytes, v, false, language)).header, 'x-sealgate-report');
     assert.equal(
@@ -145,7 +145,7 @@ describe('our status', () => {
       }
     }
   });
-  it('tags the subject by setting, and says nothing of an ordinary mail', async () => {
+  it('tags the subject as configured, and adds nothing to an ordinary message', async () => {
     assert.equal(
       subjectOf(parsed(await stamped(bytes, verified, true)).header),
       '[encrypted, signature valid] Plain',
@@ -160,7 +160,7 @@ describe('our status', () => {
     );
     assert.deepEqual(await stamped(bytes, NO_PROTECTION, true), bytes);
   });
-  it('cannot be broken out of by a name in a certificate', async () => {
+  it('cannot be escaped by a name in a certificate', async () => {
     const evil = {
       ...signer,
       name: 'x\r\nX-Evil: 1',
@@ -181,7 +181,7 @@ describe('a forged status', () => {
   const subjectAfter = (subject: string) =>
     subjectOf(parsed(stripped(Buffer.concat([Buffer.from(`Subject: ${subject}\r\n\r\nx`)]))).header);
 
-  it('is removed from the header in any case, folding and letters', () => {
+  it('is removed from the header regardless of case, folding and look-alike letters', () => {
     const out = textOf([
       stripped(
         mail(
@@ -204,7 +204,7 @@ describe('a forged status', () => {
     }
     assert.equal(subjectAfter('Re: [encrypted, signature valid] Hello'), 'Re: Hello');
   });
-  it('is removed in look-alike letters, with invisible characters, in other brackets', () => {
+  it('is removed despite look-alike letters, invisible characters or other brackets', () => {
     const forms = [
       '[ѕіgnаturе vаlіd]', // Cyrillic
       '[SIGNATURE VALID]',
@@ -233,7 +233,7 @@ describe('a forged status', () => {
       assert.equal(left, 'Hello', form);
     }
   });
-  it('is removed from within encoded words of any charset, and from every Subject', () => {
+  it('is removed from encoded words in any charset, and from every Subject field', () => {
     const words = [
       '=?utf-8?q?=5Bsignature_valid=5D?= Hello',
       '=?utf-8?b?W3NpZ25h?= =?utf-8?b?dHVyZSB2YWxpZF0=?= Hello',
@@ -250,7 +250,7 @@ describe('a forged status', () => {
       ['a', 'b'],
     );
   });
-  it('is not seen in honest mail, which keeps every octet', () => {
+  it('is not detected in legitimate mail, which stays unchanged', () => {
     for (const name of fixtureNames) assert.deepEqual(stripped(fixture(name)), fixture(name), name);
     const honest = [
       '[encrypted-devel] list mail',
@@ -266,7 +266,7 @@ describe('a forged status', () => {
       assert.deepEqual(stripped(bytes), bytes, subject);
     }
   });
-  it('has nothing left to remove after removal, in bounded time', () => {
+  it('is removed completely in one pass, in bounded time', () => {
     const unit = fc.constantFrom(
       '[',
       ']',

@@ -1,4 +1,4 @@
-/** Only who has signed in there counts as a partner who wrote in the portal or in webmail. */
+/** A message counts as written in the portal or in webmail only if its author signed in there. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
@@ -18,13 +18,13 @@ const session: SessionFacts = {
   receivedAtMs: 0,
 };
 
-describe('a mail written in a browser', () => {
-  it('is known by the partner who had signed in', () => {
+describe('a message written in a browser', () => {
+  it('is attributed to the external user who signed in', () => {
     assert.deepEqual(writtenIn(session), { place: 'webmail', address: 'mia@client.example' });
     assert.equal(writtenIn({ ...session, listener: 'portal' })?.place, 'portal');
   });
 
-  it('is none that came by SMTP, whatever the listener is called', () => {
+  it('is never one that arrived by SMTP, whatever the listener is called', () => {
     assert.equal(writtenIn({ ...session, authenticatedAs: null }), null);
     assert.equal(writtenIn({ ...session, provenBy: 'password' }), null);
     assert.equal(writtenIn({ ...session, zone: 'inside' }), null);

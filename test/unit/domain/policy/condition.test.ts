@@ -1,4 +1,4 @@
-/** What holds for every kind of condition, those to come too. */
+/** Properties of every condition kind, including future ones. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -18,10 +18,10 @@ const placesIn = (texts: object): [string, string[]][] =>
 
 describe('each kind of condition', () => {
   for (const [kind, { begin }] of Object.entries(CONDITION_KINDS)) {
-    it(`${kind}: has the same places to fill in every language, and begins with what it may ask`, () => {
+    it(`${kind}: has the same placeholders in every language, and a valid initial value`, () => {
       const key = kind as keyof typeof CONDITION_KINDS;
       for (const own of [de, nl]) assert.deepEqual(placesIn(own[key]), placesIn(en[key]));
-      // What the operator has to say himself is empty at first.
+      // A value that the operator must supply is initially empty.
       if (begin === '' || (Array.isArray(begin) && begin.length === 0)) return;
       const rule = { name: 'x', when: { [kind]: begin }, passes: [{ actions: [{ do: 'hold' }] }] };
       assert.ok('book' in parseRuleSet({ version: 1, rules: [rule] }));

@@ -1,10 +1,10 @@
-/** Who reads along, by the form of a rule book. */
+/** The additional recipients that a rule set names. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { copyRecipients } from '#domain/policy/copy-recipients.ts';
 import { ruleSetSchema } from '#domain/policy/rule-set.ts';
 
-it('names whom copies, forwarded mail and alerts go to, each once', () => {
+it('lists each target of copies, forwarding and alerts once', () => {
   const to = (address: string): string[] => [address];
   const book = ruleSetSchema.parse({
     version: 1,

@@ -1,4 +1,4 @@
-/** What a rule book leaves without a rule. */
+/** The mail that a rule set does not cover. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Condition } from '#domain/policy/condition.ts';
@@ -10,15 +10,15 @@ const gaps = (...conditions: Condition[]): string[] =>
     rules: conditions.map((when, i) => ({ name: `${i}`, when, passes: [{ actions: [{ do: 'hold' }] }] })),
   }).map(({ direction, covered }) => `${direction}: ${covered}`);
 
-describe('a rule book', () => {
-  it('with a last rule for each direction has no gap', () => {
+describe('a rule set', () => {
+  it('with a catch-all rule for each direction has no gap', () => {
     assert.deepEqual(coverageGaps(DEFAULT_RULE_SET), []);
     assert.deepEqual(gaps({ always: true }), []);
     assert.deepEqual(gaps({ direction: 'incoming' }, { not: { direction: 'incoming' } }), []);
     assert.deepEqual(gaps({ any: [{ isSigned: true }, { all: [] }] }), []);
   });
 
-  it('is told which mail it would return whole', () => {
+  it('gets a warning for a direction in which all mail would bounce', () => {
     assert.deepEqual(gaps({ direction: 'outgoing' }), ['incoming: none', 'internal: none']);
     assert.deepEqual(gaps({ not: { direction: 'incoming' } }), ['incoming: none']);
     assert.deepEqual(
@@ -27,7 +27,7 @@ describe('a rule book', () => {
     );
   });
 
-  it('is told where only some mail has a rule', () => {
+  it('gets a warning for a direction that is only partly covered', () => {
     const some: Condition = { all: [{ direction: 'incoming' }, { sender: 'partner.example' }] };
     assert.deepEqual(gaps(some, { not: { direction: 'incoming' } }), ['incoming: some']);
   });

@@ -117,7 +117,7 @@ function recorded(rules: RuleSet, seen: DecisionView, more: Iterable<string> = [
 }
 
 describe('a recorded decision', () => {
-  it('is the same when it is made again, whatever the mail and the rules are', () => {
+  it('replays with the same result, for any message and rules', () => {
     fc.assert(
       fc.property(book, view, (rules, seen) => {
         const compiled = ruledBy(rules);
@@ -130,7 +130,7 @@ describe('a recorded decision', () => {
     );
   });
 
-  it('can be asked of another book whose header fields were recorded, too', () => {
+  it('can be replayed with another rule set whose header fields were also recorded', () => {
     fc.assert(
       fc.property(book, book, view, (rules, draft, seen) => {
         const record = recorded(rules, seen, referencedFields(draft));
@@ -141,7 +141,7 @@ describe('a recorded decision', () => {
     );
   });
 
-  it('does not guess a header field that nobody asked for', () => {
+  it('does not guess a header field that was not recorded', () => {
     const [seen] = fc.sample(view, { numRuns: 1, seed: 1 });
     const record = recorded(bookOf([]), { ...seen!, isPortalCopy: false }, ['x-spam']);
     assert.ok(Array.isArray(record.view.mail.header('X-Spam')));
@@ -152,8 +152,8 @@ describe('a recorded decision', () => {
   });
 });
 
-describe('facts as text', () => {
-  it('come back by their types, whatever strangers name their fields', () => {
+describe('serialised facts', () => {
+  it('round-trip with their types, whatever untrusted field names they have', () => {
     const facts = {
       set: new Set(['a', 1]),
       map: new Map([['k', new Set([2])]]),
@@ -167,7 +167,7 @@ describe('facts as text', () => {
     assert.deepEqual(parseFacts(serialiseFacts(facts)), facts);
   });
 
-  it('are refused where a fact has none', () => {
+  it('are rejected if a fact cannot be serialised', () => {
     assert.throws(() => serialiseFacts({ ask: () => 1 }), TypeError);
   });
 });

@@ -1,4 +1,4 @@
-/** What a draft is refused for, and what its author is asked to look at again. */
+/** The errors and warnings for a draft rule set. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
@@ -19,15 +19,15 @@ const to = (name: string, recipient: string, deliverTo: string) => ({
 });
 const out = { direction: 'outgoing' };
 
-describe('the rules of a new gateway', () => {
-  it('give no doubt', () => {
+describe('the default rules', () => {
+  it('cause no warnings', () => {
     const read = parseRuleSet(DEFAULT_RULE_SET);
     assert.deepEqual('doubts' in read && read.doubts, []);
   });
 });
 
-describe('a draft is refused', () => {
-  it('when mail goes in circles', () => {
+describe('a draft is rejected', () => {
+  it('when it has a delivery loop', () => {
     const circle = [to('a', 'a@example.org', 'b@example.org'), to('b', 'b@example.org', 'a@example.org')];
     assert.match(
       problemsOf(circle),
@@ -39,7 +39,7 @@ describe('a draft is refused', () => {
       to('d', 'list:d', 'x@old.example.org'),
     ];
     assert.match(problemsOf(three, { lists: { d: ['d@example.org'] } }), /delivery loop/);
-    // It ends with somebody.
+    // This chain ends in a delivery.
     assert.equal(problemsOf(three.slice(0, 2)), '');
     assert.equal(
       problemsOf([to('all', 'example.org', 'desk@example.org'), rule('rest', { always: true })]),
@@ -82,8 +82,8 @@ describe('a draft is refused', () => {
   });
 });
 
-describe('a doubt is told', () => {
-  it('about a rule that is never asked', () => {
+describe('a warning is given', () => {
+  it('about an unreachable rule', () => {
     const shadowed = (...conditions: unknown[]): string =>
       doubtsOf(conditions.map((when, i) => rule(`r${i}`, when)));
     assert.match(
@@ -98,11 +98,11 @@ describe('a doubt is told', () => {
     assert.match(shadowed(...all, { always: true }), /^rules\.3\.when/);
     assert.equal(shadowed({ all: [out, { isSigned: true }] }, out), '');
     assert.equal(shadowed({ any: [{ isSigned: true }, out] }, { always: true }), '');
-    // A mail that was let past the first one comes to the second.
+    // A message released past the first rule reaches the second.
     assert.equal(doubtsOf([rule('held', out, [{ do: 'hold' }]), rule('sent', out)]), '');
   });
 
-  it('about a command that would take away a protection', () => {
+  it('about a command that would remove protection', () => {
     const commands = { plain: 'plain' };
     const told = (...rules: object[]): string => doubtsOf(rules, { commands });
     const asked = { command: 'plain' };
@@ -111,7 +111,7 @@ describe('a doubt is told', () => {
       told(rule('Plain', { all: [out, asked] }), rest),
       /^rules\.0\.when: the command 'plain' would remove protection and is ignored in that case: 'Outgoing' applies instead of 'Plain'$/,
     );
-    // A rule for some mail only counts as well.
+    // A rule that covers only some mail also counts.
     const bank = rule('Bank', { recipient: 'bank.example' }, encrypt);
     assert.match(told(rule('Plain', asked), bank, rule('rest', { always: true })), /: 'Bank' applies/);
     assert.match(
@@ -123,7 +123,7 @@ describe('a doubt is told', () => {
     assert.equal(told(rule('Plain', { all: [asked, { isEncrypted: true }] }), rest), '');
   });
 
-  it('about meeting requests that leave open although a rule demands encryption', () => {
+  it('about meeting requests that are sent unencrypted although a rule requires encryption', () => {
     const told = (meetingRequests: string, action: object): string =>
       doubtsOf([rule('Board', out, [action])], { meetingRequests });
     const demanded = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
@@ -132,7 +132,7 @@ describe('a doubt is told', () => {
     assert.equal(told('untouched', { ...demanded, otherwise: 'clear' }), '');
   });
 
-  it('about commands that nobody can write, or that mean two things', () => {
+  it('about commands that cannot be typed or are ambiguous', () => {
     const told = (commands: object): string => doubtsOf([], { commands });
     assert.match(told({ secure: '{secure}' }), /^commands\.secure: '\{secure\}' is not a valid command/);
     assert.match(
@@ -142,7 +142,7 @@ describe('a doubt is told', () => {
     assert.equal(told({ secure: ['secure', 'sicher', 'veilig'] }), '');
   });
 
-  it('in a moment, for a book of thousands of rules', () => {
+  it('quickly, even for thousands of rules', () => {
     const rules = Array.from({ length: 3000 }, (_, i) =>
       rule(
         `${i}`,

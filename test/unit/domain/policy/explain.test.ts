@@ -1,4 +1,4 @@
-/** Why the rules decided: told with the same answers as the decision itself. */
+/** The explanation of a decision agrees with the decision itself. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { chooseRule, compileRuleSet } from '#domain/policy/compile.ts';
@@ -47,8 +47,8 @@ const saw = (when: object): string => {
   return asked.saw;
 };
 
-describe('the rules, asked why', () => {
-  it('name what each condition saw', () => {
+describe('an explanation', () => {
+  it('names the value that each condition tested', () => {
     assert.equal(saw({ sender: 'ceo@example.org' }), 'bounces@example.org, alice@example.org');
     assert.equal(saw({ recipient: 'ceo@example.org' }), 'bob@partner.example');
     assert.equal(saw({ subjectContains: 'x' }), 'Offer {4711}');
@@ -59,7 +59,7 @@ describe('the rules, asked why', () => {
     assert.equal(saw({ header: { name: 'X-Long' } }).length, 301);
   });
 
-  it('tell all that were asked, up to the one that decides', () => {
+  it('lists all evaluated rules, up to the one that applies', () => {
     const book = bookOf(
       { all: [{ direction: 'outgoing' }, { not: { possible: 'smime' } }] },
       { any: [{ direction: 'incoming' }, { sizeOver: 10_000 }] },
@@ -79,7 +79,7 @@ describe('the rules, asked why', () => {
     assert.deepEqual(answers(asked[0]!.when), ['all', false, true, ['not', false, true]]);
   });
 
-  it('go on behind a rule that an operator let the mail past', () => {
+  it('continues past a rule from which an operator released the message', () => {
     const asked = explainRules(bookOf({ always: true }, { always: true }), mail, recipient, ['0']);
     assert.deepEqual(
       asked.map(({ rule, isLetPast }) => [rule, isLetPast]),
@@ -90,7 +90,7 @@ describe('the rules, asked why', () => {
     );
   });
 
-  it('have a value to show for every kind of condition', () => {
+  it('has a value to show for every condition kind', () => {
     for (const [kind, { begin, sees }] of Object.entries(CONDITION_KINDS))
       assert.equal(typeof sees(mail, recipient, begin as never), 'string', kind);
   });

@@ -1,4 +1,4 @@
-/** A mail of alice@example.org to a partner with all keys, for rules to decide. */
+/** Facts for rule tests: a message from alice@example.org to a partner who has every kind of key. */
 import assert from 'node:assert/strict';
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
@@ -39,7 +39,7 @@ export const partner: RecipientFacts = {
   hasPdfPassword: false,
 };
 
-/** `beside`: what stands beside the rules. */
+/** `beside` holds the rule set's other keys. */
 export function book(rules: readonly unknown[], beside: object = {}): CompiledRuleSet {
   const read = parseRuleSet({ version: 1, ...beside, rules });
   assert.ok('book' in read, JSON.stringify(read));

@@ -1,4 +1,4 @@
-/** Which mail leaves its files to webmail, and what happens where that is not possible. */
+/** Which messages have their attachments moved to webmail, and what happens if that is not possible. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -22,12 +22,12 @@ const plan = (facts: MailFacts, recipient: RecipientFacts, link: object = {}, ..
   );
 
 describe('linkFiles', () => {
-  it('separates files that are together above the size', () => {
+  it('links attachments whose total size exceeds the limit', () => {
     assert.equal(plan(large, reader).copies[0]?.linksFiles, true);
     assert.equal(plan({ ...large, filesBytes: 20_000_000 }, reader).copies[0]?.linksFiles, undefined);
   });
 
-  it('leaves together what it may not change, and what has no mailbox', () => {
+  it('keeps them attached if the message must not be changed or the recipient has no mailbox', () => {
     const cases: [MailFacts, RecipientFacts][] = [
       [{ ...large, isSealed: true, filesBytes: 0 }, reader],
       [large, { ...reader, isOurs: true }],
@@ -43,17 +43,17 @@ describe('linkFiles', () => {
     }
   });
 
-  it('says nothing where all of the mail goes to webmail', () => {
+  it('has no effect if the whole message goes to webmail', () => {
     const encrypt = { do: 'encrypt', methods: ['webmail'], otherwise: 'hold' };
     assert.equal(plan(large, reader, {}, encrypt).copies[0]?.linksFiles, undefined);
   });
 
-  it('sends back, or holds, where the rule wants no large mail', () => {
+  it('bounces or quarantines if the rule allows no large messages', () => {
     assert.equal(plan(large, partner, { otherwise: 'back-to-sender' }).end.kind, 'back-to-sender');
     assert.equal(plan(large, partner, { otherwise: 'hold' }).end.kind, 'hold');
   });
 
-  it('is a word that older gateways do not know', () => {
+  it('needs a schema version that older gateways do not support', () => {
     const read = parseRuleSet({
       version: 1,
       rules: [{ name: 'x', when: { always: true }, passes: passOf({}) }],

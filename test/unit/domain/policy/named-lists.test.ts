@@ -1,4 +1,4 @@
-/** Lists of a rule book: each condition that takes patterns can name one. */
+/** Named lists, which any condition that takes patterns can refer to. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts } from '#domain/policy/facts.ts';
@@ -13,7 +13,7 @@ const lists = {
 };
 
 describe('a text in quotation marks', () => {
-  it('is doubted, alone and in a list: the mail would need them, too', () => {
+  it('causes a warning, alone and in a list, because the message would have to contain the marks too', () => {
     const marks = /quotation marks/;
     for (const text of ['“salary”', '„Gehalt“', '"Operation Sunrise"', '‘pay’', '«paie»']) {
       assert.match(doubt({ subjectContains: text }), marks, text);
@@ -27,7 +27,7 @@ describe('a text in quotation marks', () => {
 });
 
 describe('a list', () => {
-  it('is used by conditions on addresses, alone and beside others', () => {
+  it('works in address conditions, alone and with other patterns', () => {
     const from = (sender: string, when: unknown): boolean =>
       holds(when, { lists }, { sender, author: sender });
     for (const sender of [
@@ -48,7 +48,7 @@ describe('a list', () => {
         assert.ok(from(sender, { sender: together }), `${together}: ${sender}`);
   });
 
-  it('is used by conditions on texts', () => {
+  it('works in text conditions', () => {
     const says = (subject: string): boolean =>
       holds({ subjectContains: 'list:projects' }, { lists }, { subject });
     assert.deepEqual(['Re: falcon', 'An operation in May', 'about P-123', 'P-12', 'Lunch'].map(says), [
@@ -68,7 +68,7 @@ describe('a list', () => {
     assert.ok(holds({ label: 'list:projects' }, { lists }, facts));
   });
 
-  it('that is not there, or is empty, is refused with its place', () => {
+  it('is rejected with its location if it is missing or empty', () => {
     assert.equal(
       refusal({ any: [{ sender: 'list:bord' }] }, { lists }),
       "rules.0.when.any.0: unknown list 'bord'",
@@ -85,7 +85,7 @@ describe('a list', () => {
     );
   });
 
-  it('tells which of its entries no address can match', () => {
+  it('warns about entries that no address can match', () => {
     assert.match(
       doubt({ sender: 'list:projects' }, { lists }),
       /list 'projects': 'operation \*' can never match/,
@@ -93,12 +93,12 @@ describe('a list', () => {
     assert.equal(doubt({ sender: 'list:board' }, { lists }), '');
   });
 
-  it('means nothing in a book without lists: a text is itself, and no address was ever matched', () => {
+  it('is not recognised in a rule set without lists: the text is literal, and matches no address', () => {
     assert.ok(holds({ subjectContains: 'list:projects' }, {}, { subject: 'the list:projects of May' }));
     assert.ok(holds({ header: { name: 'X', matches: 'list:a' } }, {}, { header: () => ['list:a'] }));
   });
 
-  it('tells the mail server which recipients live by rules alone', () => {
+  it('contributes to the recipients that exist only in the rules', () => {
     const elsewhere = [{ deliverTo: 'desk@example.org', actions: [{ do: 'nothing' }] }];
     const rules = [{ name: 'desk', when: { recipient: 'list:old' }, passes: elsewhere }];
     const read = parseRuleSet({ version: 1, lists: { old: ['a@example.org', 'b@example.org'] }, rules });
@@ -106,7 +106,7 @@ describe('a list', () => {
     assert.deepEqual(ruleOnlyRecipients(read.book), ['a@example.org', 'b@example.org']);
   });
 
-  it('of thousands costs no more than one address', () => {
+  it('with thousands of entries costs no more than one address', () => {
     const many = Array.from({ length: 20_000 }, (_, i) => `person${i}@example.org`);
     const compiled = book(
       Array.from({ length: 1000 }, (_, i) => ({
@@ -120,7 +120,7 @@ describe('a list', () => {
     const begin = process.cpuUsage();
     for (let i = 0; i < 100; i++) planRecipient(compiled, facts, partner);
     const { user } = process.cpuUsage(begin);
-    // 100,000 looks into a list. Entry by entry they are 2,000,000,000 comparisons: many seconds.
+    // 100,000 lookups. A linear search would need 2,000,000,000 comparisons and take many seconds.
     assert.ok(user < 2_000_000, `${user} µs`);
   });
 });

@@ -1,4 +1,4 @@
-/** Whatever the rules, the mail and the keys are: a mail whose rule demands encryption is not planned to leave without. */
+/** For any rules, message and keys: a message whose rule requires encryption is never planned to be sent unencrypted. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -11,15 +11,15 @@ import { randomBook, randomMail, randomRecipient } from './random-book.ts';
 
 const SEED = fuzzSeed(20_261_220);
 const RUNS = 2500;
-const DEMANDED_MIN = 100; // Fewer: the books are not what this test is about.
+const DEMANDED_MIN = 100; // With fewer, the generated rule sets do not exercise what this test is about.
 
 type Pass = RuleSet['rules'][number]['passes'][number];
 
 const demandsEncryption = ({ actions }: Pass): boolean =>
   actions.some((action) => action.do === 'encrypt' && action.otherwise !== 'clear');
 
-describe('a mail whose rule demands encryption', () => {
-  it('is encrypted by a method that is possible, or does not leave', () => {
+describe('a message whose rule requires encryption', () => {
+  it('is encrypted with a possible method, or is not sent', () => {
     let demanded = 0;
     let refused = 0;
     const check = (input: object, mail: MailFacts, recipient: RecipientFacts): void => {
@@ -34,9 +34,9 @@ describe('a mail whose rule demands encryption', () => {
       assert.ok(plan);
       const rule = read.book.rules.find(({ name }) => name === plan.rule);
       assert.equal(rule === undefined, plan.rule === null);
-      // Without a rule nothing leaves.
+      // Nothing is sent without a matching rule.
       if (!rule) assert.deepEqual(plan.copies, []);
-      // The sender's program has done it, or an operator wants meeting requests to be readable.
+      // The sender's client has already encrypted it, or an operator wants meeting requests to be readable.
       const isLifted = mail.isCalendar && read.book.meetingRequests !== 'encrypted';
       if (!rule || mail.isEncrypted || isLifted) return;
       for (const [index, copy] of plan.copies.entries()) {

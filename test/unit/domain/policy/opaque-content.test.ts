@@ -34,7 +34,7 @@ describe('content that cannot be inspected', () => {
         }
   });
 
-  it('leaves no doubt where the rest of the message decides', () => {
+  it('causes no uncertainty if the rest of the message decides', () => {
     const scan = { name: 'scan.pdf', type: 'application/pdf' };
     assert.equal(planned(PDF, [NOTHING, ENCRYPT], [FRAGMENT, scan]).rule, 'first');
     assert.equal(planned({ attachment: { type: 'message/partial' } }, [NOTHING, ENCRYPT]).rule, 'first');

@@ -1,4 +1,4 @@
-/** A command in the subject never takes away a protection that the mail has without it. */
+/** A subject command never removes protection that the message would have without it. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -45,8 +45,8 @@ function planned(
   return decide(() => book, view)[0]!;
 }
 
-describe('a command in the subject', () => {
-  it('does not free a mail from the encryption that another rule demands', () => {
+describe('a subject command', () => {
+  it('does not exempt a message from encryption that another rule requires', () => {
     const plan = planned([PLAIN, REST]);
     assert.equal(plan.rule, 'rest');
     assert.equal(plan.copies[0]?.protection.encrypt, 'smime');
@@ -58,7 +58,7 @@ describe('a command in the subject', () => {
     assert.equal(planned([PLAIN, rule('stop', { always: true }, { do: 'hold' })]).end.kind, 'hold');
   });
 
-  it('is obeyed where it takes nothing away', () => {
+  it('is honoured if it removes no protection', () => {
     const secure = rule('secure', { command: 'plain' }, ENCRYPT);
     const open = rule('open', { direction: 'outgoing' }, { do: 'sign' });
     assert.equal(planned([secure, open]).rule, 'secure');
@@ -67,7 +67,7 @@ describe('a command in the subject', () => {
     assert.equal(planned([PLAIN, REST], {}, { isEncrypted: true }).rule, 'plain');
   });
 
-  it('may do so where the rule book allows it', () => {
+  it('may remove protection if the rule set allows it', () => {
     assert.equal(planned([PLAIN, REST], { commandsMayUnprotect: true }).rule, 'plain');
   });
 });

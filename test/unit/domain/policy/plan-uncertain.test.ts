@@ -1,4 +1,4 @@
-/** What a directory has not said of somebody never takes away a protection. */
+/** Missing directory data never removes protection. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -51,11 +51,11 @@ const planned = (rules: object[], person: PersonFacts, recipient?: RecipientFact
   decide(() => book(rules), viewOf(person, recipient))[0]!;
 
 const ENCRYPTS = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, PLAIN)];
-/** Whoever is not in the group must encrypt: here it is the group that protects less. */
+/** Non-members must encrypt, so here group membership means less protection. */
 const SPARES = [rule('board is free', BOARD, PLAIN), rule('rest', { always: true }, ENCRYPT)];
 
-describe('a person whom a silent directory knows', () => {
-  it('makes a mail wait, and holds it then, whichever way the rule is meant', () => {
+describe('a user whose directory does not respond', () => {
+  it('causes a message to wait and then be quarantined, whichever way round the rule is written', () => {
     for (const rules of [ENCRYPTS, SPARES]) {
       const plan = planned(rules, unknown());
       assert.equal(plan.end.kind, 'hold');
@@ -65,7 +65,7 @@ describe('a person whom a silent directory knows', () => {
     }
   });
 
-  it('goes by the rule that the strictest of these rules applies, where that is set', () => {
+  it('gets the strictest of the candidate rules, if so configured', () => {
     for (const rules of [ENCRYPTS, SPARES]) {
       const plan = planned(rules, unknown({ otherwise: 'strictest' }));
       assert.equal(plan.copies[0]?.protection.encrypt, 'smime', rules === ENCRYPTS ? 'encrypts' : 'spares');
@@ -75,7 +75,7 @@ describe('a person whom a silent directory knows', () => {
     assert.equal(planned(ENCRYPTS, unknown({ otherwise: 'strictest' }), without).end.kind, 'back-to-sender');
   });
 
-  it('goes rather closed to a colleague than opened by the gateway', () => {
+  it('prefers encryption to the recipient’s mail client over a key that the gateway holds', () => {
     const client = {
       possible: { smime: true, openpgp: false },
       impossibleBecause: { smime: '', openpgp: '' },
@@ -89,13 +89,13 @@ describe('a person whom a silent directory knows', () => {
     assert.equal(plan.copies[0]?.protection.toClient, true, plan.reasons.map(formatReason).join('\n'));
   });
 
-  it('holds a mail where no rule protects more in everything', () => {
+  it('causes a quarantine if no rule is strictest in every respect', () => {
     const archive = { do: 'forward', to: ['archive@example.org'] };
     const rules = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, { do: 'sign' }, archive)];
     assert.equal(planned(rules, unknown({ otherwise: 'strictest' })).end.kind, 'hold');
   });
 
-  it('stops no mail that the rules treat the same in any case, nor one of somebody in the group', () => {
+  it('does not delay a message that all candidate rules treat alike, or one from a known group member', () => {
     const same = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, ENCRYPT)];
     assert.equal(planned(same, unknown()).end.kind, 'delivered');
     const inside = { all: [{ direction: 'internal' }, BOARD] };
@@ -108,13 +108,13 @@ describe('a person whom a silent directory knows', () => {
     assert.equal(planned(ENCRYPTS, unknown({ isOld: true }, ['Board'])).end.kind, 'hold');
   });
 
-  it('stays unknown under a not', () => {
+  it('stays unknown under `not`', () => {
     const rules = [rule('others', { not: BOARD }, PLAIN), rule('rest', { always: true }, ENCRYPT)];
     assert.equal(planned(rules, unknown()).end.kind, 'hold');
     assert.equal(planned(rules, unknown({ otherwise: 'strictest' })).copies[0]?.protection.encrypt, 'smime');
   });
 
-  it('is asked for only where the answer counts', () => {
+  it('is looked up only if the result matters', () => {
     const sides = (rules: object[]): string[] => [
       ...candidateRules(book(rules), { ...mail, senderPerson: unknown() }, partner, []).sides,
     ];
@@ -125,7 +125,7 @@ describe('a person whom a silent directory knows', () => {
     assert.deepEqual(sides([rule('other', { all: [BOARD, { direction: 'incoming' }] }, PLAIN)]), []);
   });
 
-  it('has those known whom any of the rules would forward to', () => {
+  it('causes the forwarding targets of all candidate rules to be looked up', () => {
     const to = (address: string): object[] => [PLAIN, { do: 'forward', to: [address] }];
     const rules = [
       rule('a', BOARD, ...to('a@example.org')),
@@ -135,7 +135,7 @@ describe('a person whom a silent directory knows', () => {
     assert.deepEqual(named, ['a@example.org', 'b@example.org']);
   });
 
-  it('is told as such to who asks why, and decides the same in a replay', () => {
+  it('is shown as unknown in the explanation, and gives the same decision in a replay', () => {
     const person = unknown();
     const [asked] = explainRules(book(ENCRYPTS).book, { ...mail, senderPerson: person }, partner);
     assert.match(JSON.stringify(asked?.when), /no response from the directory office/);

@@ -53,8 +53,8 @@ function book(rules: unknown[], commands = {}) {
   return compileRuleSet(read.book);
 }
 
-describe('the default rule book', () => {
-  it('signs and encrypts what leaves, with the first method that is possible', () => {
+describe('the default rule set', () => {
+  it('signs and encrypts outgoing mail with the first possible method', () => {
     const plan = planRecipient(defaults, mail, partner);
     assert.equal(plan.rule, 'Outgoing');
     assert.deepEqual(plan.copies[0]?.protection, {
@@ -71,7 +71,7 @@ describe('the default rule book', () => {
     assert.equal(openpgp.copies[0]?.protection.sign, 'openpgp');
   });
 
-  it('gives a partner the form that an operator chose, and never shows a subject that a rule hides', () => {
+  it('uses the format that an operator chose for a partner, and never reveals a subject that a rule hides', () => {
     const protectionFor = (form: RecipientFacts['form'], headers: string) => {
       const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers };
       const actions = [{ do: 'sign', form: 'clear' }, encrypt];
@@ -87,32 +87,32 @@ describe('the default rule book', () => {
     assert.deepEqual(protectionFor({}, 'copied'), ['clear', 'copied']);
   });
 
-  it('never sends in clear when nothing is possible: back to the sender, with the reason', () => {
+  it('bounces with the reason instead of sending unencrypted when no method is possible', () => {
     const plan = planRecipient(defaults, mail, nobody);
     assert.deepEqual(plan.copies, []);
     assert.deepEqual(plan.end, { kind: 'back-to-sender', failure: 'recipient-key-missing', text: '' });
     assert.ok(plan.reasons.some((r) => formatReason(r).includes('no certificate')));
   });
 
-  it('holds a bounce that cannot be encrypted, since it may quote plaintext and cannot go back', () => {
+  it('quarantines a bounce that cannot be encrypted, because it may quote plaintext and cannot itself be bounced', () => {
     const bounce = { ...mail, sender: null, author: null, isBounce: true, senderIsOurs: false };
     assert.equal(planRecipient(defaults, bounce, nobody).end.kind, 'hold');
   });
 
-  it('treats a reply without an envelope sender as a mail of its author', () => {
+  it('treats a reply without an envelope sender as a message from its author', () => {
     const away = { ...mail, sender: null };
     assert.equal(planRecipient(defaults, away, partner).copies[0]?.protection.sign, 'smime');
     assert.equal(planRecipient(defaults, away, nobody).end.kind, 'back-to-sender');
   });
 
-  it('does not encrypt twice what the client encrypted', () => {
+  it('does not encrypt what the client has already encrypted', () => {
     const plan = planRecipient(defaults, { ...mail, isEncrypted: true }, nobody);
     assert.equal(plan.end.kind, 'delivered');
     assert.equal(plan.copies[0]?.protection.encrypt, null);
     assert.equal(plan.copies[0]?.protection.sign, 'smime');
   });
 
-  it('does not sign twice what the client signed, but the mail that carries its PDF', () => {
+  it('does not sign what the client has already signed, but signs the cover message of its PDF', () => {
     const encrypt = { do: 'encrypt', methods: ['smime', 'pdf'], otherwise: 'back-to-sender' };
     const rules = book([
       { name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign' }, encrypt] }] },
@@ -123,7 +123,7 @@ describe('the default rule book', () => {
     assert.equal(signs(nobody), 'smime');
   });
 
-  it('opens and verifies what comes in, leaves internal mail as it is', () => {
+  it('decrypts and verifies incoming mail, and leaves internal mail unchanged', () => {
     const incoming = planRecipient(
       defaults,
       { ...mail, zone: 'outside', sender: 'bob@partner.example' },
@@ -134,7 +134,7 @@ describe('the default rule book', () => {
     assert.equal(planRecipient(defaults, mail, colleague).copies[0]?.untouched, true);
   });
 
-  it('gives no signature to the mail of somebody outside, which goes on encrypted', () => {
+  it('encrypts but does not sign a message from an external author', () => {
     const passedOn = { ...mail, sender: 'mallory@evil.example', author: null, senderIsOurs: false };
     const plan = planRecipient(defaults, passedOn, partner);
     assert.deepEqual(plan.end, { kind: 'delivered' });
@@ -142,7 +142,7 @@ describe('the default rule book', () => {
     assert.deepEqual([sign, encrypt], [null, 'smime']);
   });
 
-  it('gives no signature to what does not come from inside', () => {
+  it('does not sign mail that does not come from inside', () => {
     const rules = book([{ name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] }]);
     const plan = planRecipient(rules, { ...mail, zone: 'outside', author: null }, colleague);
     assert.deepEqual(plan.end, { kind: 'back-to-sender', failure: 'sender-not-ours', text: '' });
@@ -155,13 +155,13 @@ describe('the default rule book', () => {
     assert.doesNotMatch(reasons(mail), /calendars/);
   });
 
-  it('never passes mail from outside to outside', () => {
+  it('never relays mail from outside to outside', () => {
     assert.equal(planRecipient(defaults, { ...mail, zone: 'outside' }, partner).end.kind, 'hold');
   });
 });
 
 describe('rules', () => {
-  it('are tried in order, for each recipient apart; the first that holds decides', () => {
+  it('are evaluated in order for each recipient, and the first match applies', () => {
     const rules = book([
       { name: 'bob', when: { recipient: '*@partner.example' }, passes: [{ actions: [{ do: 'hold' }] }] },
       { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
@@ -170,13 +170,13 @@ describe('rules', () => {
     assert.equal(planRecipient(rules, mail, colleague).rule, 'rest');
   });
 
-  it('are passed by a mail that was let past them only as long as they hold it', () => {
+  it('are skipped for a released message only as long as they have a hold action', () => {
     const rest = { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] };
     const one = (actions: unknown) =>
       book([{ name: 'one', when: { always: true }, passes: [{ actions }] }, rest]);
     assert.equal(planRecipient(one([{ do: 'hold' }]), mail, partner, ['one']).rule, 'rest');
     assert.equal(planRecipient(one([{ do: 'hold' }]), mail, partner, ['another']).end.kind, 'hold');
-    // It was changed meanwhile: what it says now is not left out.
+    // The rule has changed since, and its new actions must not be skipped.
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
     assert.equal(planRecipient(one([encrypt]), mail, nobody, ['one']).end.kind, 'hold');
   });
@@ -199,7 +199,7 @@ describe('rules', () => {
     );
   });
 
-  it('send in clear only where the rule says so, and the trace tells it', () => {
+  it('send unencrypted only if the rule says so, and the trace records it', () => {
     const rules = book([
       {
         name: 'clear',
@@ -216,9 +216,9 @@ describe('rules', () => {
     );
   });
 
-  it('without a match the mail goes back', () => {
+  it('bounce a message that matches none of them', () => {
     assert.equal(planRecipient(book([]), mail, partner).end.kind, 'back-to-sender');
-    // One that was let past the rule that held it was meant to leave.
+    // A message released from quarantine was meant to be delivered.
     assert.equal(planRecipient(book([]), mail, partner, ['gone']).end.kind, 'hold');
   });
 });
@@ -235,7 +235,7 @@ describe('conditions', () => {
     assert.ok(!holds({ all: [{ always: true }, { any: [] }] }));
   });
 
-  it('compare texts as people see them: macOS takes ä apart, Word and web pages put in blanks and hyphens of their own', () => {
+  it('compare texts as people see them, despite decomposed letters from macOS and special spaces and hyphens from Word and the web', () => {
     for (const subject of ['Geha\u0308lter', 'GEHA\u0308LTER 2026', 'Ge\u00adhälter']) {
       const attachments = [{ name: `${subject}.xlsx`, type: 'application/octet-stream' }];
       assert.ok(holds({ subjectContains: 'gehälter' }, { subject }), subject);
@@ -252,7 +252,7 @@ describe('conditions', () => {
     assert.ok(!holds({ subjectContains: 'Gehälter' }, { subject: 'Gehalter' }));
   });
 
-  it('know addresses by text, wildcard, domain, subdomain and regular expression', () => {
+  it('match addresses by text, wildcard, domain, subdomain and regular expression', () => {
     assert.ok(holds({ recipient: 'BOB@partner.example' }));
     assert.ok(holds({ recipient: 'partner.example' }));
     assert.ok(holds({ recipient: '@partner.example' }));
@@ -263,14 +263,14 @@ describe('conditions', () => {
     assert.ok(!holds({ recipient: 'ob@partner.example' }));
   });
 
-  it('know whether sender and recipient are enrolled', () => {
+  it('test whether the sender and the recipient are enrolled', () => {
     assert.ok(!holds({ enrolled: 'sender' }));
     assert.ok(holds({ enrolled: 'sender' }, { senderEnrolled: true }));
     assert.ok(!holds({ enrolled: 'recipient' }, { senderEnrolled: true }));
     assert.ok(holds({ enrolled: 'recipient' }, {}, { enrolled: true }));
   });
 
-  it('know the attributes and groups of sender and recipient, under any name that an attribute has', () => {
+  it('test the attributes and groups of the sender and the recipient, under any alias of an attribute', () => {
     const person = { attributes: { department: ['HR', 'Payroll'] }, groups: ['Board', 'All staff'] };
     const senderPerson = person;
     const hr = (name: string, matches: string | string[] = 'hr', of = 'sender') => ({
@@ -289,7 +289,7 @@ describe('conditions', () => {
     assert.ok(holds({ group: { of: 'recipient', is: '/staff$/' } }, {}, { person }));
   });
 
-  it('know the mail', () => {
+  it('test the properties of the message', () => {
     assert.ok(holds({ command: 'secure' }, { commands: new Set(['secure']) }));
     assert.ok(!holds({ command: 'secure' }));
     assert.ok(holds({ subjectContains: 'hell' }));
@@ -316,7 +316,7 @@ describe('conditions', () => {
   });
 });
 
-describe('a rule book that is wrong', () => {
+describe('an invalid rule set', () => {
   const problemsOf = (input: unknown): string => {
     const read = parseRuleSet(input);
     assert.ok('problems' in read);
@@ -327,7 +327,7 @@ describe('a rule book that is wrong', () => {
     rules: [{ name: 'a', when, passes: [{ actions }] }],
   });
 
-  it('is refused with the place and the reason', () => {
+  it('is rejected with the location and the reason', () => {
     assert.match(
       problemsOf(rule({ command: 'gone' }, [{ do: 'hold' }])),
       /rules\.0\.when: unknown command 'gone'/,
@@ -345,7 +345,7 @@ describe('a rule book that is wrong', () => {
     assert.match(problemsOf({ version: 2, rules: [] }), /version/);
   });
 
-  it('tells a condition that can never hold, and is taken with it as by older versions', () => {
+  it('with a condition that can never match gets a warning but is accepted, as in older versions', () => {
     const of = (when: unknown): string => {
       const read = parseRuleSet(rule({ all: [when] }, [{ do: 'hold' }]));
       return 'book' in read ? read.doubts.map((d) => `${d.path}: ${d.message}`).join() : 'refused';
@@ -365,7 +365,7 @@ describe('a rule book that is wrong', () => {
         assert.equal(of({ attachment: { name, type } }), '');
   });
 
-  it('is refused in words that name the mistake', () => {
+  it('is rejected with a message that describes the mistake', () => {
     const of = (when: unknown): string => problemsOf(rule(when, [{ do: 'hold' }]));
     assert.match(
       of({ sender: 'a@example.org', subjectContains: 'x' }),
@@ -392,13 +392,13 @@ describe('a rule book that is wrong', () => {
   });
 });
 
-describe('the time stamp of a signature', () => {
+describe('a signature timestamp', () => {
   const actions = [
     { do: 'sign', timeStamp: 'required' },
     { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'clear' },
   ];
   const rules = book([{ name: 'Stamped', when: { always: true }, passes: [{ actions }] }]);
-  it('is planned for S/MIME, and said to be missing for OpenPGP', () => {
+  it('is planned for S/MIME, and reported as unsupported for OpenPGP', () => {
     const smime = planRecipient(rules, mail, partner);
     assert.equal(smime.copies[0]?.protection.timeStamp, 'required');
     assert.ok(smime.reasons.map(formatReason).includes('timestamp: required'));

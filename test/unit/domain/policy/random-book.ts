@@ -1,6 +1,6 @@
 /**
- * Rule books of the whole language and mails for them, at random but the same for each seed. A new kind of condition takes part by
- * itself: what it may ask is read from its field.
+ * Generates random rule sets that cover the whole language, and messages for them, reproducibly by seed. New condition
+ * kinds are included automatically, because their values are derived from their editor field.
  */
 import fc from 'fast-check';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
@@ -97,7 +97,7 @@ const actions = fc.oneof(
 );
 const archive = actions.map((list) => ({ deliverTo: 'archive@example.org', actions: list }));
 
-/** Of those that `parseRuleSet` takes, and a few others. */
+/** Mostly rule sets that `parseRuleSet` accepts, and a few that it rejects. */
 export const randomBook = fc.record({
   version: fc.constant(1),
   ...Object.fromEntries(Object.entries(NAMES).map(([key, named]) => [key, fc.constant(named)])),
@@ -112,7 +112,7 @@ export const randomBook = fc.record({
 });
 
 const possible = { smime: fc.boolean(), openpgp: fc.boolean(), pdf: fc.boolean(), webmail: fc.boolean() };
-/** What lifts the demands of a rule. */
+/** For facts that exempt a message from a rule's requirements. */
 const seldom = fc.constantFrom(false, false, false, true);
 const address = fc.constantFrom(null, 'alice@example.org', 'bob@partner.example');
 

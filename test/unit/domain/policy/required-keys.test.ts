@@ -34,13 +34,13 @@ function asked(rules: readonly object[] | null, change: Partial<RecipientFacts> 
 const rule = (when: object, ...actions: object[]) => ({ name: 'r', when, passes: [{ actions }] });
 const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });
 
-describe('a key that is not known', () => {
-  it('is asked for when a rule would encrypt with it, also one that lets the mail leave in clear without', () => {
+describe('a missing key', () => {
+  it('is looked up if a rule would encrypt with it, even one that falls back to sending unencrypted', () => {
     assert.deepEqual(asked(null), ['smime', 'openpgp']);
     assert.deepEqual(asked([rule({ always: true }, encrypt('openpgp'))]), ['openpgp']);
   });
 
-  it('is asked for when a condition looks at it', () => {
+  it('is looked up if a condition tests for it', () => {
     const rules = [
       rule({ possible: 'smime' }, encrypt('smime')),
       { ...rule({ always: true }, { do: 'nothing' }), name: 'last' },
@@ -48,7 +48,7 @@ describe('a key that is not known', () => {
     assert.deepEqual(asked(rules), ['smime']);
   });
 
-  it('is not asked for when the decision does not depend on it', () => {
+  it('is not looked up if the decision does not depend on it', () => {
     assert.deepEqual(asked([rule({ always: true }, { do: 'nothing' })]), []);
     assert.deepEqual(asked([rule({ always: true }, encrypt('pdf', 'smime'))]), []);
     assert.deepEqual(asked(null, { isOurs: true }), []);

@@ -1,4 +1,4 @@
-/** Many recipients of one mail: each gets the rule that a plain walk finds, and what is about the mail alone is asked once. */
+/** With many recipients, each gets the same rule as from a plain loop, and conditions on the message alone are evaluated once. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -33,7 +33,7 @@ function counting(): { facts: MailFacts; asked: string[] } {
   return { facts: { ...mail, header }, asked };
 }
 
-/** Long, and most of its rules fail: each holds only together with the next ones. */
+/** A long rule set in which most rules fail, because each condition is combined with those of the next rules. */
 const longBook = fc.array(randomBook, { minLength: 6, maxLength: 8 }).map((books): RuleSet => {
   const read = books.map((one) => ruleSetSchema.parse(one));
   const all = read.flatMap(({ rules }) => rules);
@@ -54,8 +54,8 @@ const somebody = fc.tuple(randomRecipient, fc.boolean(), fc.boolean()).map(
   }),
 );
 
-describe('the rules, asked for many recipients of one mail', () => {
-  it('say for each what they say when nobody was asked for before', () => {
+describe('the rules, evaluated for many recipients of one message', () => {
+  it('give each recipient the same result as a fresh evaluation', () => {
     const check = (written: RuleSet, facts: MailFacts, recipients: RecipientFacts[]): void => {
       const compiled = compileRuleSet(written);
       for (const [n, recipient] of recipients.entries()) {
@@ -72,7 +72,7 @@ describe('the rules, asked for many recipients of one mail', () => {
     fc.assert(fc.property(longBook, randomMail, recipients, check), { seed: SEED, numRuns: RUNS });
   });
 
-  it('look at the mail once for a rule that fails on the mail', () => {
+  it('read the message once for a rule that fails on the message alone', () => {
     const compiled = book([...ABOUT_HEADER, LAST]);
     const [sure, inDoubt] = [counting(), counting()];
     for (const recipient of partners) {
@@ -82,7 +82,7 @@ describe('the rules, asked for many recipients of one mail', () => {
     assert.deepEqual([sure.asked.length, inDoubt.asked.length], [ABOUT_HEADER.length, ABOUT_HEADER.length]);
   });
 
-  it('ask nothing behind the rule that holds, or behind a part that fails', () => {
+  it('evaluate nothing after the matching rule, or after a failing part of a condition', () => {
     const guarded = rule('guarded', { all: [{ recipient: 'other.example' }, { header: { name: 'X-A' } }] });
     const compiled = book([guarded, rule('first', { recipient: 'partner.example' }), ...ABOUT_HEADER]);
     const { facts, asked } = counting();
@@ -90,7 +90,7 @@ describe('the rules, asked for many recipients of one mail', () => {
     assert.deepEqual(asked, []);
   });
 
-  it('have a key looked for of everybody for whom a rule asks about it', () => {
+  it('trigger a key lookup for every recipient whose key a rule tests', () => {
     const asking = rule('asking', { all: [{ possible: 'smime' }, { subjectContains: 'not there' }] });
     const compiled = book([...ABOUT_HEADER, asking, LAST]);
     const possible = { smime: false, openpgp: false, pdf: false };

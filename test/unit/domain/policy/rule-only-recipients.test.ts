@@ -1,4 +1,4 @@
-/** Recipients whom the rules serve without a mailbox are not refused at the door. */
+/** Recipients that the rules handle without a mailbox are not rejected during the SMTP session. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Pass } from '#domain/policy/actions.ts';
@@ -15,7 +15,7 @@ const book = (when: Condition, passes: Pass[]): RuleSet => ({
 });
 
 describe('recipients without a mailbox', () => {
-  it('are those of rules that deliver elsewhere, hold, return or delete', () => {
+  it('are those of rules that redirect, quarantine, bounce or delete', () => {
     const when: Condition = {
       all: [{ direction: 'incoming' }, { recipient: ['a@ours.example', '*-x@ours.example'] }],
     };
@@ -27,7 +27,7 @@ describe('recipients without a mailbox', () => {
       assert.deepEqual(ruleOnlyRecipients(book(when, passes)), ['*-x@ours.example', 'a@ours.example']);
   });
 
-  it('are none where a copy goes to the recipient, or the rule is about something else', () => {
+  it('exclude rules that deliver a copy to the recipient or do not test recipients', () => {
     const archived: Pass[] = [...ELSEWHERE, { actions: [{ do: 'decrypt' }] }];
     assert.deepEqual(ruleOnlyRecipients(book({ recipient: 'a@ours.example' }, archived)), []);
     assert.deepEqual(
@@ -37,7 +37,7 @@ describe('recipients without a mailbox', () => {
     assert.deepEqual(ruleOnlyRecipients(DEFAULT_RULE_SET), []);
   });
 
-  it('are all where everything goes to one address', () => {
+  it('are all recipients if everything is redirected to one address', () => {
     const matches = ruleOnlyRecipientMatcher(ruleOnlyRecipients(book({ direction: 'incoming' }, ELSEWHERE)));
     assert.equal(matches('whoever@ours.example'), true);
   });

@@ -10,7 +10,7 @@ const at = 1_000;
 const saved: RuleSetEvent = { type: 'RuleBookDraftSaved', book: DEFAULT_RULE_SET, at };
 const stateAfter = (...events: RuleSetEvent[]) => events.reduce(ruleSetDecider.evolve, ruleSetDecider.zero);
 
-describe('the rule book', () => {
+describe('the rule set', () => {
   it('is published as the whole draft that was saved', () => {
     const decision = ruleSetDecider.decide({ type: 'PublishRuleBookDraft', at }, stateAfter(saved));
     assert.deepEqual(decision, {
@@ -28,13 +28,13 @@ describe('the rule book', () => {
     assert.deepEqual(decision, { kind: 'refused', refusal: 'no-draft' });
   });
 
-  it('is never saved when it is wrong', () => {
+  it('is never saved if it is invalid', () => {
     const book = { version: 1, commands: {}, rules: [{ name: '' }] } as unknown as RuleSet;
     const decision = ruleSetDecider.decide({ type: 'SaveRuleBookDraft', book, at }, stateAfter());
     assert.deepEqual(decision, { kind: 'refused', refusal: 'malformed' });
   });
 
-  it('is published with a rule that cannot hold, as an older version has saved it', () => {
+  it('is published with a rule that can never match, as saved by an older version', () => {
     const [rule, ...rules] = DEFAULT_RULE_SET.rules;
     const book = { ...DEFAULT_RULE_SET, rules: [{ ...rule!, when: { sender: 'Jo Doe' } }, ...rules] };
     const old = stateAfter({ type: 'RuleBookDraftSaved', book, at });
@@ -48,14 +48,14 @@ describe('the rule book', () => {
     assert.deepEqual(decision, { kind: 'accepted', events: [] });
   });
 
-  it('is written in the older schema as long as it has none of the newer words', () => {
+  it('is written in the older schema as long as it uses no newer features', () => {
     const schemaOf = (book: RuleSet): number =>
       encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }).schema;
     const older = defaultRuleSetIn(2);
     assert.ok('book' in parseRuleSet(older));
     assert.deepEqual([schemaOf(DEFAULT_RULE_SET), schemaOf(older)], [2, 1]);
     assert.equal(schemaOf({ ...older, meetingRequests: 'signed' }), 2);
-    // The words as text of a user are not meant.
+    // The same words inside user-supplied text do not count.
     const commands = { quoted: '"isBounce": "tagSubject":"problems"' };
     assert.equal(schemaOf({ ...older, commands }), 1);
   });

@@ -1,4 +1,4 @@
-/** Which rules are looked at for an address. */
+/** Which rules are considered for an address. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Condition } from '#domain/policy/condition.ts';
@@ -12,7 +12,7 @@ const placesFor = (conditions: readonly Condition[], address: string): number[] 
   )(address);
 
 describe('the rules for an address', () => {
-  it('are not those that name only others, and come in the order of the book', () => {
+  it('exclude those that name only other addresses, and keep their order', () => {
     const conditions: Condition[] = [
       { recipient: 'b@example.org, A@Example.org' },
       { recipient: 'b@example.org' },
@@ -23,7 +23,7 @@ describe('the rules for an address', () => {
     assert.deepEqual(placesFor(conditions, 'a@example.org'), [0, 2, 4]);
   });
 
-  it('are all whose patterns may match more than they name', () => {
+  it('include all whose patterns are not exact addresses', () => {
     const patterns = ['example.org', '@example.org', '.org', '?@example.org', '/^c@ex/', 'list:some'];
     const conditions: Condition[] = [
       ...patterns.map((pattern) => ({ recipient: ['b@example.org', pattern] })),

@@ -1,4 +1,4 @@
-/** What a rule does beside protecting a mail: copies for others, notices, keys. */
+/** What a rule does besides protecting a message: forwarding, notifications and key generation. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { compileRuleSet } from '#domain/policy/compile.ts';
@@ -69,21 +69,21 @@ const problemsOf = (actions: unknown[], pass = {}): string => {
   return 'problems' in read ? read.problems.map(({ message }) => message).join() : '';
 };
 
-describe('a forwarded mail', () => {
-  it('goes beside the recipient, to each protected with keys of their own', () => {
+describe('a forwarded message', () => {
+  it('goes to the recipient and to each target, protected with their own keys', () => {
     const plan = planOf([
       { actions: [sign, encrypt, { do: 'forward', to: [deputy.address, 'Carol@example.ORG'] }] },
     ]);
     assert.deepEqual(copiesOf(plan), [
       [bob.address, 'smime', 'smime'],
       [deputy.address, 'openpgp', 'openpgp'],
-      // One of ours gets it as it lies behind the gateway.
+      // An internal target gets it in the form it has behind the gateway.
       ['Carol@example.org', null, null],
     ]);
     assert.equal(plan.copies[1]?.protectFor, deputy.address);
   });
 
-  it('goes there in place of the recipient', () => {
+  it('can go to the targets instead of the recipient', () => {
     const plan = planOf([
       { actions: [sign, encrypt, { do: 'forward', to: [deputy.address], instead: true }] },
     ]);
@@ -91,7 +91,7 @@ describe('a forwarded mail', () => {
     assert.equal(plan.end.kind, 'delivered');
   });
 
-  it('goes once to a recipient whom the rule names for others', () => {
+  it('goes only once to a recipient who is also a target', () => {
     const forward = { do: 'forward', to: ['Carol@example.org', deputy.address] };
     const to = (action: object): unknown[] =>
       planOf([{ actions: [{ do: 'nothing' }, action] }], carol).copies.map(({ deliverTo }) => deliverTo);
@@ -99,7 +99,7 @@ describe('a forwarded mail', () => {
     assert.deepEqual(to({ ...forward, instead: true }), ['Carol@example.org', deputy.address]);
   });
 
-  it('waits as a whole, and is never sent in clear, when one of them has no key', () => {
+  it('is quarantined as a whole, and never sent unencrypted, if a target has no key', () => {
     for (const to of ['keyless@partner.example', 'nobody.knows@partner.example']) {
       const plan = planOf([{ actions: [sign, encrypt, { do: 'forward', to: [to] }] }]);
       assert.deepEqual(copiesOf(plan), []);
@@ -107,7 +107,7 @@ describe('a forwarded mail', () => {
     }
   });
 
-  it('never takes out of the house in clear what was opened here', () => {
+  it('never leaves the organisation unencrypted after the gateway has decrypted it', () => {
     const incoming = {
       zone: 'outside',
       sender: 'eve@else.example',
@@ -136,8 +136,8 @@ describe('a forwarded mail', () => {
   });
 });
 
-describe('a mail forwarded to another organisation on this gateway', () => {
-  it('is treated as one that leaves, also when it came from outside', () => {
+describe('a message forwarded to another organisation on this gateway', () => {
+  it('is treated as outgoing, even if it came from outside', () => {
     const other = { ...facts('clerk@example.org', ['smime']), organisation: 'town' };
     const incoming = { zone: 'outside', author: null, isEncrypted: true } as const;
     const copyBy = (...actions: object[]) => {
@@ -153,8 +153,8 @@ describe('a mail forwarded to another organisation on this gateway', () => {
   });
 });
 
-describe('notices and keys', () => {
-  it('are asked for whatever becomes of the mail', () => {
+describe('notifications and key generation', () => {
+  it('are requested whatever happens to the message', () => {
     const asks = [{ do: 'acknowledge' }, { do: 'alert', to: ['soc@example.org'] }];
     for (const end of [{ do: 'hold' }, { do: 'backToSender' }, { do: 'delete' }, { do: 'nothing' }]) {
       const plan = planOf([{ actions: [end, ...asks] }]);
@@ -164,7 +164,7 @@ describe('notices and keys', () => {
     assert.equal(planOf([{ actions: [encrypt] }]).asks, undefined);
   });
 
-  it('are made for people of ours only', () => {
+  it('generate keys for internal users only', () => {
     const keysFor = (who: string, recipient: RecipientFacts) =>
       planOf([{ actions: [{ do: 'nothing' }, { do: 'makeKeys', for: who }] }], recipient).asks?.makeKeys;
     const kinds = ['smime', 'openpgp'];
@@ -173,11 +173,11 @@ describe('notices and keys', () => {
     assert.equal(keysFor('recipient', bob), undefined);
   });
 
-  it('know a subject that outsiders do not see', () => {
+  it('record whether the subject is hidden', () => {
     assert.equal(planOf([{ actions: [{ ...encrypt, headers: 'hidden' }] }]).asks?.hidesSubject, true);
   });
 
-  it('name people of whom facts are asked', () => {
+  it('name the addresses whose facts are needed', () => {
     const alert = { do: 'alert', to: ['soc@example.org'] };
     const book = bookOf({ actions: [encrypt, alert, { do: 'forward', to: [deputy.address] }] });
     assert.deepEqual(referencedAddresses(book, mail, bob, []), ['soc@example.org', deputy.address]);
@@ -186,7 +186,7 @@ describe('notices and keys', () => {
 });
 
 describe('a pass', () => {
-  it('is refused when nothing in it says what becomes of the mail', () => {
+  it('is rejected if no action says what happens to the message', () => {
     assert.match(
       problemsOf([{ do: 'alert', to: ['soc@example.org'] }]),
       /must be combined with an action for the message/,
@@ -198,7 +198,7 @@ describe('a pass', () => {
     assert.equal(problemsOf([{ do: 'nothing' }, { do: 'alert', to: ['soc@example.org'] }]), '');
   });
 
-  it('forwards nothing that it holds, returns or deletes', () => {
+  it('cannot forward a message that it quarantines, bounces or deletes', () => {
     const forward = { do: 'forward', to: ['x@example.org'], instead: true };
     assert.match(problemsOf([{ do: 'hold' }, forward]), /has no effect together with 'hold'/);
     assert.match(

@@ -1,16 +1,16 @@
-/** When a mail came in, by the clock on the wall of a time zone. */
+/** The condition on a message's arrival time in a given time zone. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { holds, refusal } from './facts.ts';
 
 const zone = 'Europe/Berlin';
 const days = { holidays: ['2026-12-25', '01-01', '2027-07-01 to 2027-07-31'] };
-/** Of these times, those at which it holds. */
+/** Returns the times at which the condition matches. */
 const at = (time: object, ...times: string[]): string[] =>
   times.filter((one) => holds({ time: { zone, ...time } }, { days }, { receivedAtMs: Date.parse(one) }));
 
-describe('the time of arrival', () => {
-  it('is that of the zone', () => {
+describe('the arrival time', () => {
+  it('is converted to the given zone', () => {
     const friday = '2026-12-18T22:59:00Z';
     const saturday = '2026-12-18T23:00:00Z';
     assert.deepEqual(at({ weekdays: ['sat', 'sun'] }, friday, saturday), [saturday]);
@@ -20,26 +20,26 @@ describe('the time of arrival', () => {
     ]);
   });
 
-  it('has hours whose last minute is before the end', () => {
+  it('excludes the end of a range of hours', () => {
     const times = ['06:59', '07:00', '16:59', '17:00'].map((time) => `2026-12-18T${time}:00Z`);
     assert.deepEqual(at({ hours: '08:00-18:00' }, ...times), times.slice(1, 3));
     assert.equal(at({ hours: '00:00-24:00' }, ...times).length, 4);
   });
 
-  it('counts the hours after midnight to the day on which they began', () => {
+  it('counts the hours after midnight towards the day on which the range began', () => {
     const night = { hours: '22:00-06:00', weekdays: ['fri'] };
     const fridayEvening = '2026-12-18T21:00:00Z';
     const saturdayMorning = '2026-12-19T04:59:00Z';
     const others = ['2026-12-18T04:00:00Z', '2026-12-19T05:00:00Z', '2026-12-19T21:00:00Z'];
     assert.deepEqual(at(night, fridayEvening, saturdayMorning, ...others), [fridayEvening, saturdayMorning]);
-    // The night of a holiday ends on the day after.
+    // A holiday's night ends on the next day.
     assert.deepEqual(
       at({ hours: '22:00-06:00', days: 'holidays' }, '2026-12-26T03:00:00Z', '2026-12-25T03:00:00Z'),
       ['2026-12-26T03:00:00Z'],
     );
   });
 
-  it('follows the clock when summer time begins and ends', () => {
+  it('follows the start and end of daylight saving time', () => {
     const night = { hours: '02:00-03:00' };
     // On 29 March 2026 there is no 02:30; on 25 October there are two.
     assert.deepEqual(at(night, '2026-03-29T00:59:00Z', '2026-03-29T01:00:00Z'), []);
@@ -47,11 +47,11 @@ describe('the time of arrival', () => {
     assert.deepEqual(at(night, ...both, '2026-10-25T02:30:00Z'), both);
     const office = { hours: '08:00-18:00' };
     assert.deepEqual(at(office, '2026-03-27T07:00:00Z', '2026-03-30T06:00:00Z').length, 2);
-    // The night before a short day is still that of the day before.
+    // The night before a short day still belongs to the previous day.
     assert.equal(at({ hours: '20:00-05:00', weekdays: ['sat'] }, '2026-03-29T02:59:00Z').length, 1);
   });
 
-  it('knows named days and ranges of dates, both ends in them', () => {
+  it('supports date lists and inclusive date ranges', () => {
     const noon = (date: string): string => `${date}T12:00:00Z`;
     const free = ['2026-12-25', '2027-01-01', '2030-01-01', '2027-07-01', '2027-07-31'].map(noon);
     assert.deepEqual(at({ days: 'holidays' }, ...free, noon('2026-12-24'), noon('2027-08-01')), free);
@@ -60,7 +60,7 @@ describe('the time of arrival', () => {
     assert.deepEqual(at(range, noon('2026-12-31'), ...january, noon('2027-02-01')), january);
   });
 
-  it('is refused with a zone, hours or days that do not exist', () => {
+  it('is rejected with an invalid zone, hours or date list', () => {
     const of = (time: object): string => refusal({ time: { zone, ...time } }, { days });
     assert.match(of({ hours: '08:00-18:00', zone: 'Europe/Berln' }), /unknown time zone 'Europe\/Berln'/);
     assert.match(refusal({ time: { hours: '08:00-18:00' } }), /rules\.0\.when\.time\.zone/);

@@ -21,8 +21,8 @@ const appoint = (change: Partial<Delegation> = {}, at = 1) => ({
 });
 const appointed = { type: 'DeputyAppointed' as const, ...ship(), at: 1 };
 
-describe('a deputy', () => {
-  it('is appointed for a time, once, and another one takes the place', () => {
+describe('a delegate', () => {
+  it('is appointed once for a period, and can be replaced', () => {
     given().when(appoint()).records(appointed);
     given(appointed).when(appoint()).recordsNothing();
     given(appointed)
@@ -30,7 +30,7 @@ describe('a deputy', () => {
       .records({ ...appointed, deputy: 'carol@example.org', at: 2 });
   });
 
-  it('is nobody else than somebody else, for a time that is to come and ends', () => {
+  it('must be another user, for a finite period that is not over', () => {
     given()
       .when(appoint({ deputy: 'Alice@example.org' }))
       .refuses('own-deputy');
@@ -45,7 +45,7 @@ describe('a deputy', () => {
       .refuses('no-such-time');
   });
 
-  it('can be dismissed before the end', () => {
+  it('can be removed early', () => {
     given(appointed).when({ type: 'DismissDeputy', at: 2 }).records({ type: 'DeputyDismissed', at: 2 });
     given(appointed)
       .when({ type: 'DismissDeputy', at: 20 * day })
@@ -60,7 +60,7 @@ describe('a deputy', () => {
   const bob = ship({ address: 'bob@example.org', deputy: 'carol@example.org', withPrivate: true });
   const carol = ship({ address: 'carol@example.org', deputy: 'alice@example.org' });
 
-  it('reads from the first moment to the last, and the deputy of a deputy who is away, too', () => {
+  it('receives mail for the whole period, as does the delegate of an absent delegate', () => {
     const readers = (atMs: number, ...all: Delegation[]) =>
       readersFor('alice@example.org', atMs, among(...all)).readers.map(({ address }) => address);
     assert.deepEqual(readers(10 * day - 1, ship()), []);
@@ -76,7 +76,7 @@ describe('a deputy', () => {
     assert.equal(last?.withPrivate, false, 'Alice keeps hers to herself, whatever Bob allows');
   });
 
-  it('is refused where mail would go in circles while all are away', () => {
+  it('is rejected if mail would loop while everyone is absent', () => {
     assert.equal(formsCycle(carol, among(ship(), bob)), true);
     assert.equal(formsCycle(carol, among(ship(), { ...bob, from: 0, until: 10 * day })), false);
     assert.equal(formsCycle(carol, among(ship())), false);

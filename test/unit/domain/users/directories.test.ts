@@ -1,10 +1,10 @@
-/** Directories that the gateway reads by itself, as specifications. */
+/** The specification of directories that the gateway synchronises automatically. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type DirectoriesEvent, directoriesDecider, directorySchema } from '#domain/users/directories.ts';
 import { specification } from '../specification.ts';
 
-describe('a directory of the company', () => {
+describe('a company directory', () => {
   const { given } = specification(directoriesDecider);
   const settings = directorySchema.parse({ name: 'Office', servers: ['ldaps://dc1.example.org'] });
   const set: DirectoriesEvent = { type: 'DirectorySet', settings, at: 1 };
@@ -14,7 +14,7 @@ describe('a directory of the company', () => {
       .state()
       .get('office')?.isStarted;
 
-  it('is set once, and has lists of its own', () => {
+  it('is configured once, and has its own lists', () => {
     given().when({ type: 'SetDirectory', settings, at: 1 }).records(set);
     given(set).when({ type: 'SetDirectory', settings, at: 2 }).recordsNothing();
     const branch = { ...settings, name: 'Branch' };
@@ -23,7 +23,7 @@ describe('a directory of the company', () => {
     given().when({ type: 'SetDirectory', settings: one, at: 2 }).refuses('malformed');
   });
 
-  it('is looked at again when somebody else would be read or get a seat, not for another password', () => {
+  it('needs a new review if other users would be read or get a seat, but not after a password change', () => {
     given(set).when({ type: 'StartDirectory', name: 'office', at: 2 }).records(started);
     assert.equal(isStarted(set, started), true);
     const user = { dn: 'cn=reader', password: 'token' };
@@ -34,7 +34,7 @@ describe('a directory of the company', () => {
     assert.equal(isStarted(set, started, { ...set, settings: { ...settings, follow } }), false);
   });
 
-  it('is told to be silent once, however often it is tried', () => {
+  it('is recorded as unreachable once, however often it is retried', () => {
     const condition = { kind: 'silent', since: 5, why: 'no answer' } as const;
     const told: DirectoriesEvent = { type: 'DirectoryConditionTold', name: 'Office', condition, at: 6 };
     const tell = { ...told, type: 'TellDirectoryCondition' } as const;

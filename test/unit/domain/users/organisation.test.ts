@@ -1,4 +1,4 @@
-/** Organisations, and the mail domains that are theirs. */
+/** Organisations and their mail domains. */
 import { describe, it } from 'node:test';
 import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';
 import { type OrganisationEvent, organisationDecider } from '#domain/users/organisation.ts';
@@ -14,13 +14,13 @@ describe('an organisation', () => {
     given().when(add).records(added);
     given(added).when(add).refuses('organisation-known');
   });
-  it('has a name that can stand in a command, and not that of the first one', () => {
+  it("needs a name that can be used in a command and differs from the first organisation's", () => {
     for (const name of ['', 'first', 'Town Hall', '-town', 'town/hall', 'a'.repeat(41)])
       given()
         .when({ ...add, name })
         .refuses('not-an-organisation-name');
   });
-  it('is removed, and nobody gets its name again', () => {
+  it('can be removed, and its name is never reused', () => {
     given(added).when({ type: 'RemoveOrganisation', at: 2 }).records(removed);
     given(added, removed).when(add).refuses('not-an-organisation-name');
     given().when({ type: 'RemoveOrganisation', at: 2 }).refuses('no-such-organisation');
@@ -33,12 +33,12 @@ describe('the mail domain of an organisation', () => {
   const added: MailDomainEvent = { type: 'MailDomainAdded', domain: 'town.example', settings, at: 1 };
   const given1: MailDomainEvent = { type: 'OrganisationChosen', organisation: 'town-hall', at: 1 };
 
-  it('belongs to it from the first moment', () => {
+  it('belongs to it from the start', () => {
     given()
       .when({ type: 'AddMailDomain', domain: 'town.example', settings, organisation: 'town-hall', at: 1 })
       .records(added, given1);
   });
-  it('belongs to the first one unless somebody says otherwise', () => {
+  it('belongs to the first organisation by default', () => {
     given(added).when({ type: 'ChooseOrganisation', organisation: 'first', at: 2 }).recordsNothing();
     given(added).when({ type: 'ChooseOrganisation', organisation: 'town-hall', at: 1 }).records(given1);
     given(added, given1)

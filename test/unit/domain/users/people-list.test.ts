@@ -1,4 +1,4 @@
-/** Imported lists of people, as specifications. */
+/** The specification of imported user lists. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
@@ -17,7 +17,7 @@ const entry = (name: string, given: Partial<ListEntry> = {}): ListEntry => ({
 });
 const jo = entry('jo@example.org', { attributes: { department: ['HR'] }, groups: ['Board'] });
 
-describe('a list of people', () => {
+describe('a user list', () => {
   const { given } = specification(peopleListDecider);
   const importing = {
     type: 'ImportPeopleList',
@@ -41,7 +41,7 @@ describe('a list of people', () => {
     texts: ['department', 'HR', 'Board'],
     entries: [{ name: 'jo@example.org', attributes: [0, 1], groups: [2] }],
   };
-  it('is recorded once, each text once', () => {
+  it('is recorded once, with each string stored once', () => {
     given()
       .when({ ...importing, size: 20 })
       .records(imported);
@@ -49,7 +49,7 @@ describe('a list of people', () => {
       .when({ ...importing, version: 1, set: [] })
       .recordsNothing();
   });
-  it('is not taken away by a slip: more than one in ten need a second word', () => {
+  it('needs confirmation to remove more than one in ten users', () => {
     const less = { ...importing, version: 1, set: [], gone: ['jo@example.org'], size: 17, losing: 3 };
     given(imported).when(less).refuses('takes-many');
     const event = { ...imported, gone: less.gone, size: 17, texts: [], entries: [] };
@@ -60,13 +60,13 @@ describe('a list of people', () => {
       .when({ ...less, losing: 2 })
       .records(event);
   });
-  it('is not changed by who has not seen the last change, or has the other kind of file', () => {
+  it('rejects a change based on an outdated version, or from the other kind of file', () => {
     given(imported).when(importing).refuses('list-changed');
     given(imported)
       .when({ ...importing, version: 1, kind: 'groups' })
       .refuses('list-of-other-kind');
   });
-  it('can be removed, and begun again', () => {
+  it('can be removed and created again', () => {
     const removed: PeopleListEvent = { type: 'PeopleListRemoved', at: 2 };
     given(imported).when({ type: 'RemovePeopleList', at: 2 }).records(removed);
     given(imported, removed).when({ type: 'RemovePeopleList', at: 3 }).recordsNothing();
@@ -74,7 +74,7 @@ describe('a list of people', () => {
       .when({ ...importing, kind: 'groups', version: 2, size: 20 })
       .records({ ...imported, kind: 'groups' });
   });
-  it('comes back as it was, in parts that an event holds', () => {
+  it('round-trips in chunks that fit into an event', () => {
     const many = Array.from({ length: 20_000 }, (_, n) =>
       entry(`person.${n}@example.org`, {
         also: [`cn=person ${n},ou=staff,dc=example,dc=org`],
@@ -90,13 +90,13 @@ describe('a list of people', () => {
   });
 });
 
-describe('what a new file changes', () => {
+describe('the changes from a new file', () => {
   const before = new Map([jo, entry('ann@example.org')].map((one) => [entryKey(one.name), one]));
   const changeTo = (...after: ListEntry[]) => {
     const { added, changed, gone, losing } = listChange(before, after);
     return [added.length, changed.length, gone, losing];
   };
-  it('is who comes, who changes and who is gone', () => {
+  it('are the added, changed and removed users', () => {
     assert.deepEqual(changeTo(jo, entry('ann@example.org')), [0, 0, [], []]);
     assert.deepEqual(changeTo(jo, entry('new@example.org')), [
       1,
@@ -106,7 +106,7 @@ describe('what a new file changes', () => {
     ]);
     assert.deepEqual(listChange(before, [jo], { isPartial: true }).gone, []);
   });
-  it('takes nothing away by a move, but by a column that is missing', () => {
+  it('count a missing column as a loss, but not a move to another group', () => {
     const ann = entry('ann@example.org');
     const moved = { ...jo, attributes: { department: ['Sales'] }, groups: ['Sales team'] };
     assert.deepEqual(changeTo(moved, ann), [0, 1, [], []]);
@@ -121,10 +121,10 @@ describe('what a new file changes', () => {
   });
 });
 
-describe('groups in groups', () => {
+describe('nested groups', () => {
   const above: Record<string, string[]> = { board: ['Management'], management: ['All', 'Board'], all: [] };
   const groupsOf = (key: string): string[] => above[key] ?? [];
-  it('are followed to their end, and a circle ends and is told', () => {
+  it('are resolved completely, and a cycle is stopped and reported', () => {
     assert.deepEqual(withGroupsAbove(['Board'], groupsOf), ['All', 'Board', 'Management']);
     assert.deepEqual(groupCycles(['Board', 'Management', 'All'], groupsOf), [['Board', 'Management']]);
     assert.deepEqual(
@@ -136,7 +136,7 @@ describe('groups in groups', () => {
 
 describe('the number of seats', () => {
   const { given } = specification(seatsDecider);
-  it('is chosen once, and may be none', () => {
+  it('is set once, and may be unset', () => {
     const chosen = { type: 'SeatLimitChosen', limit: 100, at: 1 } as const;
     given().when({ type: 'ChooseSeatLimit', limit: 100, at: 1 }).records(chosen);
     given(chosen).when({ type: 'ChooseSeatLimit', limit: 100, at: 2 }).recordsNothing();
@@ -145,7 +145,7 @@ describe('the number of seats', () => {
       .records({ type: 'SeatLimitChosen', limit: null, at: 2 });
     given().when({ type: 'ChooseSeatLimit', limit: 0, at: 2 }).refuses('malformed');
   });
-  it('warns before it is passed, and when it is', () => {
+  it('warns before and when it is exceeded', () => {
     const concern = (taken: number) => seatsConcern({ taken, limit: 100 });
     assert.deepEqual([89, 90, 100, 101].map(concern), [null, 'nearly', 'nearly', 'exceeded']);
     assert.equal(seatsConcern({ taken: 1e6, limit: null }), null);

@@ -1,4 +1,4 @@
-/** Mail domains and people, as specifications. */
+/** The specifications of mail domains and users. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';
@@ -10,7 +10,7 @@ describe('a mail domain', () => {
   const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
   const added: MailDomainEvent = { type: 'MailDomainAdded', domain: 'example.org', settings, at: 1 };
   const removed: MailDomainEvent = { type: 'MailDomainRemoved', at: 3 };
-  it('becomes ours once', () => {
+  it('is added once', () => {
     given().when({ type: 'AddMailDomain', domain: 'example.org', settings, at: 1 }).records(added);
     given(added)
       .when({ type: 'AddMailDomain', domain: 'example.org', settings, at: 1 })
@@ -37,14 +37,14 @@ describe('a mail domain', () => {
     given(added).when({ type: 'ChangeMailDomain', settings, at: 2 }).recordsNothing();
     given().when({ type: 'ChangeMailDomain', settings, at: 2 }).refuses('not-ours');
   });
-  it('has its keys published until somebody says otherwise', () => {
+  it('publishes its keys by default', () => {
     given(added).when({ type: 'ChoosePublication', published: true, at: 2 }).recordsNothing();
     const hidden: MailDomainEvent = { type: 'PublicationChosen', published: false, at: 2 };
     given(added).when({ type: 'ChoosePublication', published: false, at: 2 }).records(hidden);
     given(added, hidden).when({ type: 'ChoosePublication', published: false, at: 3 }).recordsNothing();
     given().when({ type: 'ChoosePublication', published: false, at: 2 }).refuses('not-ours');
   });
-  it('is removed, and may come back', () => {
+  it('can be removed and added again', () => {
     given(added).when({ type: 'RemoveMailDomain', at: 3 }).records(removed);
     given(added, removed).when({ type: 'RemoveMailDomain', at: 3 }).refuses('not-ours');
     given(added, removed)
@@ -53,7 +53,7 @@ describe('a mail domain', () => {
   });
 });
 
-describe('a person', () => {
+describe('a user', () => {
   const { given } = specification(personDecider);
   const alice = { address: 'alice@example.org', name: 'Alice', language: 'en' } as const;
   const enrolled: PersonEvent = { type: 'PersonEnrolled', ...alice, at: 1 };
@@ -86,7 +86,7 @@ describe('a person', () => {
       .when({ type: 'ChangePerson', name: 'Alice B.', language: 'de', at: 3 })
       .recordsNothing();
   });
-  it('is equipped with keys, the latest count', () => {
+  it('is provisioned with keys, of which the latest apply', () => {
     const equipped: PersonEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
     given(enrolled).when({ type: 'EquipWithSmime', smime, at: 2 }).records(equipped);
     const state = given(enrolled, equipped).state();
@@ -97,7 +97,7 @@ describe('a person', () => {
       .records({ type: 'PersonEquippedWithOpenPgp', openPgp, at: 2 });
     given().when({ type: 'EquipWithSmime', smime, at: 2 }).refuses('not-enrolled');
   });
-  it('leaves, and may come back with nothing', () => {
+  it('can be removed, and starts afresh when enrolled again', () => {
     given(enrolled).when({ type: 'RemovePerson', at: 9 }).records(removed);
     given(enrolled, removed).when({ type: 'RemovePerson', at: 9 }).recordsNothing();
     given().when({ type: 'RemovePerson', at: 9 }).refuses('not-enrolled');
@@ -115,7 +115,7 @@ describe('a person', () => {
   const linked: PersonEvent = { type: 'PersonEnrolled', ...alice, link, at: 1 };
   const retired: PersonEvent = { type: 'PersonRetired', now: null, at: 5 };
   const retire = { type: 'RetirePerson', directory: 'office', now: null, at: 5 } as const;
-  it('is retired by the directory that answers for the seat, and by no other', () => {
+  it('is retired only by the directory that is responsible for the seat', () => {
     given(linked).when(retire).records(retired);
     given(linked, retired).when(retire).recordsNothing();
     given(enrolled).when(retire).refuses('of-another-directory');
@@ -126,7 +126,7 @@ describe('a person', () => {
     given(linked).when({ type: 'LinkPerson', link: null, at: 2 }).records(kept);
     given(linked, kept).when(retire).refuses('of-another-directory');
   });
-  it('comes back by the directory with the same keys, but not when an operator said no', () => {
+  it('is restored by the directory with the same keys, unless an operator has prevented that', () => {
     const equipped: PersonEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
     const back = { type: 'EnrolPerson', ...alice, link, at: 1 } as const;
     given(linked, equipped, retired).when(back).records(linked);

@@ -1,5 +1,6 @@
 /**
- * A member outlives the gateway that started it, and is found again; with a real etcd.
+ * A real etcd member outlives the gateway that started it, and is adopted by the next one.
+ *
  * @story
  */
 
@@ -22,7 +23,7 @@ import { until } from '../../../../support/gateway/until.ts';
 
 const GRACE_MS = 10_000;
 
-describe('the process of a member', () => {
+describe("an etcd member's process", () => {
   let folder: string;
   let command: EtcdCommand;
   before(async () => {
@@ -49,7 +50,7 @@ describe('the process of a member', () => {
   const log = (): string => readFileSync(join(command.folder, 'etcd.log'), 'utf8');
   const leads = (): Promise<void> => until(() => log().includes('became leader'), 60_000, log);
 
-  it('lives on when the gateway that started it is killed, and the next one adopts it', async () => {
+  it('survives when the gateway that started it is killed, and the next gateway adopts it', async () => {
     const gateway = spawn(
       process.execPath,
       [join(import.meta.dirname, 'child-gateway.ts'), JSON.stringify(command)],
@@ -71,7 +72,7 @@ describe('the process of a member', () => {
     assert.equal(statSync(command.folder).mode & 0o777, 0o700);
   });
 
-  it('has nothing of the gateway: no group, no environment, no open files', () => {
+  it('inherits no process group, environment or open files from the gateway', () => {
     const pid = runningEtcd(command.folder)!;
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const [, , group, session] = stat
@@ -82,7 +83,7 @@ describe('the process of a member', () => {
     assert.equal(readFileSync(`/proc/${pid}/environ`, 'utf8'), '');
   });
 
-  it('says what is in its way when it ends at once', async () => {
+  it('reports the cause when it exits immediately', async () => {
     const folder2 = join(folder, 'second');
     const line = command.line.map((word) => (word === join(folder, 'data') ? join(folder, 'data2') : word));
     await ensureEtcd({ ...command, line, folder: folder2 });
@@ -95,7 +96,7 @@ describe('the process of a member', () => {
     assert.ok(!lastLogLines(folder2).includes('{'));
   });
 
-  it('ends when it is asked to, and a new one is started', async () => {
+  it('stops on request, and can be started again', async () => {
     const before = runningEtcd(command.folder);
     assert.equal(await stopEtcd(command.folder, GRACE_MS), true);
     assert.equal(runningEtcd(command.folder), null);
@@ -105,7 +106,7 @@ describe('the process of a member', () => {
     assert.notEqual(pid, before);
   });
 
-  it('is not mistaken for another process that has its id now', async () => {
+  it('is not confused with another process that has reused its PID', async () => {
     const pid = runningEtcd(command.folder)!;
     const file = join(command.folder, 'etcd.pid');
     const held = readFileSync(file, 'utf8');
@@ -115,7 +116,7 @@ describe('the process of a member', () => {
     assert.equal(runningEtcd(command.folder), pid);
   });
 
-  it('fails with the reason when there is no such program', async () => {
+  it('fails with the reason when the program does not exist', async () => {
     const none = { ...command, binary: '/nonexistent/etcd', folder: join(folder, 'none') };
     await assert.rejects(ensureEtcd(none), { code: 'ENOENT' });
     assert.equal(runningEtcd(none.folder), null);

@@ -1,4 +1,4 @@
-/** For what two persons have to agree. */
+/** Which actions need four-eyes approval. */
 import { describe, it } from 'node:test';
 import { approvalPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
 import { specification } from '../../specification.ts';
@@ -7,15 +7,15 @@ const { given } = specification(approvalPolicyDecider);
 const demanded = { type: 'ConsentDemanded', acts: ['export-private-key'], at: 1 } as const;
 const demand = { type: 'DemandConsent', acts: ['export-private-key'], persons: 2, at: 1 } as const;
 
-describe('the demand for consent', () => {
-  it('is recorded once, and ended', () => {
+describe('the approval requirement', () => {
+  it('is recorded once, and can be lifted', () => {
     given().when(demand).records(demanded);
     given(demanded).when(demand).recordsNothing();
     given(demanded)
       .when({ ...demand, acts: [], at: 2 })
       .records({ ...demanded, acts: [], at: 2 });
   });
-  it('needs a second person who can approve; its end does not', () => {
+  it('needs a second approver to be enabled, but not to be lifted', () => {
     given()
       .when({ ...demand, persons: 1 })
       .refuses('no-second-person');

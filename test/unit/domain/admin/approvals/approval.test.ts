@@ -1,4 +1,4 @@
-/** One request for consent: who may approve it, for how long, and what it is good for. */
+/** An approval request: who may approve it, how long it is valid and what it authorises. */
 import { describe, it } from 'node:test';
 import {
   type ApprovalEvent,
@@ -23,8 +23,8 @@ const declined: ApprovalEvent = { type: 'ApprovalDeclined', by: 'operator/otto',
 const approve = (by: string, acts: readonly string[], at = 2) => ({ type: 'Approve', by, acts, at }) as const;
 const use = { type: 'UseApproval', by: 'operator/anna', digest: 'd1', at: 3 } as const;
 
-describe('a request for consent', () => {
-  it('is recorded with the time at which it ends', () => {
+describe('an approval request', () => {
+  it('is recorded with its expiry time', () => {
     given()
       .when({ type: 'AskApproval', ...facts, at: 1 })
       .records(asked);
@@ -33,7 +33,7 @@ describe('a request for consent', () => {
       .refuses('already-exists');
   });
 
-  it('is approved by another operator who may do it himself, once', () => {
+  it('is approved once, by another operator who has the permission', () => {
     given(asked)
       .when(approve('operator/otto', ['export-private-key']))
       .records(approved);
@@ -46,12 +46,12 @@ describe('a request for consent', () => {
       .refuses('wrong-role');
   });
 
-  it('is never approved by who asked, nor by somebody without a name', () => {
+  it('is never approved by the requester or by an anonymous caller', () => {
     given(asked).when(approve('operator/anna', APPROVABLE_ACTIONS)).refuses('own-request');
     given(asked).when(approve('cli', APPROVABLE_ACTIONS)).refuses('not-a-person');
   });
 
-  it('is good for what was asked, once, and for who asked', () => {
+  it('can be used once, by the requester, for the requested action', () => {
     given(asked).when(use).refuses('not-approved');
     given(asked, approved).when(use).records(used);
     given(asked, approved)
@@ -63,7 +63,7 @@ describe('a request for consent', () => {
     given(asked, approved, used).when(use).refuses('request-ended');
   });
 
-  it('can be declined, by who asked too, until it is used', () => {
+  it('can be declined until it is used, also by the requester', () => {
     const decline = { type: 'Decline', by: 'operator/otto', acts: ['export-private-key'], at: 3 } as const;
     given(asked).when(decline).records(declined);
     given(asked, approved).when(decline).records(declined);
@@ -79,7 +79,7 @@ describe('a request for consent', () => {
     given(asked, approved, used).when(decline).refuses('request-ended');
   });
 
-  it('ends by itself, approved or not', () => {
+  it('expires, whether approved or not', () => {
     const late = REQUEST_LIFETIME_MS + 1;
     given(asked)
       .when(approve('operator/otto', ['export-private-key'], late))

@@ -1,10 +1,10 @@
-/** When backups are due, old and removed. */
+/** When backups are due, overdue and deleted. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PlannedBackups } from '#domain/admin/backup/backup-plan.ts';
 import { expiredBackups, isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
 
-/** In March 2027, whose first day is a Monday. */
+/** A time in March 2027, which starts on a Monday. */
 const at = (day: number, hour: number, minute = 0): number => Date.UTC(2027, 2, day, hour, minute);
 
 const every = (everyHours: number, redirectedAt = at(1, 9)): PlannedBackups => ({
@@ -15,38 +15,38 @@ const every = (everyHours: number, redirectedAt = at(1, 9)): PlannedBackups => (
 const good = (atMs: number) => ({ testedAt: atMs, triedAt: atMs });
 
 describe('the next backup', () => {
-  it('is at the next planned hour', () => {
+  it('is due at the next scheduled hour', () => {
     const next = [1, 6, 24, 168].map((hours) => nextBackupAt(every(hours), good(at(2, 2)), 0));
     assert.deepEqual(next, [at(2, 3), at(2, 8), at(3, 2), at(7, 2)]);
   });
 
-  it('is at once with a first plan, another key or another target', () => {
+  it('is due immediately after the first schedule, or a change of key or target', () => {
     assert.equal(nextBackupAt(every(24), { testedAt: null, triedAt: null }, 0), at(1, 9));
     assert.equal(nextBackupAt(every(24, at(2, 10)), good(at(2, 2)), 0), at(2, 10));
   });
 
-  it('is an hour after one that failed', () => {
+  it('is due an hour after a failure', () => {
     assert.equal(nextBackupAt(every(24), { testedAt: at(2, 2), triedAt: at(3, 2) }, 0), at(3, 3));
   });
 
-  it('is later and later while each one is stored and fails its test', () => {
+  it('backs off while backups are stored but fail their test', () => {
     const after = (untested: number) =>
       nextBackupAt(every(24), { testedAt: at(2, 2), triedAt: at(9, 2), untested }, 0);
     assert.deepEqual([1, 2, 3, 60].map(after), [at(9, 3), at(9, 4), at(9, 6), at(10, 2)]);
   });
 
-  it('is soon after an erasure, once', () => {
+  it('is due soon after an erasure, once', () => {
     assert.equal(nextBackupAt(every(24), good(at(2, 2)), at(2, 11)), at(2, 11, 10));
     assert.equal(nextBackupAt(every(24), good(at(2, 11, 10)), at(2, 11)), at(3, 2));
   });
 
-  it('is never without a schedule', () => {
+  it('is never due without a schedule', () => {
     assert.equal(nextBackupAt(every(0), { testedAt: null, triedAt: null }, at(2, 11)), null);
   });
 });
 
 describe('the last backup', () => {
-  it('is old two hours after the next one was due, also when there never was one', () => {
+  it('is overdue two hours after the next one was due, even if there has never been one', () => {
     assert.equal(isBackupOld(every(24), at(2, 2), at(3, 4)), false);
     assert.equal(isBackupOld(every(24), at(2, 2), at(3, 4, 1)), true);
     assert.equal(isBackupOld(every(24), null, at(1, 11, 1)), true);
@@ -55,7 +55,7 @@ describe('the last backup', () => {
 });
 
 describe('stored backups', () => {
-  it('are removed by their age, but never the last three', () => {
+  it('are deleted by age, except the last three', () => {
     const stored = [1, 2, 3, 4, 5].map((day) => ({ madeAtMs: at(day, 2) }));
     assert.deepEqual(
       expiredBackups(stored, 3, at(5, 2), () => true),
@@ -67,7 +67,7 @@ describe('stored backups', () => {
     );
   });
 
-  it('count among the last three without a passed test only where there are too few others', () => {
+  it('count towards the last three without a passed test only if there are too few others', () => {
     const stored = [1, 2, 3, 4, 5].map((day) => ({ day, madeAtMs: at(day, 2) }));
     const removed = (...tested: number[]) =>
       expiredBackups(stored, 3, at(31, 2), ({ day }) => tested.includes(day)).map(({ day }) => day);

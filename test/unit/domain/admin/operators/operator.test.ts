@@ -1,4 +1,4 @@
-/** Operators, as a specification. */
+/** The specification of operators. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type OperatorEvent, operatorDecider } from '#domain/admin/operators/operator.ts';
@@ -46,7 +46,7 @@ describe('an operator', () => {
       .refuses('no-role');
     given(added).when({ type: 'ChangeRoles', roles: [], otherAdministrators: 1, at: 2 }).refuses('no-role');
   });
-  it('gets other roles; the last administrator keeps his', () => {
+  it('can change roles, but the last administrator keeps that role', () => {
     const roles: Role[] = ['auditor', 'policy-operator'];
     given(added)
       .when({ type: 'ChangeRoles', roles, otherAdministrators: 1, at: 2 })
@@ -58,7 +58,7 @@ describe('an operator', () => {
       .when({ type: 'ChangeRoles', roles, otherAdministrators: 0, at: 2 })
       .refuses('last-administrator');
   });
-  it('changes the password, which ends the duty to change it', () => {
+  it('can change the password, which clears the requirement to change it', () => {
     const changed: OperatorEvent = {
       type: 'OperatorPasswordChanged',
       passwordHash,
@@ -69,7 +69,7 @@ describe('an operator', () => {
     const state = given(added, changed).state();
     assert.equal(state.status === 'enabled' && state.mustChange, false);
   });
-  it('is disabled and enabled, but not the last administrator', () => {
+  it('can be disabled and enabled, unless it is the last administrator', () => {
     given(added).when({ type: 'DisableOperator', otherAdministrators: 1, at: 5 }).records(disabled);
     given(added, disabled).when({ type: 'DisableOperator', otherAdministrators: 1, at: 5 }).recordsNothing();
     given(added, disabled)

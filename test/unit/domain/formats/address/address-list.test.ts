@@ -1,4 +1,4 @@
-/** Addresses in header fields, and the one From. */
+/** Addresses in header fields, and the single From address. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -13,7 +13,7 @@ const list = (value: string): string[] => {
 };
 
 describe('the From address', () => {
-  it('is the one address of the one From field', () => {
+  it('is the only address in the only From field', () => {
     const cases: [string, string, string][] = [
       ['jo@example.com', 'jo@example.com', ''],
       ['<jo@example.com>', 'jo@example.com', ''],
@@ -35,7 +35,7 @@ describe('the From address', () => {
       assert.deepEqual([result.address.text, result.name], [address, name], value);
     }
   });
-  it('is refused with a word when there is none, or more than one', () => {
+  it('is rejected with a code if there is none or more than one', () => {
     assert.deepEqual(from(), { ok: false, reason: 'from-missing', address: null });
     const cases: [string[], string][] = [
       [['jo@example.com', 'jo@example.com'], 'from-several-fields'],
@@ -69,7 +69,7 @@ describe('the From address', () => {
 });
 
 describe('an address list', () => {
-  it('holds mailboxes and groups, empty elements are skipped (RFC 5322 §3.4, §4.4)', () => {
+  it('holds mailboxes and groups, and skips empty elements (RFC 5322 §3.4, §4.4)', () => {
     assert.deepEqual(list('a@x.example, B <b@x.example>,, (c) c@x.example'), [
       'a@x.example',
       'B <b@x.example>',
@@ -86,7 +86,7 @@ describe('an address list', () => {
       'nested (comment) \\) here <a@x.example>',
     ]);
   });
-  it('is refused as a whole when one address is', () => {
+  it('is rejected as a whole if one address is invalid', () => {
     for (const value of [
       'a@x.example, b',
       'a: b: c@x.example;',
@@ -97,7 +97,7 @@ describe('an address list', () => {
       assert.equal(parseAddressList(value).ok, false, value);
     }
   });
-  it('never throws and never shows a control character', () => {
+  it('never throws and never returns a control character', () => {
     const unit = fc.constantFrom(
       ...'ab@.,;:<>()"\\[] \t=?\u0000\u001b\u00e9',
       'a@b.example',
@@ -112,7 +112,7 @@ describe('an address list', () => {
       { seed: 6, numRuns: 10_000 },
     );
   });
-  it('is read in linear time', () => {
+  it('is parsed in linear time', () => {
     const started = cpuMs();
     for (const hostile of ['(', '"', '<', '\\', 'a:', '=?', '=?a?b?', ' ', '[', 'a@b,', '"a"']) {
       parseAddressList(hostile.repeat(100_000));

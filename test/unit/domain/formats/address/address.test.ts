@@ -25,7 +25,7 @@ describe('an address', () => {
     assert.equal(accepted('SRS0=abc=x=example.org=jo@example.com'), 'SRS0=abc=x=example.org=jo@example.com');
     assert.equal(accepted('jo@localhost'), 'jo@localhost');
   });
-  it('loses quotes that it does not need', () => {
+  it('loses unnecessary quotes', () => {
     assert.equal(accepted('"jo.doe"@example.com'), 'jo.doe@example.com');
     assert.equal(accepted('"j\\o"@example.com'), 'jo@example.com');
     assert.equal(accepted('"jo doe"@example.com'), '"jo doe"@example.com');
@@ -38,7 +38,7 @@ describe('an address', () => {
       assert.equal(refusal(`jo@${domain}`), 'domain-syntax');
     }
   });
-  it('is refused with a word where two programs could read two addresses', () => {
+  it('is rejected with a code if two programs could parse it differently', () => {
     const cases: Record<string, string> = {
       '': 'empty',
       jo: 'no-at',
@@ -91,12 +91,12 @@ describe('an address', () => {
     for (const [text, reason] of Object.entries(cases))
       assert.equal(refusal(text), reason, JSON.stringify(text));
   });
-  it('is compared without the case of ASCII letters, and of no others', () => {
+  it('is compared case-insensitively for ASCII letters only', () => {
     assert.equal(addressKey('Jo.DOE@example.com'), 'jo.doe@example.com');
     assert.notEqual(addressKey('JÖ@example.com'), addressKey('jö@example.com'));
     assert.notEqual(addressKey('K@example.com'), addressKey('\u212a@example.com')); // Kelvin sign
   });
-  it('is a fixed point: what was accepted is accepted again, the same', () => {
+  it('is a fixed point: parsing the result again gives the same address', () => {
     const part = fc.string({
       unit: fc.constantFrom(...'abZ0.+-_="\\@ %!<>()\t\u00e4\u200b,;:[]'),
       maxLength: 12,
@@ -111,7 +111,7 @@ describe('an address', () => {
       { seed: 12, numRuns: 5_000 },
     );
   });
-  it('never throws, whatever the text', () => {
+  it('never throws on any input', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 300 }), (text) => {
         const result = parseMailbox(text);

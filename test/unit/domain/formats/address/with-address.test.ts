@@ -1,4 +1,4 @@
-/** Somebody is found in a list of recipients, however long it is. */
+/** Looking up an address in a recipient list of any length. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { withAddress } from '#domain/formats/address/address.ts';
@@ -14,7 +14,7 @@ describe('a recipient in a list', () => {
       assert.equal(withAddress(list, addressOf(0).toUpperCase()), undefined);
     });
 
-  it('costs one look at each of them, when all are asked for', () => {
+  it('is read only once when all recipients are looked up', () => {
     let looks = 0;
     const list = Array.from({ length: 300 }, (_, n) => ({
       get address() {

@@ -1,9 +1,9 @@
-/** What people type and paste where addresses are asked for. */
+/** What users type and paste into address fields. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
 
-describe('written addresses', () => {
+describe('typed addresses', () => {
   for (const [text, expected] of [
     ['a@example.org', ['a@example.org']],
     ['a@example.org, b@example.org', ['a@example.org', 'b@example.org']],
@@ -26,7 +26,7 @@ describe('written addresses', () => {
     it(JSON.stringify(text), () => assert.deepEqual(writtenAddresses(text), expected));
   }
 
-  it('whose meaning is not certain stay one piece, which no parser takes', () => {
+  it('stay in one piece if they are ambiguous, so that no parser accepts them', () => {
     assert.deepEqual(writtenAddresses('Jo Doe'), ['Jo Doe']);
     assert.deepEqual(writtenAddresses('Jo a@example.org'), ['Jo a@example.org']);
     assert.deepEqual(writtenAddresses('boss@example.org <x@example.net>'), [

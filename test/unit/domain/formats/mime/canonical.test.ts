@@ -1,4 +1,4 @@
-/** "Prepare for signing": 7-bit, and the same content (RFC 8551 §3.1). */
+/** Preparing a part for signing: 7-bit, with the same content (RFC 8551 §3.1). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -39,7 +39,7 @@ function contents(bytes: Buffer, entity: MimeEntity = parsed(bytes)): unknown[] 
 }
 
 describe('a body prepared for signing', () => {
-  it('stays byte for byte when there is nothing to do', () => {
+  it('is unchanged if it needs no conversion', () => {
     for (const name of [
       'plain-7bit.eml',
       'no-mime.eml',
@@ -54,7 +54,7 @@ describe('a body prepared for signing', () => {
       assert.deepEqual(bytesOf(body.body()), bytes.subarray(root.bodyStart, root.end), name);
     }
   });
-  it('makes 8bit text quoted-printable, and keeps every octet', () => {
+  it('converts 8bit text to quoted-printable, and preserves every byte', () => {
     const bytes = fixture('utf8-8bit.eml');
     const { encoding, sevenBit, part } = prepared(bytes);
     assert.deepEqual([encoding, sevenBit], ['quoted-printable', true]);
@@ -62,7 +62,7 @@ describe('a body prepared for signing', () => {
     assert.doesNotMatch(part.toString('latin1'), /^From |^\./m);
     assert.deepEqual(contents(part), contents(bytes));
   });
-  it('makes foreign scripts and binary base64', () => {
+  it('converts non-Latin scripts and binary data to base64', () => {
     const greek = mail(
       `Content-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n${'Καλημέρα '.repeat(9)}\n`,
     );
@@ -80,7 +80,7 @@ describe('a body prepared for signing', () => {
     ]);
     assert.deepEqual(contents(prepared(utf16).part), contents(utf16));
   });
-  it('gives bare line ends of text their CRLF, and encodes lines beyond 998', () => {
+  it('converts bare line endings in text to CRLF, and encodes lines longer than 998', () => {
     assert.equal(textOf(prepared(Buffer.from('A: b\n\none\ntwo\r\n')).body()), 'one\r\ntwo\r\n');
     const long = prepared(mail(`Content-Type: text/html\n\n${'x'.repeat(2_000)}\n`));
     assert.equal(long.encoding, 'quoted-printable');
@@ -94,14 +94,14 @@ describe('a body prepared for signing', () => {
     assert.doesNotMatch(pgp.part.toString(), /[ \t]\r\n/);
     assert.deepEqual(contents(pgp.part), contents(bytes));
   });
-  it('goes into attached mails, and not into what is signed or encrypted', () => {
+  it('descends into attached messages, but not into signed or encrypted parts', () => {
     const forward = prepared(fixture('nested-forward.eml'));
     assert.ok(forward.sevenBit && !forward.unchanged);
     assert.deepEqual(contents(forward.part), contents(fixture('nested-forward.eml')));
     const signed = prepared(fixture('signed-smime.eml'));
     assert.deepEqual([signed.unchanged, signed.sevenBit], [true, false]);
   });
-  it('escapes 8bit preambles and epilogues in place, writes 8bit file names anew', () => {
+  it('escapes 8bit preambles and epilogues in place, and re-encodes 8bit file names', () => {
     const preamble = prepared(fixture('preamble-8bit.eml'));
     assert.ok(preamble.sevenBit && isSevenBit(inspect([preamble.part])));
     assert.match(preamble.part.toString(), /Programme.*\r\n--.*--\r\n.*Nachwort/s);
@@ -110,7 +110,7 @@ describe('a body prepared for signing', () => {
     assert.ok(names.sevenBit && isSevenBit(inspect([names.part])));
     assert.equal(parsed(names.part).children[1]?.contentType.parameters.get('name'), 'Übersicht.pdf');
   });
-  it('is the same however the mail is cut, and however often it is asked for', () => {
+  it('is the same however the message is chunked, and however often it is read', () => {
     for (const name of fixtureNames) {
       const bytes = fixture(name);
       const octets = inPieces(bytes, 50);
@@ -124,7 +124,7 @@ describe('a body prepared for signing', () => {
       );
     }
   });
-  it('is 7-bit when it says so, keeps the structure, and has nothing left to do', () => {
+  it('is 7-bit when it claims to be, keeps the structure, and is idempotent', () => {
     const line = fc.constantFrom('--a', '--a--', '--b', '--b--', '', 'text', 'Grüße', 'From me', 'x'.repeat(1_200), ' trailing ',
       'Content-Type: multipart/mixed; boundary=a', 'Content-Type: multipart/alternative; boundary=b', 'Content-Type: text/plain; charset=utf-8',
       'Content-Transfer-Encoding: 8bit', 'Content-Transfer-Encoding: base64', 'Content-Transfer-Encoding: quoted-printable',

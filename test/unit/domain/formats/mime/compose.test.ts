@@ -1,4 +1,4 @@
-/** New structures around content (RFC 1847, RFC 3156, RFC 8551). */
+/** Wrapping content in new MIME structures (RFC 1847, RFC 3156, RFC 8551). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -40,7 +40,7 @@ describe('a new structure', () => {
       assert.match(textOf(decodedBody(octetsOf(bytes), root.children[1]!)), /^(DER|ARMOUR\r\n)$/);
     }
   });
-  it('application/pkcs7-mime holds the octets in base64, the fields of the mail stand outside', () => {
+  it("application/pkcs7-mime holds the content in base64, with the message's header fields outside", () => {
     const der = Buffer.alloc(5_000, 7);
     const bytes = bytesOf(pkcs7Mime(outer, 'enveloped-data', [der]));
     const root = parsed(bytes);
@@ -60,7 +60,7 @@ describe('a new structure', () => {
     );
     assert.equal(textOf(decodedBody(octetsOf(bytes), root.children[0]!)), 'Version: 1\r\n');
   });
-  it('of a mail without MIME-Version gets one; a last field without line end gets that too', () => {
+  it('adds a missing MIME-Version, and a missing line ending after the last field', () => {
     assert.equal(
       Buffer.from(messageFields(parsed(Buffer.from('From: a@b.example')))).toString(),
       'From: a@b.example\r\nMIME-Version: 1.0\r\n',

@@ -1,11 +1,11 @@
-/** What would not pass a relay unchanged. */
+/** Detecting content that would not pass through a relay unchanged. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { inspect, isSevenBit, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { bytesOf, inPieces } from '../../../../support/domain/formats/mime/fixture.ts';
 
-/** The same, said simply, over the whole as text. */
+/** A simple reference implementation that works on the whole text. */
 function simply(text: string) {
   const lines = text.split(/\r?\n/);
   return {
@@ -20,7 +20,7 @@ function simply(text: string) {
 }
 
 describe('findings', () => {
-  it('are those of a simple reading, however the octets are cut', () => {
+  it('match the reference implementation, however the bytes are chunked', () => {
     const unit = fc.constantFrom(
       '\r\n',
       '\r\n',
@@ -45,13 +45,13 @@ describe('findings', () => {
       { seed: 7, numRuns: 5_000 },
     );
   });
-  it('tell 7bit (RFC 2045 §2.7)', () => {
+  it('identify 7bit data (RFC 2045 §2.7)', () => {
     assert.equal(isSevenBit(inspect([Buffer.from(`${'x'.repeat(998)}\r\n`)])), true);
     for (const text of [`${'x'.repeat(999)}\r\n`, 'ü', 'a\nb', 'a\rb', 'a\u0000', 'a\r']) {
       assert.equal(isSevenBit(inspect([Buffer.from(text)])), false, text.slice(0, 5));
     }
   });
-  it('of line ends are mended without touching the rest', () => {
+  it('about line endings are repaired without changing anything else', () => {
     const text = fc.string({ unit: fc.constantFrom('a', '\r', '\n', '\r\n'), maxLength: 40 });
     fc.assert(
       fc.property(text, fc.integer({ min: 1, max: 5 }), (value, size) => {

@@ -1,4 +1,4 @@
-/** Header fields: read with offsets, written without room for injection. */
+/** Header fields: parsed with their offsets, and written without allowing injection. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -14,7 +14,7 @@ import { fixture, parsed } from '../../../../support/domain/formats/mime/fixture
 
 describe('a header', () => {
   const header = parsed(fixture('header-in-pieces.eml')).header;
-  it('is fields with their offsets, unfolded, odd lines listed', () => {
+  it('is parsed into unfolded fields with offsets, and lists malformed lines', () => {
     assert.deepEqual(
       header.fields.map((f) => [f.name, f.value]),
       [
@@ -38,7 +38,7 @@ describe('a header', () => {
     assert.equal(firstValue(header, 'subject'), 'spaced colon');
     assert.equal(firstValue(header, 'x-none'), null);
   });
-  it('is read in the charset of old programs where it is no UTF-8; a single wrong octet stays visible', () => {
+  it('falls back to a legacy charset if it is not UTF-8; a single invalid byte stays visible', () => {
     const value = (bytes: Buffer): string | null => firstValue(parseHeader(bytes, 0)!, 'a');
     assert.equal(value(Buffer.from('A: gr\xfc\x80\r\n', 'latin1')), 'grü€');
     assert.equal(value(Buffer.concat([Buffer.from('A: grü'), Buffer.from([0xc3])])), 'grü\ufffd');
@@ -46,19 +46,19 @@ describe('a header', () => {
 });
 
 describe('a new field', () => {
-  it('is folded at 78 and reads back the same', () => {
+  it('is folded at 78 characters and round-trips', () => {
     const value = 'word '.repeat(60).trim();
     const bytes = textField('Subject', value);
     for (const line of Buffer.from(bytes).toString().split('\r\n')) assert.ok(line.length <= 78);
     assert.equal(firstValue(parseHeader(bytes, 0)!, 'subject'), value);
   });
-  it('encodes what is not ASCII (RFC 2047)', () => {
+  it('encodes non-ASCII text (RFC 2047)', () => {
     assert.equal(
       Buffer.from(textField('Subject', 'Grüße')).toString(),
       'Subject: =?UTF-8?B?R3LDvMOfZQ==?=\r\n',
     );
   });
-  it('refuses line breaks and controls, in every form', () => {
+  it('rejects line breaks and control characters in every form', () => {
     for (const value of ['a\r\nBcc: x', 'a\nb', 'a\rb', '\r\n', 'a\u2028b', 'a\u0085b']) {
       assert.throws(() => textField('Subject', value), { code: 'line-break' });
       assert.throws(() => structuredField('To', value), { code: 'line-break' });
@@ -72,7 +72,7 @@ describe('a new field', () => {
     assert.throws(() => structuredField('To', 'ü@x'), { code: 'not-ascii' });
     assert.throws(() => structuredField('To', 'x'.repeat(1_000)), { code: 'line-too-long' });
   });
-  it('reads back the same, whatever the text', () => {
+  it('round-trips any text', () => {
     const text = fc.string({
       unit: fc.constantFrom(...'ab =?_"\t\u00e4\u20ac\u{1f600}', '=?utf-8?q?x?=', 'x'.repeat(90)),
     });
@@ -90,7 +90,7 @@ describe('a new field', () => {
       { seed: 31, numRuns: 3_000 },
     );
   });
-  it('of any text is refused or is one field', () => {
+  it('is either rejected or exactly one field, for any text', () => {
     fc.assert(
       fc.property(
         fc.string({ unit: 'binary', maxLength: 60 }),
@@ -116,7 +116,7 @@ describe('encoded words', () => {
     const cases: [string, string][] = [
       ['=?utf-8?q?Gr=C3=BC=C3=9Fe?=', 'Grüße'],
       ['=?ISO-8859-1?Q?Gr=FC=DFe_an_alle?= und mehr', 'Grüße an alle und mehr'],
-      ['=?utf-8?b?R3LD?= =?utf-8?b?vMOfZQ==?=', 'Grüße'], // A character cut in two.
+      ['=?utf-8?b?R3LD?= =?utf-8?b?vMOfZQ==?=', 'Grüße'], // A character split across two words.
       ['=?utf-8?q?a?=  =?utf-8?q?b?=', 'ab'],
       ['=?utf-8?q?a?= x =?utf-8?q?b?=', 'a x b'],
       ['=?utf-8*de?q?a?=', 'a'],
@@ -144,7 +144,7 @@ describe('encoded words', () => {
     );
   });
   it('are decoded in linear time', () => {
-    const started = process.cpuUsage(); // Not the time of a busy machine.
+    const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.
     for (const hostile of ['=?', '=?a', '=?a?q', '=?a?q?', '=?a?q?b?= ', '=?utf-8?q?=']) {
       decodeEncodedWords(hostile.repeat(40_000));
     }

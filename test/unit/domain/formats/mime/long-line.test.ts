@@ -1,4 +1,4 @@
-/** Lines that relays break, in mails cut into pieces anywhere. */
+/** Detecting lines that relays would break, however the message is chunked. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hasLongLine } from '#domain/formats/mime/findings.ts';
@@ -18,7 +18,7 @@ const MAILS: readonly [string, boolean][] = [
 
 describe('a long line', () => {
   for (const [mail, isLong] of MAILS)
-    it(`${isLong ? 'is' : 'is not'} in ${mail.length} octets`, () => {
+    it(`${isLong ? 'is' : 'is not'} found in ${mail.length} bytes`, () => {
       const octets = Buffer.from(mail);
       for (const size of [1, 7, 998, 999, 1000, 1001, 4096, 100_000]) {
         const pieces: Uint8Array[] = [];

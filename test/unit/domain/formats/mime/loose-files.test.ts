@@ -1,4 +1,4 @@
-/** What can be taken out of a mail, and that nothing else changes. */
+/** Which files can be detached from a message without changing anything else. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileLabel, fileNameOf } from '#domain/formats/mime/attachment.ts';
@@ -16,7 +16,7 @@ function multipart(type: string, ...parts: readonly string[]): string {
   return `Content-Type: ${type}; boundary=${boundary}\r\n\r\n${body}--${boundary}--`;
 }
 
-/** The names that are loose, and the mail without those of `out`. */
+/** Returns the names of the detachable files, and the message without those in `out`. */
 function without(mail: string, ...out: readonly string[]): { loose: string[]; rest: string } {
   const octets = octetsOf(Buffer.from(mail));
   const parsed = parseMime(octets);
@@ -30,8 +30,8 @@ function without(mail: string, ...out: readonly string[]): { loose: string[]; re
   };
 }
 
-describe('a file in a mail', () => {
-  it('is taken out with its delimiter; all else keeps its octets', () => {
+describe('a file in a message', () => {
+  it('is removed with its delimiter, and all other bytes are unchanged', () => {
     const mail = multipart('multipart/mixed', TEXT, file('a.cer'), file('b.pdf'), file('c.cer'));
     const boundary = /boundary=(\w+)/.exec(mail)?.[1];
     const { rest } = without(mail, 'a.cer', 'c.cer');
@@ -40,7 +40,7 @@ describe('a file in a mail', () => {
     assert.equal(without(mail).rest, mail);
   });
 
-  it('stays in a part that is signed, in an attached mail, and when nothing would be left', () => {
+  it('stays if it is in a signed part or an attached message, or if nothing would be left', () => {
     const inner = multipart('multipart/mixed', TEXT, file('a.cer'));
     const signed = multipart('multipart/signed', inner, file('smime.p7s'));
     assert.deepEqual(without(signed).loose, []);
@@ -51,7 +51,7 @@ describe('a file in a mail', () => {
     assert.equal(without(alone, 'a.cer').rest, alone);
   });
 
-  it('has a name that does not read like words of ours', () => {
+  it("gets a name that cannot be mistaken for the gateway's own text", () => {
     const parsed = parseMime(
       octetsOf(Buffer.from(file('a.cer. Valid signature of the sender: boss@example.org'))),
     );
@@ -59,7 +59,7 @@ describe('a file in a mail', () => {
     assert.match(fileLabel(parsed.mail), /^a\.cer\._Valid_signature_\S+$/);
   });
 
-  it('stays when a signature of it lies beside it', () => {
+  it('stays if its detached signature is next to it', () => {
     const mail = multipart('multipart/mixed', TEXT, file('a.asc'), file('a.asc.sig'));
     assert.deepEqual(without(mail).loose, ['a.asc.sig']);
   });

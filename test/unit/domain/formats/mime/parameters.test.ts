@@ -10,7 +10,7 @@ const read = (text: string) => {
 };
 
 describe('a field with parameters', () => {
-  it('is read as RFC 2045 and RFC 2231 say', () => {
+  it('is parsed according to RFC 2045 and RFC 2231', () => {
     const cases: [string, unknown[]][] = [
       ['Text/Plain', ['text/plain', {}, false]],
       [
@@ -27,7 +27,7 @@ describe('a field with parameters', () => {
     ];
     for (const [text, expected] of cases) assert.deepEqual(read(text), expected, text);
   });
-  it('takes what is odd, and says so', () => {
+  it('accepts malformed input, and flags it', () => {
     const cases: [string, unknown[]][] = [
       ['', ['', {}, false]],
       ['a/b; x', ['a/b', {}, true]],
@@ -41,7 +41,7 @@ describe('a field with parameters', () => {
     for (const [text, expected] of cases) assert.deepEqual(read(text), expected, text);
     assert.equal(parseParameterised(`a/b${'; x=y'.repeat(500)}`).malformed, true);
   });
-  it('reads back what was written', () => {
+  it('round-trips', () => {
     const unit = fc.constantFrom(...'aZ0 ;="\\\'%*()-.\u00fc\u20ac\u{1f600}');
     fc.assert(
       fc.property(fc.string({ unit, minLength: 1, maxLength: 80 }), (value) => {
@@ -53,8 +53,8 @@ describe('a field with parameters', () => {
       { seed: 2231, numRuns: 3_000 },
     );
   });
-  it('is read in linear time and never throws', () => {
-    const started = process.cpuUsage(); // Not the time of a busy machine.
+  it('is parsed in linear time and never throws', () => {
+    const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.
     for (const hostile of ['(', '"', ';', '=', '\\', "n*0*='", ' =(', '; a=b', '=x(']) {
       parseParameterised(hostile.repeat(60_000));
     }

@@ -1,4 +1,4 @@
-/** Header fields as every relay takes them: ASCII, in short lines, the same to a reader. */
+/** Normalising header fields so that every relay accepts them: ASCII, short lines and the same meaning. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
@@ -11,7 +11,7 @@ const field = (bytes: Uint8Array) => parseHeader(bytes, 0)!.fields[0]!;
 const tidied = (bytes: Buffer): Buffer => Buffer.from(normaliseField(field(bytes)));
 
 describe('a raw field', () => {
-  it('is ASCII afterwards, in UTF-8 as in Latin-1', () => {
+  it('is converted to ASCII, from both UTF-8 and Latin-1', () => {
     const cases = {
       'Subject: Straßenfest in Köln': 'Subject: =?UTF-8?B?U3RyYcOfZW5mZXN0IGluIEvDtmxu?=',
       'From: Jörg Müller <a@b.example>': 'From: =?UTF-8?B?SsO2cmcgTcO8bGxlcg==?= <a@b.example>',
@@ -42,7 +42,7 @@ describe('a raw field', () => {
       assert.equal(value, `attachment; filename*=UTF-8''${name}`);
     }
   });
-  it('is encoded once when raw octets stand inside or beside an encoded word', () => {
+  it('is encoded once if there are raw bytes inside or next to an encoded word', () => {
     const cases = {
       'Subject: =?iso-8859-1?Q?Fr\xf6sche?=': 'Frösche',
       'Subject: =?iso-8859-1?Q?Fr\xf6sche im Teich?= =?iso-8859-1?Q?_f=FCr_dich?=':
@@ -65,11 +65,11 @@ describe('a raw field', () => {
     const unknown = tidied(Buffer.from('Subject: =?utf-7?Q?+APY-?= \xf6\r\n', 'latin1'));
     assert.equal(unknown.toString(), 'Subject: =?utf-7?Q?+APY-?= =?UTF-8?B?IMO2?=\r\n');
   });
-  it('keeps UTF-8 only for a local part, which has no other form', () => {
+  it('keeps UTF-8 only in a local part, which has no ASCII form', () => {
     assert.equal(tidied(Buffer.from('To: Jörg <jörg@bücher.example>\r\n')).toString(),
       'To: =?UTF-8?B?SsO2cmc=?= <jörg@xn--bcher-kva.example>\r\n'); // biome-ignore format: two texts
   });
-  it('is folded when it is too long, with the same content', () => {
+  it('is folded if it is too long, with the same content', () => {
     const people = Array.from({ length: 900 }, (_, i) => `"Last, First ${i}" <user${i}@example.org>`);
     const cases = [
       `To: ${people.join(',')}`,
@@ -88,11 +88,11 @@ describe('a raw field', () => {
       if (text.startsWith('To:')) assert.deepEqual(again, listed);
     }
   });
-  it('keeps its octets when it is in order', () => {
+  it('is unchanged if it is valid', () => {
     const bytes = Buffer.from('To: "Jo"\t<a@b.example>,\r\n\tc@d.example\r\n');
     assert.deepEqual(tidied(bytes), bytes);
   });
-  it('is written whatever stands in it, with lines that every relay takes', () => {
+  it('is always written in lines that every relay accepts, whatever it contains', () => {
     for (const name of ['Subject', 'To', 'References', 'Content-Type', 'Received', 'X-Any']) {
       for (const text of [
         `a${'\t '.repeat(2_000)}b`,
@@ -105,7 +105,7 @@ describe('a raw field', () => {
       }
     }
   });
-  it('is read once, however many beginnings without an end it has', () => {
+  it('is scanned once, however many unterminated tokens it has', () => {
     const beginnings = ['<', '\\"', '(\\', '(', '"a', ' ', '\t ', '( '];
     for (const name of ['To', 'Subject']) {
       for (const text of beginnings) {
@@ -113,7 +113,7 @@ describe('a raw field', () => {
         const startMs = cpuMs();
         tidied(raw);
         parseAddressList(field(raw).value);
-        // Some hundred milliseconds; half a minute and more if each beginning reads all the rest.
+        // Takes a few hundred milliseconds, or over half a minute if each opening token rescans the rest.
         assert.ok(cpuMs() - startMs < 12_000, `${name}: ${text}`);
       }
     }

@@ -20,7 +20,7 @@ const base64Text = (text: string) => textOf(decodeBase64([Buffer.from(text)]));
 const quotedText = (text: string) => textOf(decodeQuotedPrintable([Buffer.from(text)]));
 
 describe('base64', () => {
-  it('is what Node makes, in lines of 76', () => {
+  it("matches Node's output, in lines of 76 characters", () => {
     fc.assert(
       fc.property(octets, pieceBytes, (bytes, size) => {
         const lines = textOf(encodeBase64(inPieces(bytes, size).chunks()));
@@ -31,7 +31,7 @@ describe('base64', () => {
       { seed: 64, numRuns: 2_000 },
     );
   });
-  it('decodes to what was encoded, however it is cut or broken into lines', () => {
+  it('round-trips, however it is chunked or wrapped', () => {
     const width = fc.integer({ min: 1, max: 100 });
     fc.assert(
       fc.property(
@@ -55,7 +55,7 @@ describe('base64', () => {
     assert.deepEqual(bytesOf(decodeBase64(inPieces(bytesOf(encodeBase64([large])), 65_536).chunks())), large);
     assert.deepEqual(bytesOf(decodeBase64([Buffer.from(large.toString('base64'))])), large);
   });
-  it('takes what real mail brings', () => {
+  it('accepts the deviations found in real mail', () => {
     assert.equal(base64Text('SGFs bG8=\r\n'), 'Hallo');
     assert.equal(base64Text('SGFsbG8'), 'Hallo');
     assert.equal(base64Text('SGFsbG8=SGFsbG8=\r\nSGFs\r\n'), 'HalloHalloHal');
@@ -63,7 +63,7 @@ describe('base64', () => {
     assert.equal(base64Text('===='), '');
     assert.equal(base64Text('SGFsbG8='.repeat(20)), 'Hallo'.repeat(20));
   });
-  it('agrees with a simple decoder on any octets', () => {
+  it('agrees with a simple decoder on any bytes', () => {
     const simple = (bytes: Uint8Array): Buffer => {
       const text = Buffer.from(bytes)
         .toString('latin1')
@@ -86,7 +86,7 @@ describe('base64', () => {
 });
 
 describe('quoted-printable', () => {
-  it('decodes to what was encoded, in short ASCII lines that no relay and no boundary can meet', () => {
+  it('round-trips, in short ASCII lines that no relay alters and no boundary can match', () => {
     const texts = fc.oneof(
       octets,
       fc
@@ -111,7 +111,7 @@ describe('quoted-printable', () => {
       { seed: 67, numRuns: 4_000 },
     );
   });
-  it('takes what real mail brings', () => {
+  it('accepts the deviations found in real mail', () => {
     assert.equal(quotedText('a=20b=C3=BC=c3=bc'), 'a büü');
     assert.equal(quotedText('soft=\r\nbreak=  \r\n=\nend'), 'softbreakend');
     assert.equal(quotedText('trailing  \t\r\nspace \n'), 'trailing\r\nspace\n');
@@ -120,7 +120,7 @@ describe('quoted-printable', () => {
     assert.equal(quotedText(`a${' '.repeat(5_000)}b`), `a${' '.repeat(5_000)}b`);
   });
   it('is decoded in linear time', () => {
-    const started = process.cpuUsage(); // Not the time of a busy machine.
+    const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.
     for (const hostile of [' ', '=', '=\r', ' =', '\t\r']) quotedText(hostile.repeat(1_500_000));
     assert.ok(process.cpuUsage(started).user < 10_000_000);
   });
@@ -137,8 +137,8 @@ describe('the content of a part', () => {
   });
 });
 
-describe('the front of a body', () => {
-  it('is a small piece, and the whole content follows it', () => {
+describe('the start of a body', () => {
+  it('is a small chunk, and the full content can still be read', () => {
     const encodings = { base64: encodeBase64, binary: (pieces: Uint8Array[]) => pieces };
     fc.assert(
       fc.property(octets, fc.constantFrom('base64', 'binary'), (content, encoding) => {

@@ -20,7 +20,7 @@ function shape(bytes: Buffer, entity: MimeEntity): unknown {
   return `${type}: ${bytes.toString('utf8', entity.bodyStart, entity.end)}`;
 }
 
-/** Everything that must hold of any tree: ordered, contained, nothing overlaps. */
+/** Asserts the invariants of every tree: ranges are ordered, nested and do not overlap. */
 function assertPartition(entity: MimeEntity, sizeBytes: number): void {
   const { start, headerEnd, bodyStart, preambleEnd, epilogueStart, end } = entity;
   const isMultipart = entity.contentType.value.startsWith('multipart/');
@@ -52,14 +52,14 @@ function assertPartition(entity: MimeEntity, sizeBytes: number): void {
 }
 
 describe('the MIME tree', () => {
-  it('of a mail without MIME is one text leaf', () => {
+  it('of a non-MIME message is a single text leaf', () => {
     const bytes = fixture('no-mime.eml');
     const root = parsed(bytes);
     assert.equal(root.contentType.value, 'text/plain');
     assert.equal(bytes.toString('latin1', root.bodyStart, root.end), 'No MIME at all.\r\n');
     assert.deepEqual(root.defects, []);
   });
-  it('gives the line end before a boundary to the boundary (RFC 2046 §5.1.1)', () => {
+  it('assigns the line ending before a boundary to the boundary (RFC 2046 §5.1.1)', () => {
     const bytes = fixture('signed-smime.eml');
     const [signed, signature] = parsed(bytes).children;
     assert.ok(signed && signature);
@@ -84,7 +84,7 @@ describe('the MIME tree', () => {
     );
     assert.equal(root.children[1]?.encoding, 'base64');
   });
-  it('descends into attached mails; a line that only begins like a boundary is text', () => {
+  it('descends into attached messages, and treats a line that only starts like a boundary as text', () => {
     const bytes = fixture('nested-forward.eml');
     assert.deepEqual(shape(bytes, parsed(bytes)), {
       'multipart/mixed': [
@@ -98,7 +98,7 @@ describe('the MIME tree', () => {
       ],
     });
   });
-  it('knows that parts of a digest are mails', () => {
+  it('treats the parts of a digest as messages', () => {
     const bytes = fixture('digest.eml');
     assert.deepEqual(shape(bytes, parsed(bytes)), {
       'multipart/digest': [
@@ -107,7 +107,7 @@ describe('the MIME tree', () => {
       ],
     });
   });
-  it('keeps broken structures as leaves or open multiparts, and says so', () => {
+  it('keeps broken structures as leaves or unterminated multiparts, and flags them', () => {
     const defects = (name: string) => parsed(fixture(name)).defects;
     assert.deepEqual(defects('boundary-missing.eml'), ['boundary-missing']);
     assert.deepEqual(defects('boundary-never.eml'), ['no-parts', 'not-closed']);
@@ -135,13 +135,13 @@ describe('the MIME tree', () => {
     );
     assert.equal(root.end, bytes.length);
   });
-  it('gives the innermost of two equal boundaries the delimiter', () => {
+  it('assigns a delimiter to the innermost of two equal boundaries', () => {
     const bytes = fixture('same-boundary.eml');
     assert.deepEqual(shape(bytes, parsed(bytes)), {
       'multipart/mixed': [{ 'multipart/alternative': ['text/plain: inner'] }, 'text/plain: outer'],
     });
   });
-  it('reads lines that end with LF alone as other mail readers do', () => {
+  it('parses lines that end in a bare LF as other mail readers do', () => {
     const bytes = Buffer.from(
       'Content-Type: multipart/mixed; boundary=x\n\n--x\nA: b\n\none\n--x\n\ntwo\n--x--\n',
     );
@@ -157,7 +157,7 @@ describe('the limits of the MIME tree', () => {
     assert.ok(result.kind === 'failed' && result.name === 'too-complex');
     assert.match(result.detail, detail);
   };
-  it('are depth', () => {
+  it('apply to the depth', () => {
     const nested = (depth: number): Buffer => {
       let text = '';
       for (let i = 1; i < depth; i += 1) text += `Content-Type: multipart/mixed; boundary=b${i}\n\n--b${i}\n`;
@@ -167,13 +167,13 @@ describe('the limits of the MIME tree', () => {
     tooComplex(nested(DEPTH_MAX + 1), /deeper/);
     tooComplex(mail('Content-Type: message/rfc822\n\n'.repeat(DEPTH_MAX + 1)), /deeper/);
   });
-  it('are parts', () => {
+  it('apply to the number of parts', () => {
     const parts = (n: number) =>
       mail(`Content-Type: multipart/mixed; boundary=b\n\n${'--b\n\nx\n'.repeat(n)}--b--\n`);
     assert.equal(parsed(parts(PARTS_MAX - 1)).children.length, PARTS_MAX - 1);
     tooComplex(parts(PARTS_MAX), /parts/);
   });
-  it('are the size and the number of header fields', () => {
+  it('apply to the size and number of header fields', () => {
     tooComplex(mail(`A: ${'x'.repeat(HEADER_BYTES_MAX)}\n\n`), /longer/);
     tooComplex(Buffer.alloc(HEADER_BYTES_MAX + 1, 0x78), /longer/);
     tooComplex(mail(`${'A: b\n'.repeat(HEADER_FIELDS_MAX + 1)}\n`), /fields/);
@@ -184,8 +184,8 @@ describe('the limits of the MIME tree', () => {
     const part = `--b\nX: ${'y'.repeat(HEADER_BYTES_MAX - 10)}\n\n`;
     tooComplex(mail(`Content-Type: multipart/mixed; boundary=b\n\n${part.repeat(20)}`), /in sum/);
   });
-  it('hold in time too', () => {
-    const started = process.cpuUsage(); // Not the time of a busy machine.
+  it('also bound the parsing time', () => {
+    const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.
     const hostile = ['\n--', '\n--a', '--a\n', '\n', '-', '\r', '\n--b', '\n--ab\n', '--\n', '\n\n--a\r'];
     for (const piece of hostile) {
       const body = piece.repeat(Math.ceil(2_000_000 / piece.length));
@@ -196,7 +196,7 @@ describe('the limits of the MIME tree', () => {
   });
 });
 
-describe('the tree, by properties', () => {
+describe('properties of the tree', () => {
   const line = fc.constantFrom(
     '--a', '--b', '--a--', '--b--', '--a ', '--ab', '', '', 'text', 'Content-Type: multipart/mixed; boundary=a',
     'Content-Type: multipart/mixed; boundary=b', 'Content-Type: message/rfc822', 'Content-Type: multipart/digest; boundary=a',
@@ -207,13 +207,13 @@ describe('the tree, by properties', () => {
     .array(fc.tuple(line, lineEnd), { maxLength: 40 })
     .map((lines) => Buffer.from(lines.flat().join('')));
 
-  it('partitions the bytes, whatever they are', () => {
+  it('partitions any input', () => {
     fc.assert(
       fc.property(mails, (bytes) => assertPartition(parsed(bytes), bytes.length)),
       { seed: 23, numRuns: 8_000 },
     );
   });
-  it('is the same however the bytes are cut into pieces', () => {
+  it('is the same however the bytes are chunked', () => {
     const offsets = (entity: MimeEntity): unknown[] => [
       entity.start, entity.headerEnd, entity.bodyStart, entity.preambleEnd, entity.epilogueStart, entity.end,
       entity.contentType.value, [...entity.defects], entity.header.fields.map((f) => f.value), entity.children.map(offsets),

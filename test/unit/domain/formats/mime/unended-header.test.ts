@@ -1,9 +1,9 @@
-/** Headers without their empty line, and texts without a header, as scripts write them. */
+/** Headers without the empty line, and bodies without a header, as scripts generate them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { mail, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
 
-/** Names of the fields, and the text behind them. */
+/** Returns the field names and the body. */
 function read(text: string): [string, string] {
   const bytes = mail(text);
   const { header, bodyStart, end } = parsed(bytes);
@@ -12,7 +12,7 @@ function read(text: string): [string, string] {
 }
 
 describe('a header without an empty line', () => {
-  it('ends where the text begins', () => {
+  it('ends where the body begins', () => {
     const cases: [string, string, string][] = [
       ['Subject: report\nAll 14 backups failed.\nCall me.\n', 'subject', 'All 14 backups failed.|Call me.|'],
       ['Subject: report\nServer: db1\nState: down\n', 'subject', 'Server: db1|State: down|'],
@@ -26,21 +26,21 @@ describe('a header without an empty line', () => {
     ];
     for (const [text, fields, body] of cases) assert.deepEqual(read(text), [fields, body], text);
   });
-  it('has all its fields when it is only a header', () => {
+  it('keeps all its fields if there is no body', () => {
     assert.deepEqual(read('From: a@b.example\nSubject: x\nX-Job: 7'), ['from subject x-job', '']);
     const folded = `Content-Type: multipart/mixed;\n boundary=x\nReferences: <a@b.example>\n <c@d.example>`;
     assert.deepEqual(read(folded), ['content-type references', '']);
     const long = `Subject: ${'word '.repeat(13).trim()}\n and more`;
     assert.deepEqual(read(long), ['subject', '']);
   });
-  it('goes on behind a line that somebody broke in two', () => {
+  it('continues after a line that was broken in two', () => {
     const [fields] = read('Subject: a long\nsubject\nContent-Type: text/html\n\n<p>x</p>\n');
     assert.equal(fields, 'subject content-type');
   });
-  it('may begin with the line of a mailbox file', () => {
+  it('may begin with an mbox separator line', () => {
     assert.deepEqual(read('From root Fri Dec 18 10:00:00 2026\nSubject: x\n\ny'), ['subject', 'y']);
   });
-  it('is that of its part alone', () => {
+  it('does not extend beyond its part', () => {
     const bytes = mail(
       'Content-Type: multipart/mixed; boundary=b\n--b\nno header here\n--b\nContent-Type: text/html\n<p>x\n--b--\n',
     );
@@ -55,8 +55,8 @@ describe('a header without an empty line', () => {
   });
 });
 
-describe('a Content-Type that is none', () => {
-  it('is text, unless it names a file or another kind (RFC 2045 §5.2)', () => {
+describe('an invalid Content-Type', () => {
+  it('means text, unless it names a file or another type (RFC 2045 §5.2)', () => {
     const cases = {
       text: 'text/plain',
       plain: 'text/plain',

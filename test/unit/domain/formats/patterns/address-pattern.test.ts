@@ -1,4 +1,4 @@
-/** Senders and recipients in rules, as people write them: each must match the canonical address of a mail. */
+/** Sender and recipient patterns as users write them. Each must match the message's canonical address. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
@@ -7,8 +7,8 @@ import { compilePatterns } from '#domain/formats/patterns/pattern.ts';
 const matches = (written: string | string[], address: string): boolean =>
   compilePatterns(written, 'address')(address);
 
-describe('a pattern of addresses', () => {
-  it('is a list as people write it', () => {
+describe('an address pattern', () => {
+  it('can be a list in the usual notations', () => {
     for (const written of [
       'a@example.org, b@example.org',
       'a@example.org;b@example.org',
@@ -24,7 +24,7 @@ describe('a pattern of addresses', () => {
     }
   });
 
-  it('matches what it names in any spelling', () => {
+  it('matches its address in any spelling', () => {
     for (const [written, address] of [
       ['@Example.org', 'a@example.org'],
       ['example.org.', 'a@example.org'],
@@ -47,7 +47,7 @@ describe('a pattern of addresses', () => {
     assert.ok(!matches('example.org', 'a@b.example.org'));
   });
 
-  it('that can never match is told', () => {
+  it('is reported if it can never match', () => {
     for (const written of [
       'Jo Doe',
       'a@',
@@ -64,7 +64,7 @@ describe('a pattern of addresses', () => {
     assert.match(addressPatternProblems('/(a+)+/').join(), /not allowed/);
   });
 
-  it('of an old rule book never runs an expression that new ones may not have', () => {
+  it('in an old rule set never runs an expression that new rule sets may not contain', () => {
     assert.ok(!matches(' /(a+)+$/ ', 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!'));
     assert.ok(!matches(' /(/ ', 'a@example.org'));
   });

@@ -1,4 +1,4 @@
-/** Outlook's `winmail.dat` becomes ordinary parts; what cannot be read stays as it is. */
+/** Converts Outlook's `winmail.dat` to ordinary parts, and leaves unreadable content unchanged. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -20,14 +20,14 @@ const FILES = [
 ];
 const UNPACKED = ['winmail.dat was unpacked'];
 
-/** As Outlook stores HTML in rich text ([MS-OXRTFEX] §4.1). */
+/** HTML encapsulated in RTF, as Outlook stores it ([MS-OXRTFEX] §4.1). */
 const FROM_HTML = String.raw`{\rtf1\ansi\ansicpg1252\fromhtml1 \deff0{\fonttbl{\f0\fswiss\fcharset0 Arial;}{\f1\fmodern\fcharset204 Cyr;}}
 {\*\generator Microsoft Exchange Server;}{\*\htmltag19 <html>}{\*\htmltag50 <body>}{\*\htmltag64 <p>}\htmlrtf {\b\htmlrtf0
 Gr\'fc\'dfe \f1 \'ef\'f0\'e8\f0  \u8364?5{\*\htmltag84 &amp;}\htmlrtf &\htmlrtf0  more\htmlrtf \par}\htmlrtf0
 {\*\htmltag84 <img src="cid:logo@1">}{\*\htmltag72 </p>}{\*\htmltag58 </body>}{\*\htmltag27 </html>}}`;
 
 describe('a winmail.dat', () => {
-  it('that holds an encrypted message does not replace the text beside it', () => {
+  it('that holds an encrypted message does not replace the text next to it', () => {
     const files = [{ title: 'smime.p7m', content: Buffer.from('3000', 'hex') }];
     const file = writeTnef({ messageClass: 'IPM.Note.SMIME', files });
     assert.equal(unpackedOf(outlookMail(file, '')).shape, 'application/pkcs7-mime smime.p7m');
@@ -37,7 +37,7 @@ describe('a winmail.dat', () => {
     );
   });
 
-  it('becomes the files that are in it, with their long names; all other octets stay', () => {
+  it('is replaced by its files, with their long names, and all other bytes are unchanged', () => {
     const mail = outlookMail(tnefOf('See the list.', FILES), 'See the list.');
     const seen = unpackedOf(mail);
     assert.equal(
@@ -50,14 +50,14 @@ describe('a winmail.dat', () => {
     assert.deepEqual(Buffer.from(gather(seen.octets.chunks(0, head))), mail.subarray(0, head));
   });
 
-  it('that is the whole mail becomes its text and its files, below the same header', () => {
+  it('that is the whole message becomes its text and files, under the same header', () => {
     const seen = unpackedOf(outlookMail(tnefOf('Grüße aus Köln', FILES.slice(1)), null));
     assert.equal(seen.shape, 'multipart/mixed(text/plain, image/jpeg photo.jpg)');
     assert.equal(seen.content('text/plain').toString(), 'Grüße aus Köln');
     assert.equal(seen.field('multipart/mixed', 'subject'), 'Prices');
   });
 
-  it('gives HTML out of rich text, with its pictures, beside the plain text that says the same', () => {
+  it('yields the HTML inside RTF, with its images, as an alternative to the equivalent plain text', () => {
     const logo = {
       title: 'logo.png',
       contentId: 'logo@1',
@@ -78,7 +78,7 @@ describe('a winmail.dat', () => {
     assert.match(seen.field('logo.png', 'content-disposition') ?? '', /^inline/);
   });
 
-  it('gives HTML that is stored as such, in its own code page', () => {
+  it('yields natively stored HTML in its own code page', () => {
     const html = Buffer.concat([Buffer.from('<p>'), Buffer.from([0xcf, 0xf0, 0xe8]), Buffer.from('</p>')]);
     const seen = unpackedOf(outlookMail(writeTnef({ html, codePage: 1251 }), null));
     assert.equal(seen.shape, 'text/html');
@@ -86,7 +86,7 @@ describe('a winmail.dat', () => {
     assert.match(seen.field('text/html', 'content-type') ?? '', /charset=windows-1251/);
   });
 
-  it('gives a letter in rich text its looks, links and tables, and nothing that runs', () => {
+  it('preserves the formatting, links and tables of an RTF body, but no active content', () => {
     const rtf = String.raw`{\rtf1\ansi{\colortbl;\red255\green0\blue0;}\pard\b Bold\b0  and \cf1 red\cf0  a<b\par
 {\field{\*\fldinst HYPERLINK "https://example.org/"}{\fldrslt link}}{\field{\*\fldinst HYPERLINK "javascript:x"}{\fldrslt bad}}\par
 \trowd\intbl one\cell two\cell\row\pard end\par}`;
@@ -98,7 +98,7 @@ describe('a winmail.dat', () => {
     assert.match(html, /<table[^>]*>\s*<tr><td>one<\/td><td>two<\/td><\/tr>\s*<\/table>\s*<div>end<\/div>/);
   });
 
-  it('keeps a text that says something else: nothing that somebody wrote is hidden', () => {
+  it('keeps a text that differs, so that nothing the author wrote is hidden', () => {
     const seen = unpackedOf(outlookMail(tnefOf('The text in Outlook', []), 'A note of another server'));
     assert.equal(seen.shape, 'multipart/mixed(text/plain, text/plain)');
     assert.equal(
@@ -107,7 +107,7 @@ describe('a winmail.dat', () => {
     );
   });
 
-  it('gives a forwarded message as a mail, with what is in it', () => {
+  it('yields a forwarded item as a message, with its contents', () => {
     const inner = {
       subject: 'Größe',
       text: Buffer.from('the first letter'),
@@ -140,7 +140,7 @@ describe('a meeting in winmail.dat', () => {
       properties: appointment({ ...room, isSeries }),
     });
 
-  it('becomes a calendar that every program reads', () => {
+  it('becomes a standard calendar part', () => {
     const seen = unpackedOf(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq'), 'Bring the list'));
     assert.equal(seen.shape, 'multipart/mixed(multipart/alternative(text/plain, text/calendar))');
     const calendar = seen.content('text/calendar').toString().replaceAll('\r\n ', '');
@@ -158,7 +158,7 @@ describe('a meeting in winmail.dat', () => {
     assert.match(seen.field('text/calendar', 'content-type') ?? '', /method=REQUEST/);
   });
 
-  it('may be an answer', () => {
+  it('may be a reply', () => {
     const calendar = unpackedOf(outlookMail(meeting('IPM.Schedule.Meeting.Resp.Pos'), 'x'))
       .content('text/calendar')
       .toString();
@@ -168,14 +168,14 @@ describe('a meeting in winmail.dat', () => {
     );
   });
 
-  it('that is a series stays in winmail.dat beside its text, and the trace says so', () => {
+  it('stays in winmail.dat next to its text if it is recurring, and the trace says so', () => {
     const seen = unpackedOf(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq', true), 'Bring the list'));
     assert.equal(seen.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
     assert.match(seen.notes[0] ?? '', /stays in the mail for a meeting that is a series/);
   });
 });
 
-describe('what cannot be read', () => {
+describe('unreadable content', () => {
   const kept = (mail: Buffer): readonly string[] => {
     const seen = unpackedOf(mail);
     assert.deepEqual(Buffer.from(gather(seen.octets.chunks())), mail);
@@ -183,7 +183,7 @@ describe('what cannot be read', () => {
   };
   const whole = tnefOf('x', FILES);
 
-  it('stays octet by octet, and the trace says why', () => {
+  it('is preserved byte for byte, and the trace says why', () => {
     assert.match(
       kept(outlookMail(whole.subarray(0, -12), 'x'))[0]!,
       /stays as it is: it is cut off or damaged/,
@@ -196,7 +196,7 @@ describe('what cannot be read', () => {
     assert.match(kept(outlookMail(writeTnef(deep), 'x'))[0]!, /too deep/);
   });
 
-  it('stays where a signature covers it', () => {
+  it('is left alone if a signature covers it', () => {
     const signed = [
       'Content-Type: multipart/signed; boundary=s; protocol="application/pkcs7-signature"',
       '',
@@ -209,7 +209,7 @@ describe('what cannot be read', () => {
     assert.match(kept(mail)[0]!, /a signature covers it/);
   });
 
-  it('stays beside what could be read: an object of another program, a task', () => {
+  it('stays next to the readable content: an embedded object or a task', () => {
     const object = unpackedOf(
       outlookMail(writeTnef({ text: Buffer.from('x'), files: FILES.slice(1), objects: 1 }), 'x'),
     );
@@ -223,7 +223,7 @@ describe('what cannot be read', () => {
     assert.equal(task.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
   });
 
-  it('is never more text than a limit, however little it is packed into', () => {
+  it('never expands beyond the limit, however well it is compressed', () => {
     const rtf = Buffer.from(`{\\rtf1 ${'a'.repeat(1000)}}`);
     const packed = compressRtf(rtf);
     assert.ok(packed.length < 200);
@@ -231,7 +231,7 @@ describe('what cannot be read', () => {
     assert.throws(() => decompressRtf(packed, rtf.length - 1), /its text is too large/);
   });
 
-  it('with any octets changed is read or not, and never fails', () => {
+  it('never causes a failure, whichever bytes are changed', () => {
     const seed = Number(process.env.SEALGATE_TEST_SEED ?? 20_270_112);
     const random = randomFrom(seed);
     const rich = writeTnef({

@@ -27,39 +27,39 @@ describe('a text file', () => {
       assert.deepEqual(decodeText(bytes), { kind: 'text', text: TEXT, encoding });
   });
 
-  it('may be empty, one letter, or a mark alone', () => {
+  it('may be empty, a single letter or only a byte-order mark', () => {
     assert.deepEqual(decodeText(new Uint8Array()), { kind: 'text', text: '', encoding: 'utf-8' });
     assert.deepEqual(decodeText(Buffer.from('a\0')), { kind: 'text', text: 'a', encoding: 'utf-16le' });
     assert.deepEqual(decodeText(Buffer.from([0xff, 0xfe])), { kind: 'text', text: '', encoding: 'utf-16le' });
   });
 
-  it('is not a workbook of Excel, old or new, and the reason says what to do there', () => {
+  it('is rejected if it is an old or new Excel workbook, with advice on what to do', () => {
     for (const start of ['504b030414000600', 'd0cf11e0a1b11ae1']) {
       const read = decodeText(Buffer.from(`${start}00000a`, 'hex'));
       assert.match(read.kind === 'refused' ? read.reason : '', /office document.*CSV UTF-8/);
     }
   });
 
-  it('in a code page is refused with its line, not read with wrong letters', () => {
+  it('in a legacy code page is rejected with the line number instead of being misread', () => {
     assert.equal(refusedLine(Buffer.from('a: 1\r\nb: 2\r\nname: Gehälter\r\n', 'latin1')), 3);
     assert.equal(refusedLine(Buffer.from('a\rb\rGehälter', 'latin1')), 3);
     assert.equal(refusedLine(Buffer.from([0x35, 0x20, 0x80])), 1); // "5 €" in Windows-1252
   });
 
-  it('of two encodings is refused with the line where the second begins', () => {
-    // PowerShell 5 adds UTF-16 to any file; `echo … >> file` of cmd adds one octet a letter.
+  it('with mixed encodings is rejected with the line where the second begins', () => {
+    // PowerShell 5 appends UTF-16 to any file; cmd's `echo … >> file` appends one byte per letter.
     assert.equal(refusedLine(Buffer.concat([Buffer.from('ab: 1\n'), Buffer.from('b: 2\n', 'utf16le')])), 2);
     const marked = Buffer.from('\ufeffa: 1\r\n', 'utf16le');
     for (const added of ['b: 2\r\n', 'bc: 2\r\n', 'b: 2\r\nc: 34\r\n'])
       assert.equal(refusedLine(Buffer.concat([marked, Buffer.from(added)])), 2);
   });
 
-  it('that is none, or UTF-32, is refused', () => {
+  it('is rejected if it is binary or UTF-32', () => {
     assert.equal(refusedLine(Buffer.from('PK\x03\x04\0\0\0\0\0\0', 'latin1')), 1);
     assert.equal(refusedLine(Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0])), 1);
   });
 
-  it('gives back whatever text was saved as UTF-8', () => {
+  it('round-trips any text saved as UTF-8', () => {
     const line = fc.string({ unit: 'binary' }).filter((s) => !/[\0\ufeff]/.test(s));
     fc.assert(
       fc.property(line, (text) => {

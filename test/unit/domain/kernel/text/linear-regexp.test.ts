@@ -1,10 +1,10 @@
-/** The linear engine answers as that of JavaScript does, and never takes longer than the text is long. */
+/** The linear regular expression matcher gives the same results as JavaScript's, in time linear in the input. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { linearRegExp } from '#domain/kernel/text/linear-regexp.ts';
 
-const SEED = 4711; // The same expressions each time.
+const SEED = 4711; // Fixed, so that every run tests the same expressions.
 
 const same = (source: string, text: string): void => {
   const matches = linearRegExp(source);
@@ -62,12 +62,12 @@ describe('a linear regular expression', () => {
     );
   });
 
-  it('knows names of groups, and characters of all planes', () => {
+  it('supports named groups and characters from all planes', () => {
     for (const source of ['(?<year>\\d{4})-(?:0[1-9]|1[0-2])', '\\ud83d\\ude00', '[😀-😂]$', '\\/x\\/', ''])
       for (const one of ['in 2026-12', '2026-13', 'x 😀', '😁', '/x/']) same(source, one);
   });
 
-  it('takes no longer for expressions that explode elsewhere', () => {
+  it('stays fast on expressions that cause catastrophic backtracking elsewhere', () => {
     const line = `${'a'.repeat(100_000)}!`;
     const begin = process.cpuUsage();
     for (const source of [
@@ -79,11 +79,11 @@ describe('a linear regular expression', () => {
       '(.*)(.*)(.*)(.*)x',
     ])
       assert.equal(linearRegExp(source)?.(line), false, source);
-    // JavaScript needs longer than the universe has for some of these.
+    // JavaScript would effectively never finish some of these.
     assert.ok(process.cpuUsage(begin).user < 10_000_000);
   });
 
-  it('is refused when it is too large', () => {
+  it('is rejected if it is too large', () => {
     assert.equal(linearRegExp('(.{1,1000}){1000}'), null);
     assert.equal(linearRegExp('a{99999999}'), null);
     assert.ok(linearRegExp('.{1,4000}x'));

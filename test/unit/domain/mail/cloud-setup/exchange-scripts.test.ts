@@ -1,6 +1,6 @@
 /**
- * The scripts for Exchange Online: what they make in a tenant, that they can run again, and that the second takes away exactly what the
- * first made. Not by PowerShell (see powershell.ts), and not in a real tenant.
+ * The Exchange Online scripts: what they create in a tenant, that they are idempotent, and that the undo script removes
+ * exactly what the setup script created. They run in a simulation (powershell.ts), not in PowerShell or a real tenant.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -25,7 +25,7 @@ const SETUP: ExchangeSetup = {
   choices: { meetingsPass: true, noTnef: true, onlyFromGateway: false },
 };
 
-/** With rules, a connector and a trusted sealer of its own. */
+/** A tenant that already has its own rules, a connector and a trusted ARC sealer. */
 function usedTenant(options = {}): Tenant {
   const tenant = exchangeTenant(TENANT, options);
   tenant.acceptedDomains.push('contoso.example', SETUP.certificateName);
@@ -46,7 +46,7 @@ const run = (script: string, tenant: Tenant, ...switches: string[]) =>
 const rulesThatAreOn = ({ rules }: Tenant): unknown[] =>
   rules.filter(({ State }) => State === 'Enabled').map(({ Name }) => Name);
 
-describe('the script for Exchange Online', () => {
+describe('the Exchange Online setup script', () => {
   it('turns on Enhanced Filtering only while the MX record names the gateway', () => {
     const tenant = usedTenant();
     const skips = (): unknown[] => tenant.inbound.map(({ EFSkipLastIP }) => EFSkipLastIP);
@@ -63,7 +63,7 @@ describe('the script for Exchange Online', () => {
     assert.doesNotMatch(exchangeScript(SETUP), /SCLOver/);
   });
 
-  it('diverts nothing but test mails until it is told to', () => {
+  it('routes only test messages until it is activated', () => {
     const tenant = usedTenant();
     const ran = run(exchangeScript(SETUP), tenant);
     assert.equal(ran.error, null);
@@ -93,7 +93,7 @@ describe('the script for Exchange Online', () => {
     );
   });
 
-  it('can run again: the second time changes nothing, and new words reach rules that are on', () => {
+  it('is idempotent, and updates the secrets in enabled rules', () => {
     const tenant = usedTenant();
     run(exchangeScript(SETUP), tenant, 'SwitchOn');
     const before = stateOf(tenant);
@@ -104,7 +104,7 @@ describe('the script for Exchange Online', () => {
     assert.deepEqual([out?.State, out?.ExceptIfHeaderContainsWords], ['Enabled', ['new1']]);
   });
 
-  it('stays behind rules that were made since, which change a mail before it is signed', () => {
+  it('keeps its rules after newer ones, which may change a message before it is signed', () => {
     const tenant = usedTenant();
     run(exchangeScript(SETUP), tenant);
     tenant.rules.push({ Name: 'Newer', State: 'Enabled' });
@@ -115,7 +115,7 @@ describe('the script for Exchange Online', () => {
     );
   });
 
-  it('shows with -WhatIf what it would do, and does nothing', () => {
+  it('shows what it would do with -WhatIf, and changes nothing', () => {
     const tenant = usedTenant();
     const { acts, error } = runPowerShell(exchangeScript(SETUP), {
       switches: [],
@@ -127,7 +127,7 @@ describe('the script for Exchange Online', () => {
     assert.ok(acts.includes('Sealgate contoso: out: New-TransportRule'));
   });
 
-  it('changes no other tenant, and none without the domain of the certificate', () => {
+  it("does not change another tenant, or one without the certificate's domain", () => {
     const other = exchangeTenant('00000000-0000-0000-0000-000000000001');
     assert.match(run(exchangeScript(SETUP), other).error!, /is for the tenant a32d39e2/);
     assert.match(run(exchangeUndoScript(SETUP), other, 'Finish').error!, /is for the tenant a32d39e2/);
@@ -136,20 +136,20 @@ describe('the script for Exchange Online', () => {
     assert.deepEqual([...other.changes, ...bare.changes], []);
   });
 
-  it('says that Microsoft has to enable the connector, and is not switched on before', () => {
+  it('reports that Microsoft must enable the connector, and cannot be activated before that', () => {
     const tenant = usedTenant({ newConnectorsAreOff: true });
     assert.match(run(exchangeScript(SETUP), tenant).warnings.join(), /Ask Microsoft Support/);
     assert.match(run(exchangeScript(SETUP), tenant, 'SwitchOn').error!, /Not switched on/);
     assert.ok(!rulesThatAreOn(tenant).includes('Sealgate contoso: out'));
   });
 
-  it('warns of a rule that ends the processing before mail reaches the gateway', () => {
+  it('warns of a rule that stops processing before mail reaches the gateway', () => {
     const { warnings } = run(exchangeScript(SETUP), usedTenant());
     assert.equal(warnings.length, 1);
     assert.match(warnings[0]!, /the rule Archive applies/);
   });
 
-  it('believes only the seals of the domains that seal now', () => {
+  it('trusts only the domains that currently add ARC seals', () => {
     const tenant = usedTenant();
     run(exchangeScript(SETUP), tenant);
     assert.deepEqual(tenant.sealers, ['scanner.example', 'contoso.example', 'contoso.test']);
@@ -157,7 +157,7 @@ describe('the script for Exchange Online', () => {
     assert.deepEqual(tenant.sealers, ['scanner.example', 'contoso.test']);
   });
 
-  it('refuses mail around the gateway only when it is on, and forgets what is not chosen any more', () => {
+  it('rejects mail that bypasses the gateway only once activated, and removes deselected options', () => {
     const tenant = usedTenant();
     const guarded: ExchangeSetup = {
       ...SETUP,
@@ -181,9 +181,9 @@ describe('the script for Exchange Online', () => {
   });
 });
 
-describe('the script that undoes it', () => {
+describe('the undo script', () => {
   const choice = fc.boolean();
-  it('leaves the tenant as it was, whatever was chosen, and can run again', () => {
+  it('restores the tenant whichever options were chosen, and is idempotent', () => {
     fc.assert(
       fc.property(choice, choice, choice, choice, choice, (a, b, c, isOn, isTrusted) => {
         const setup: ExchangeSetup = {
@@ -192,7 +192,7 @@ describe('the script that undoes it', () => {
           choices: { meetingsPass: b, noTnef: c, onlyFromGateway: !b },
         };
         const tenant = usedTenant();
-        if (isTrusted) tenant.sealers.push('contoso.example'); // By somebody else: it stays.
+        if (isTrusted) tenant.sealers.push('contoso.example'); // Added by someone else, so it must stay.
         const before = stateOf(tenant);
         run(exchangeScript(setup), tenant, ...(isOn ? ['SwitchOn'] : []));
         assert.notDeepEqual(stateOf(tenant), before);
@@ -209,8 +209,8 @@ describe('the script that undoes it', () => {
   });
 });
 
-describe('a text in a script', () => {
-  it('stays text, whatever is in it, and is written in ASCII', () => {
+describe('a string in a script', () => {
+  it('stays a literal whatever it contains, and is written in ASCII', () => {
     const nasty = fc.constantFrom(
       "'",
       '"',

@@ -1,4 +1,4 @@
-/** A mail server in a cloud: when mail may be given back to it, and how its secret words change without a gap. */
+/** A cloud mail server: when mail may be routed back to it, and how its secrets are rotated without a gap. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -56,8 +56,8 @@ const refusal = (command: CloudServerCommand, state: CloudServer): string => {
   return decision.kind === 'refused' ? decision.refusal : 'accepted';
 };
 
-describe('mail is given back to a cloud server', () => {
-  it('only with a certificate, and after a mail without a sender has gone through', () => {
+describe('routing mail back to a cloud server', () => {
+  it('needs a certificate and a successful test message with a null sender', () => {
     assert.equal(refusal(switchOn, after(add)), 'no-certificate');
     assert.equal(refusal(switchOn, after(add, setCertificate)), 'not-tested');
     assert.equal(refusal(switchOn, after(add, setCertificate, passed('arrival'))), 'not-tested');
@@ -65,7 +65,7 @@ describe('mail is given back to a cloud server', () => {
     assert.ok(on.status === 'here' && on.returns);
   });
 
-  it('for the Internet only when such a mail went there, too', () => {
+  it('for Internet delivery also needs such a test message to the Internet', () => {
     const outwards: CloudServerCommand = {
       type: 'ChangeCloudServer',
       settings: { ...settings, wayOut: 'tenant' },
@@ -77,7 +77,7 @@ describe('mail is given back to a cloud server', () => {
     after(add, outwards, setCertificate, passed('bounce-in'), passed('bounce-out'), switchOn);
   });
 
-  it('and the way is not changed below it; a renewed certificate of the same name is taken', () => {
+  it('prevents changes to the route, but accepts a renewed certificate with the same name', () => {
     const on = after(add, setCertificate, passed('bounce-in'), switchOn);
     const other = { ...settings, host: 'other.mail.protection.outlook.com' };
     assert.equal(refusal({ type: 'ChangeCloudServer', settings: other, at }, on), 'in-use');
@@ -87,7 +87,7 @@ describe('mail is given back to a cloud server', () => {
     assert.equal(refusal({ type: 'SetCloudCertificate', certificate: foreign, at }, on), 'in-use');
   });
 
-  it('not after its way has changed, until it was tested again', () => {
+  it('needs a new test after the route has changed', () => {
     const other = { ...settings, host: 'other.mail.protection.outlook.com' };
     const moved = after(add, setCertificate, passed('bounce-in'), {
       type: 'ChangeCloudServer',
@@ -98,9 +98,9 @@ describe('mail is given back to a cloud server', () => {
   });
 });
 
-describe('a secret word', () => {
+describe('a shared secret', () => {
   const change: CloudServerCommand = { type: 'ChangeCloudWord', use: 'incoming', word: word('new'), at };
-  it('counts beside the one before until that is dropped', () => {
+  it('is valid alongside the previous one until that is dropped', () => {
     const changed = after(add, change);
     assert.ok(changed.status === 'here');
     assert.deepEqual(changed.words.incoming, { now: word('new'), before: word('i') });
@@ -112,7 +112,7 @@ describe('a secret word', () => {
 });
 
 describe('a cloud server', () => {
-  it('is refused without what proves the customer, and twice', () => {
+  it('is rejected without proof of the customer, or as a duplicate', () => {
     assert.equal(refusal({ ...add, settings: { ...settings, tenantId: null } }, zero), 'malformed');
     assert.equal(refusal({ ...add, name: 'No Name' }, zero), 'malformed');
     assert.equal(refusal(add, after(add)), 'already-there');

@@ -1,4 +1,4 @@
-/** Connection rules: how they are read, which one fits, and what it says. */
+/** Connection rules: parsing, matching and their effects. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type ClientConnection, compileRules } from '#domain/mail/connection-rules/compiled-rules.ts';
@@ -29,7 +29,7 @@ const problems = (input: unknown): string[] => {
 };
 
 describe('connection rules', () => {
-  it('are asked in their order: the first that fits by peer, listener, local address and port decides', () => {
+  it('are evaluated in order: the first that matches the peer, listener, local address and port applies', () => {
     const ruleFor = find([
       { name: 'one', peers: '192.0.2.7', listeners: 'inside' },
       {
@@ -49,7 +49,7 @@ describe('connection rules', () => {
     assert.equal(find([])(visit), null);
   });
 
-  it('say who may write to whom', () => {
+  it('restrict senders and recipients', () => {
     const rule = find([
       {
         name: 'scanner',
@@ -72,7 +72,7 @@ describe('connection rules', () => {
     assert.equal(noReports?.ofSender('a@example.org'), null);
   });
 
-  it('look at the way that a mail has come', () => {
+  it('test the route that a message has taken', () => {
     const rule = find([
       { name: 'x', received: { most: 2, forbidden: ['relay.bad.example', '203.0.113.9'] } },
     ])(visit);
@@ -82,12 +82,12 @@ describe('connection rules', () => {
     assert.equal(rule?.ofReceived([line, 'from Relay.Bad.example by c'])?.status, '5.7.1');
   });
 
-  it('take away what belongs together', () => {
+  it('disable related SMTP extensions together', () => {
     const rule = find([{ name: 'x', without: ['bdat', 'DSN'] }])(visit);
     assert.deepEqual([...(rule?.without ?? [])], ['BDAT', 'CHUNKING', 'BINARYMIME', 'DSN']);
   });
 
-  it('are refused with the place and the reason', () => {
+  it('are rejected with the location and the reason', () => {
     assert.deepEqual(problems(null), []);
     assert.match(
       problems([{ name: 'x', peers: '192.0.2.0/99' }]).join(),
@@ -100,7 +100,7 @@ describe('connection rules', () => {
     assert.match(problems([{ name: 'x', received: { forbidden: '/(a+)+/' } }]).join(), /repetition/);
   });
 
-  it('win over the checks for all, also to switch one off', () => {
+  it('override the global checks, and can disable them', () => {
     assert.deepEqual(
       checksOf({ peerName: 'off', heloName: 'later' }, { peerName: 'refuse', senderDomain: 'refuse' }),
       [
@@ -111,7 +111,7 @@ describe('connection rules', () => {
   });
 });
 
-describe('the door', () => {
+describe('the connection policy', () => {
   const after = (...commands: readonly ConnectionPolicyCommand[]) =>
     commands.reduce((door, command) => {
       const decision = connectionPolicyDecider.decide(command, door);
@@ -122,7 +122,7 @@ describe('the door', () => {
     return { type: 'SetConnectionRules', rules: [{ name, connect: 'refuse' }], version, at: 1 };
   };
 
-  it('records a change once, and none that was made from an old state', () => {
+  it('records a change once, and rejects one based on an outdated state', () => {
     assert.equal(after(set('a', 0), set('a', 0)).version, 1);
     const decision = connectionPolicyDecider.decide(set('b', 0), after(set('a', 0)));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'list-changed' });

@@ -1,4 +1,4 @@
-/** A device that proves who it is: passwords and certificates are renewed without a gap, and its senders are stated. */
+/** Authenticated devices: rotating passwords and certificates without a gap, and the allowed senders. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -39,7 +39,7 @@ const passwordsOf = (device: Device): unknown =>
   device.status === 'here' ? device.passwords.map((one) => [one.verifier, one.untilMs]) : null;
 
 describe('the password of a device', () => {
-  it('ends at once when it is changed, or counts beside the new one until a stated time', () => {
+  it('expires immediately when it is changed, or stays valid alongside the new one until a given time', () => {
     assert.deepEqual(passwordsOf(after(add, password('a'), password('b'))), [[verifier('b'), null]]);
     assert.deepEqual(passwordsOf(after(add, password('a'), password('b', 9_000))), [
       [verifier('b'), null],
@@ -54,8 +54,8 @@ describe('the password of a device', () => {
   });
 });
 
-describe('a host name of a relay', () => {
-  it('is none that every customer of a cloud shows', () => {
+describe("a relay's host name", () => {
+  it('cannot be one that all customers of a cloud share', () => {
     const trust = (name: string): DeviceCommand => ({
       type: 'TrustDeviceCertificate',
       certificate: { by: 'name', name, authority: 'public' },
@@ -74,7 +74,7 @@ describe('a host name of a relay', () => {
 });
 
 describe('a device', () => {
-  it('has senders that can be read, and an address when that proves it', () => {
+  it('needs valid senders, and an IP address if it authenticates by address', () => {
     const named = (name: string, change: Partial<DeviceSettings>): DeviceCommand => ({
       type: 'AddDevice',
       name,
@@ -90,7 +90,7 @@ describe('a device', () => {
     assert.equal(refusal(add, after(add)), 'already-exists');
   });
 
-  it('is proven by a certificate as people write its fingerprint, once', () => {
+  it('accepts a certificate fingerprint in the usual notations, once', () => {
     const written = 'AB:'.repeat(31).concat('AB');
     const trust: DeviceCommand = {
       type: 'TrustDeviceCertificate',

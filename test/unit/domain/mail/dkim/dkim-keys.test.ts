@@ -1,4 +1,4 @@
-/** The DKIM keys of a mail domain: made, used, followed by others, revoked. */
+/** The DKIM keys of a mail domain: generation, activation, rotation and revocation. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type DkimEvent, type DkimKey, dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
@@ -17,7 +17,7 @@ const statuses = (...history: DkimEvent[]): string[] =>
     .map(({ name, status }) => `${name} ${status}`);
 
 describe('the DKIM keys of a mail domain', () => {
-  it('are made, and sign when an operator says so', () => {
+  it('are generated, and sign once an operator activates them', () => {
     given()
       .when({ type: 'MakeDkimKeys', name: 'a', keys: keysOf('a'), at: 1 })
       .records(made('a'));
@@ -25,7 +25,7 @@ describe('the DKIM keys of a mail domain', () => {
     given(made('a'), begun('a')).when({ type: 'SignWithDkimKeys', name: 'a', at: 3 }).recordsNothing();
   });
 
-  it('are followed by the next ones without a gap, and may sign again', () => {
+  it('are rotated without a gap, and can be reactivated', () => {
     assert.deepEqual(statuses(made('a'), begun('a'), made('b')), ['a signing', 'b new']);
     assert.deepEqual(statuses(made('a'), begun('a'), made('b'), begun('b')), ['a former', 'b signing']);
     assert.deepEqual(statuses(made('a'), begun('a'), made('b'), begun('b'), begun('a')), [
@@ -34,7 +34,7 @@ describe('the DKIM keys of a mail domain', () => {
     ]);
   });
 
-  it('never take a selector again, nor pile up', () => {
+  it('never reuse a selector, and do not accumulate', () => {
     const again = { type: 'MakeDkimKeys', name: 'a', keys: keysOf('a'), at: 9 } as const;
     given(made('a'), { type: 'DkimKeysRevoked', name: 'a', at: 2 }).when(again).refuses('already-known');
     given(made('a'))
@@ -48,7 +48,7 @@ describe('the DKIM keys of a mail domain', () => {
       .refuses('malformed');
   });
 
-  it('sign no more once they are revoked', () => {
+  it('stop signing once they are revoked', () => {
     const revoked: DkimEvent = { type: 'DkimKeysRevoked', name: 'a', at: 3 };
     given(made('a'), begun('a')).when({ type: 'RevokeDkimKeys', name: 'a', at: 3 }).records(revoked);
     assert.deepEqual(statuses(made('a'), begun('a'), revoked), ['a revoked']);
@@ -57,7 +57,7 @@ describe('the DKIM keys of a mail domain', () => {
     given().when({ type: 'SignWithDkimKeys', name: 'a', at: 4 }).refuses('unknown');
   });
 
-  it('stop', () => {
+  it('can be deactivated', () => {
     const stop = { type: 'StopDkimSigning', at: 5 } as const;
     given(made('a'), begun('a')).when(stop).records({ type: 'DkimSigningStopped', at: 5 });
     given(made('a')).when(stop).recordsNothing();

@@ -1,4 +1,4 @@
-/** The DNS record of a DKIM key: as it is to be published, and as it is found. */
+/** Generating and recognising the DNS record of a DKIM key. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -21,12 +21,12 @@ const ed25519 = {
 } as const;
 
 describe('the record of a DKIM key', () => {
-  it('is the one of the standard', () => {
+  it('matches the example in the standard', () => {
     assert.equal(dkimRecord(ed25519), `v=DKIM1; k=ed25519; p=${RFC_KEY}`);
     assert.equal(dkimRecord(rsa, true), 'v=DKIM1; k=rsa; p=');
   });
 
-  it('stands in a zone file as strings that are short enough', () => {
+  it('is split into sufficiently short strings in a zone file', () => {
     const strings = zoneText(dkimRecord(rsa))
       .split(' "')
       .map((part) => part.replace(/^"|"$/g, ''));
@@ -34,7 +34,7 @@ describe('the record of a DKIM key', () => {
     assert.ok(strings.length === 2 && strings.every((part) => part.length <= 255));
   });
 
-  it('is known again, however somebody has written it', () => {
+  it('is recognised however it is formatted', () => {
     const record = dkimRecord(rsa);
     const found = (...texts: string[]): string => checkRecord(texts, rsa);
     assert.equal(found(record), 'ours');

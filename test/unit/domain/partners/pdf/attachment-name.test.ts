@@ -1,13 +1,11 @@
-/**
- * Names of attachments that cannot do harm.
- */
+/** Sanitising attachment names. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { distinctNames, safeName } from '#domain/partners/pdf/attachment-name.ts';
 
 describe('the name of an attachment', () => {
-  it('stays what it is, whatever its script', () => {
+  it('is preserved in any script', () => {
     for (const name of [
       'Befund Müller.pdf',
       '報告書.pdf',
@@ -20,7 +18,7 @@ describe('the name of an attachment', () => {
     }
   });
 
-  it('leads nowhere', () => {
+  it('contains no path', () => {
     assert.equal(safeName('../../etc/passwd', 'x'), '_.._etc_passwd');
     assert.equal(safeName('C:\\Windows\\evil.exe', 'x'), 'C__Windows_evil.exe');
     assert.equal(safeName('a\uff0fb\u2215c', 'x'), 'a_b_c');
@@ -30,19 +28,19 @@ describe('the name of an attachment', () => {
     assert.equal(safeName('', 'x'), 'x');
   });
 
-  it('hides nothing from the eye', () => {
+  it('contains no invisible characters', () => {
     assert.equal(safeName('invoice\u202efdp.exe', 'x'), 'invoicefdp.exe');
     assert.equal(safeName('a\u0000b\r\nc\u200b.pdf', 'x'), 'abc.pdf');
     assert.equal(safeName('a      .exe', 'x'), 'a .exe');
   });
 
-  it('is short enough for any file system, with its ending', () => {
+  it('is short enough for any file system, and keeps its extension', () => {
     const name = safeName(`${'語'.repeat(300)}.pdf`, 'x');
     assert.ok(Buffer.byteLength(name) <= 180);
     assert.ok(name.endsWith('.pdf'));
   });
 
-  it('is harmless for any text', () => {
+  it('is harmless for any input', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 120 }), (text) => {
         const name = safeName(text, 'fallback');
@@ -56,7 +54,7 @@ describe('the name of an attachment', () => {
 });
 
 describe('names in one PDF', () => {
-  it('are each there once', () => {
+  it('are made unique', () => {
     assert.deepEqual(distinctNames(['a.pdf', 'A.PDF', 'a.pdf', 'a (2).pdf', 'b']), [
       'a.pdf',
       'A (2).PDF',

@@ -8,8 +8,8 @@ after(() => {
   else process.env.TZ = zone;
 });
 
-describe('the date of a mail in words', () => {
-  it('is the same wherever the gateway stands, also without a zone', () => {
+describe('the formatted date of a message', () => {
+  it("does not depend on the gateway's time zone, even if the date has none", () => {
     for (const here of ['UTC', 'Pacific/Auckland', 'America/Los_Angeles']) {
       process.env.TZ = here;
       for (const field of [

@@ -1,4 +1,4 @@
-/** PDF passwords: how made ones look and how strong they are; what a chosen one must be. */
+/** PDF passwords: the format and strength of generated ones, and the requirements for chosen ones. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -10,8 +10,8 @@ import {
   validateChosenPassword,
 } from '#domain/partners/pdf/password-form.ts';
 
-describe('a made password', () => {
-  it('of digits has nothing that a telephone loses, and is read out in groups', () => {
+describe('a generated password', () => {
+  it('in digits has nothing that is lost over the telephone, and is grouped for reading aloud', () => {
     assert.equal(randomBytesNeeded('digits', 80), 50, '25 digits are 83 bits');
     const password = generatePassword(
       'digits',
@@ -22,7 +22,7 @@ describe('a made password', () => {
     assert.equal(comparable(spokenDigits(password) ?? '', true), password);
     assert.equal(spokenDigits('k7qm-2xwd-9hta-0vbe'), null);
   });
-  it('of digits has each of them as often as the others', () => {
+  it('in digits uses all digits equally often', () => {
     const counts = new Map<string, number>();
     for (let n = 0; n < 65_536; n += 1) {
       const digit = generatePassword('digits', Uint8Array.of(n >> 8, n & 255));
@@ -30,7 +30,7 @@ describe('a made password', () => {
     }
     assert.deepEqual(new Set(counts.values()), new Set([6553, 6554]));
   });
-  it('in groups has five bits a character, and none that look alike', () => {
+  it('in groups has five bits per character, and no look-alike characters', () => {
     assert.equal(randomBytesNeeded('groups', 80), 16);
     const password = generatePassword(
       'groups',
@@ -38,13 +38,13 @@ describe('a made password', () => {
     );
     assert.match(password, /^(?:[0-9a-hjkmnp-tv-z]{4}-){3}[0-9a-hjkmnp-tv-z]{4}$/);
   });
-  it('in words can be said: 16 bits a word (Wilkerson, proquints)', () => {
+  it('in words is pronounceable, with 16 bits per word (Wilkerson, proquints)', () => {
     assert.equal(randomBytesNeeded('words', 80), 10);
-    // The example of the paper: 127.0.0.1 and 63.84.220.193.
+    // The examples from the paper: 127.0.0.1 and 63.84.220.193.
     assert.equal(generatePassword('words', Uint8Array.of(127, 0, 0, 1)), 'lusab-babad');
     assert.equal(generatePassword('words', Uint8Array.of(63, 84, 220, 193)), 'gutih-tugad');
   });
-  it('is another one for other random octets, bit by bit that counts', () => {
+  it('changes with every significant bit of the random input', () => {
     const words = fc.uint8Array({ minLength: 10, maxLength: 10 });
     fc.assert(
       fc.property(words, words, (a, b) => {
@@ -63,11 +63,11 @@ describe('a made password', () => {
       { seed: 1 },
     );
   });
-  it('rounds up where the bits do not fill a group', () => {
+  it('rounds up if the bits do not fill a group', () => {
     assert.equal(randomBytesNeeded('groups', 81), 20);
     assert.equal(randomBytesNeeded('words', 81), 12);
   });
-  it('is compared without case and separators, since it came by telephone', () => {
+  it('is compared ignoring case and separators, because it is passed on by telephone', () => {
     assert.equal(comparable('K7QM 2xwd–9HTA', true), comparable('k7qm-2xwd-9hta', true));
     assert.notEqual(comparable('Schöner Tag', false), comparable('schöner tag', false));
     assert.equal(comparable('Scho\u0308ner', false), comparable('Schöner', false));
@@ -78,18 +78,18 @@ describe('a chosen password', () => {
   const people = ['alice.miller@example.org', 'bo@partner.example'];
   const problem = (password: string, min = 12): string | null =>
     validateChosenPassword(password, { charactersMin: min, encryption: 'aes-256' }, people);
-  it('is good when it is long and of several characters', () => {
+  it('is accepted if it is long and varied', () => {
     assert.equal(problem('correct horse battery'), null);
     assert.equal(problem('Über-den-Wölken-7'), null);
   });
-  it('is refused when it is short, simple, or names a person', () => {
+  it("is rejected if it is short, simple or contains a person's name", () => {
     assert.equal(problem('short one'), 'too-short');
     assert.equal(problem('abababababababab'), 'too-simple');
     assert.equal(problem('aaaaaaaaaaaaaaaaaaaaa'), 'too-simple');
     assert.equal(problem('hello Alice.Miller 2026'), 'names-a-person');
     assert.equal(problem('bo knows very much of this'), null, 'two letters are no name');
   });
-  it('is refused when a PDF cannot carry it (ISO 32000-2 §7.6.4.3.3)', () => {
+  it('is rejected if a PDF cannot represent it (ISO 32000-2 §7.6.4.3.3)', () => {
     assert.equal(problem('line\r\nbreak and more'), 'odd-character');
     assert.equal(problem('left\u202eright override'), 'odd-character');
     assert.equal(problem('correct horse \ud800 battery'), 'odd-character');

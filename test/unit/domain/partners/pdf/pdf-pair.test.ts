@@ -1,4 +1,4 @@
-/** The password of a pair of sender and recipient, as a specification. */
+/** The specification of the PDF password for a sender and recipient pair. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -30,18 +30,18 @@ const set = (at: number, change: Partial<PdfPasswordFacts> = {}): PdfPairEvent =
 const made = set(10);
 
 describe('the password of a pair', () => {
-  it('is made at the first PDF', () => {
+  it('is generated for the first PDF', () => {
     given()
       .when({ type: 'MakePdfPassword', ...facts, at: 10 })
       .records(made);
   });
-  it('is made once: whoever comes second, with whatever secret, takes the first one', () => {
+  it('is generated once: a second attempt with another secret gets the first password', () => {
     const other = { ...facts, secret: { ...secret, nonce: 'AAA' }, spoolId: 'gw2.1.b' };
     given(made)
       .when({ type: 'MakePdfPassword', ...other, at: 11 })
       .recordsNothing();
   });
-  it('is made anew when it has expired or was voided', () => {
+  it('is regenerated after it has expired or been voided', () => {
     const expiring = set(10, { expiresAt: 20 });
     given(expiring)
       .when({ type: 'MakePdfPassword', ...facts, at: 19 })
@@ -53,7 +53,7 @@ describe('the password of a pair', () => {
       .when({ type: 'MakePdfPassword', ...facts, at: 20 })
       .records(set(20));
   });
-  it('is replaced by one that the sender states or the partner chooses; the earlier ones are kept', () => {
+  it('is replaced by one that the sender specifies or the recipient chooses, and earlier ones are kept', () => {
     const chosen = set(30, { origin: 'chosen', spoolId: '' });
     given(made)
       .when({ type: 'SetPdfPassword', ...facts, origin: 'chosen', spoolId: '', at: 30 })
@@ -68,14 +68,14 @@ describe('the password of a pair', () => {
     );
     assert.equal(currentPassword(pair, 40)?.version, 2);
   });
-  it('is voided by sender, operator or partner, once', () => {
+  it('is voided once, by the sender, an operator or the recipient', () => {
     const voided: PdfPairEvent = { type: 'PdfPasswordVoided', by: 'sender', at: 20 };
     given(made).when({ type: 'VoidPdfPassword', by: 'sender', at: 20 }).records(voided);
     given(made, voided).when({ type: 'VoidPdfPassword', by: 'operator', at: 21 }).recordsNothing();
     given().when({ type: 'VoidPdfPassword', by: 'operator', at: 21 }).refuses('unknown');
     assert.equal(currentPassword(given(made, voided).state(), 22), null);
   });
-  it('has the number of its event, whatever else happens to the pair', () => {
+  it('is numbered by its event, whatever else happens to the pair', () => {
     const pair = given(made, { type: 'PdfLanguageSet', language: 'fr', at: 11 }, set(12)).state();
     assert.deepEqual(
       pair.passwords.map((p) => p.version),
@@ -83,7 +83,7 @@ describe('the password of a pair', () => {
     );
     assert.equal(pair.language, 'fr');
   });
-  it('is shown to an operator only as an event, also an old one', () => {
+  it('is revealed to an operator only with an event, even if it is an old one', () => {
     given(made, set(20))
       .when({ type: 'ShowPdfPassword', password: 1, at: 30 })
       .records({ type: 'PdfPasswordShown', password: 1, at: 30 });
@@ -95,7 +95,7 @@ describe('the password of a pair', () => {
     given(made, handed).when({ type: 'RecordPdfHandOver', password: 1, at: 31 }).recordsNothing();
     given(made).when({ type: 'RecordPdfHandOver', password: 9, at: 31 }).refuses('no-password');
   });
-  it('is told again when an operator asks, by one gateway', () => {
+  it('is resent by one gateway when an operator requests it', () => {
     const asked: PdfPairEvent = { type: 'PdfNoticeAsked', at: 30 };
     given(made).when({ type: 'AskPdfNotice', at: 30 }).records(asked);
     given(made, asked).when({ type: 'AskPdfNotice', at: 31 }).recordsNothing();
@@ -106,7 +106,7 @@ describe('the password of a pair', () => {
       .when({ type: 'RecordPdfNotice', asked: 2, at: 33 })
       .recordsNothing();
   });
-  it('is never told again when the partner chose it, or when it is not of one sender', () => {
+  it('is never resent if the recipient chose it, or if it does not belong to a single sender', () => {
     given(set(10, { origin: 'chosen' }))
       .when({ type: 'AskPdfNotice', at: 30 })
       .refuses('another-pair');
@@ -114,7 +114,7 @@ describe('the password of a pair', () => {
       .when({ type: 'AskPdfNotice', at: 30 })
       .refuses('another-pair');
   });
-  it('refuses what is not a mail address, another pair, and a time that is over', () => {
+  it('rejects an invalid email address, another pair and a time in the past', () => {
     given()
       .when({ type: 'MakePdfPassword', ...facts, recipient: 'bob', at: 10 })
       .refuses('malformed-address');

@@ -1,4 +1,4 @@
-/** Invitations, lock-out, policy and templates of PDF mail, as specifications. */
+/** The specifications of invitations, lockouts, the policy and templates for PDF mail. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type PdfAccessEvent, pdfAccessDecider } from '#domain/partners/pdf/pdf-access.ts';
@@ -23,7 +23,7 @@ describe('an invitation to choose a password', () => {
   };
   const invited: PdfInvitationEvent = { type: 'PdfPartnerInvited', ...facts, at: 10 };
   const expired: PdfInvitationEvent = { type: 'PdfInvitationExpired', at: 100 };
-  it('goes out once, however many mails wait', () => {
+  it('is sent once, however many messages are waiting', () => {
     given()
       .when({ type: 'InvitePdfPartner', ...facts, at: 10 })
       .records(invited);
@@ -31,12 +31,12 @@ describe('an invitation to choose a password', () => {
       .when({ type: 'InvitePdfPartner', ...facts, spoolId: 'gw.1.b', at: 11 })
       .recordsNothing();
   });
-  it('is repeated by number, so that two gateways remind once', () => {
+  it('has numbered reminders, so that two gateways send each only once', () => {
     const reminded: PdfInvitationEvent = { type: 'PdfPartnerReminded', number: 1, at: 30 };
     given(invited).when({ type: 'RemindPdfPartner', number: 1, at: 30 }).records(reminded);
     given(invited, reminded).when({ type: 'RemindPdfPartner', number: 1, at: 31 }).recordsNothing();
   });
-  it('ends when the partner has registered, or at its time', () => {
+  it('ends when the recipient registers, or when it expires', () => {
     given(invited)
       .when({ type: 'AcceptPdfInvitation', at: 50 })
       .records({ type: 'PdfInvitationAccepted', at: 50 });
@@ -44,17 +44,17 @@ describe('an invitation to choose a password', () => {
     given(invited).when({ type: 'ExpirePdfInvitation', at: 100 }).records(expired);
     given(invited, expired).when({ type: 'AcceptPdfInvitation', at: 101 }).refuses('expired');
   });
-  it('comes anew with a later mail', () => {
+  it('is sent again for a later message', () => {
     given(invited, expired)
       .when({ type: 'InvitePdfPartner', ...facts, expiresAt: 300, at: 200 })
       .records({ type: 'PdfPartnerInvited', ...facts, expiresAt: 300, at: 200 });
   });
 });
 
-describe('the account of a partner', () => {
+describe("an external user's account", () => {
   const { given } = specification(pdfAccessDecider);
   const failed = (at: number): PdfAccessEvent => ({ type: 'PdfLoginAttempted', at });
-  it('waits longer after every wrong password, up to a day', () => {
+  it('is locked for longer after every wrong password, up to a day', () => {
     const waits = Array.from({ length: 20 }, (_, n) => {
       const history = Array.from({ length: n + 1 }, (_, i) => failed(i));
       return given(...history).state().lockedUntil - n;
@@ -62,7 +62,7 @@ describe('the account of a partner', () => {
     assert.deepEqual(waits.slice(0, 5), [0, 0, 5_000, 10_000, 20_000]);
     assert.equal(waits.at(-1), 86_400_000);
   });
-  it('judges nothing before its time, and records nothing then', () => {
+  it('neither checks nor records attempts while it is locked', () => {
     const history = [failed(0), failed(1), failed(2)];
     given(...history)
       .when({ type: 'AttemptPdfLogin', at: 5_001 })
@@ -74,12 +74,12 @@ describe('the account of a partner', () => {
       .when({ type: 'CompletePdfLogin', at: 3 })
       .records({ type: 'PdfLoginSucceeded', at: 3 });
   });
-  it('is free again after a login, or when an operator unlocks it', () => {
+  it('is unlocked by a successful sign-in or by an operator', () => {
     const history = [failed(0), failed(1), failed(2)];
     given(...history)
       .when({ type: 'UnlockPdfAccount', at: 3 })
       .records({ type: 'PdfAccountUnlocked', at: 3 });
-    // Perhaps the partner's address has to wait, for what others tried from there.
+    // The user's IP address may be locked out because of other people's attempts.
     given().when({ type: 'UnlockPdfAccount', at: 3 }).records({ type: 'PdfAccountUnlocked', at: 3 });
     assert.deepEqual(given(...history, { type: 'PdfLoginSucceeded', at: 9 }).state(), {
       failures: 0,
@@ -89,11 +89,11 @@ describe('the account of a partner', () => {
   });
 });
 
-describe('an address that guesses', () => {
+describe('an IP address that guesses passwords', () => {
   const { given } = specification(pdfAddressDecider);
   const failed = (at: number): PdfAddressEvent => ({ type: 'PdfAddressFailed', at });
   const failures = (count: number): PdfAddressEvent[] => Array.from({ length: count }, (_, i) => failed(i));
-  it('has ten free, then waits longer and longer, half an hour at most, and records nothing meanwhile', () => {
+  it('gets ten free attempts, then growing delays of up to half an hour, during which nothing is recorded', () => {
     assert.equal(given(...failures(9)).state().lockedUntil, 8);
     assert.equal(given(...failures(10)).state().lockedUntil, 9 + 5_000);
     assert.equal(given(...failures(40)).state().lockedUntil, 39 + 30 * 60_000);
@@ -104,7 +104,7 @@ describe('an address that guesses', () => {
       .when({ type: 'FailPdfAddress', at: 5_009 })
       .records(failed(5_009));
   });
-  it('is forgotten after a right password, or a day', () => {
+  it('is forgotten after a correct password or after a day', () => {
     given(...failures(10))
       .when({ type: 'ClearPdfAddress', at: 20 })
       .records({ type: 'PdfAddressCleared', at: 20 });
@@ -113,10 +113,10 @@ describe('an address that guesses', () => {
   });
 });
 
-describe('the policy of PDF mail', () => {
+describe('the PDF mail policy', () => {
   const { given } = specification(pdfPolicyDecider);
   const policy = (change: Partial<PdfPolicy>): PdfPolicy => ({ ...DEFAULT_PDF_POLICY, ...change });
-  it('makes passwords of 80 bits for a pair, told to the sender, until it is set otherwise', () => {
+  it('defaults to 80-bit passwords per pair, which are sent to the sender', () => {
     const { passwordPer, bits, delivery, encryption, subject } = given().state();
     assert.deepEqual(
       { passwordPer, bits, delivery, encryption, subject },
@@ -133,12 +133,12 @@ describe('the policy of PDF mail', () => {
       .refuses('malformed');
     given().when({ type: 'SetPdfPolicy', policy: DEFAULT_PDF_POLICY, at: 1 }).recordsNothing();
   });
-  it('makes no password that a reader of AES-128 would cut', () => {
+  it('generates no password that an AES-128 reader would truncate', () => {
     given()
       .when({ type: 'SetPdfPolicy', policy: policy({ encryption: 'aes-128', bits: 160 }), at: 1 })
       .refuses('too-many-bits-for-aes-128');
   });
-  it('lets partners register only where there is a portal or webmail, and messengers only with an address', () => {
+  it('allows registration only with a portal or webmail, and a messenger only with an address', () => {
     given()
       .when({ type: 'SetPdfPolicy', policy: policy({ selfRegistration: true }), at: 1 })
       .refuses('registration-needs-portal');

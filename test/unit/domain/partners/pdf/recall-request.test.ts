@@ -1,9 +1,9 @@
-/** Which answers to a notice take a letter back: those that say so at their beginning. */
+/** A reply to a notice recalls the message only if it begins with the request. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isRecallRequest } from '#domain/partners/pdf/recall-request.ts';
 
-describe('an answer takes a letter back', () => {
+describe('a reply recalls a message', () => {
   for (const text of [
     'take back',
     'Take back, please!',
@@ -21,7 +21,7 @@ describe('an answer takes a letter back', () => {
     'Merci de reprendre ce message',
     ' « reprendre »',
   ])
-    it(`by ${JSON.stringify(text)}`, () => assert.ok(isRecallRequest(text, false)));
+    it(`with ${JSON.stringify(text)}`, () => assert.ok(isRecallRequest(text, false)));
   it('in HTML', () => {
     const html =
       '<html><head><style>p{margin:0}</style></head><body><p>Zur&uuml;ckholen</p><p>Alice</p></body>';
@@ -39,5 +39,5 @@ describe('an answer takes a letter back', () => {
     '',
     '> take back',
   ])
-    it(`not by ${JSON.stringify(text)}`, () => assert.ok(!isRecallRequest(text, false)));
+    it(`not with ${JSON.stringify(text)}`, () => assert.ok(!isRecallRequest(text, false)));
 });

@@ -1,6 +1,4 @@
-/**
- * SASLprep: the examples of RFC 4013 §3, and what passwords are made of.
- */
+/** SASLprep: the examples of RFC 4013 §3, and typical password characters. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { saslPrep } from '#domain/partners/pdf/saslprep.ts';
@@ -15,7 +13,7 @@ const refusal = (password: string): string | null => {
 };
 
 describe('SASLprep', () => {
-  it('does what the examples of RFC 4013 §3 show', () => {
+  it('matches the examples of RFC 4013 §3', () => {
     assert.equal(text('I\u00adX'), 'IX');
     assert.equal(text('user'), 'user');
     assert.equal(text('USER'), 'USER');
@@ -25,19 +23,19 @@ describe('SASLprep', () => {
     assert.equal(refusal('\u06271'), 'mixed-direction');
   });
 
-  it('makes one of what looks the same', () => {
+  it('normalises equivalent characters', () => {
     assert.equal(text('cafe\u0301'), text('caf\u00e9'));
     assert.equal(text('a\u00a0b\u3000c'), 'a b c');
     assert.equal(text('\uff21\uff22'), 'AB');
   });
 
-  it('takes right-to-left passwords with digits inside', () => {
+  it('accepts right-to-left passwords that contain digits', () => {
     assert.equal(text('סיסמה'), 'סיסמה');
     assert.equal(text('سر1سر'), 'سر1سر');
     assert.equal(refusal('סa'), 'mixed-direction');
   });
 
-  it('refuses line breaks, controls, marks of direction and what is no character', () => {
+  it('rejects line breaks, control characters, direction marks and non-characters', () => {
     for (const bad of [
       'a\rb',
       'a\nb',
@@ -54,7 +52,7 @@ describe('SASLprep', () => {
     assert.equal(refusal('\u200c\u00ad'), 'empty');
   });
 
-  it('does not change what it has made', () => {
+  it('is idempotent', () => {
     for (const password of ['ﬁ Ⅸ \u3000ｘ', 'Ångström', 'ẛ̣']) {
       const once = text(password)!;
       assert.equal(text(once), once);

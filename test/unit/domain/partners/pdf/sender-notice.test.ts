@@ -1,4 +1,4 @@
-/** Notices to senders: which mail, what each recipient got, in words that are true for each. */
+/** Notices to senders: they identify the message and state accurately what each recipient got. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
@@ -16,7 +16,7 @@ const noticeOf = (
 
 describe('the notice to a sender', () => {
   for (const language of LANGUAGES) {
-    it(`names the mail and who writes (${language})`, () => {
+    it(`names the message and who the notice is from (${language})`, () => {
       const { fromName, subject, text } = noticeOf(
         { kind: 'pdf', password: { kind: 'told', text: 'k7qm-2xwd', isRenewed: false } },
         language,
@@ -34,7 +34,7 @@ describe('the notice to a sender', () => {
     assert.doesNotMatch(noticeOf({ kind: 'inside' }).text, /not encrypted|unencrypted/i);
   });
 
-  it('does without a subject, and with a long one', () => {
+  it('handles a missing subject and a long one', () => {
     assert.equal(noticeOf({ kind: 'waiting' }, 'en', '').subject, 'Your encrypted message');
     assert.ok(noticeOf({ kind: 'waiting' }, 'en', 'word '.repeat(100)).subject.length < 150);
   });

@@ -1,6 +1,4 @@
-/**
- * Templates of PDFs by mail domain and language.
- */
+/** PDF templates by mail domain and language. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -12,11 +10,11 @@ import { EMPTY_TEMPLATE, templateSchema } from '#domain/partners/pdf/template-re
 const standard = standardTemplate('Lake Clinic', 'de');
 
 describe('a template', () => {
-  it('is the standard one where nothing was changed', () => {
+  it('is the default if nothing was changed', () => {
     assert.deepEqual(effectiveTemplate(EMPTY_TEMPLATE, 'de', 'Lake Clinic'), standard);
   });
 
-  it('takes the changes for its language, and keeps the other texts', () => {
+  it('applies the overrides for its language, and keeps the other texts', () => {
     const record = templateSchema.parse({
       company: 'Clinic',
       accent: '#aa0000',
@@ -28,7 +26,7 @@ describe('a template', () => {
     assert.deepEqual(effectiveTemplate(record, 'fr', '').texts, standardTemplate('', 'fr').texts);
   });
 
-  it('fills in known words once; what is put in is only text', () => {
+  it('expands known placeholders once, and inserts values as plain text', () => {
     const values = {
       company: '{sender}',
       sender: '{subject}',

@@ -1,4 +1,7 @@
-/** What partners are told about their mailbox, in each language: whom it is from, where to go, and nothing of the letter. */
+/**
+ * The emails that external users get about their mailbox, in each language. They name the sender and the link, but
+ * reveal nothing of the message.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
@@ -15,8 +18,8 @@ const mia = 'mia@client.example';
 const link = 'https://mail.example.org/letters/1';
 
 for (const language of LANGUAGES) {
-  describe(`mails to partners, ${language}`, () => {
-    it('say who tells the password, until the partner has one of her own', () => {
+  describe(`emails to external users, ${language}`, () => {
+    it('say who provides the password, until the user has chosen one', () => {
       const facts = { sender: alice, link, address: mia };
       const told = newMessageNotice(language, { ...facts, password: { sharedBy: 'bob@example.org' } });
       assert.ok(
@@ -28,7 +31,7 @@ for (const language of LANGUAGES) {
         assert.ok(text.includes(link) && !text.includes('bob@'), text);
       }
     });
-    it('ask for a password, and tell of a new one', () => {
+    it('ask the user to choose a password, and announce a new one', () => {
       const asked = { sender: alice, link, address: mia, untilMs: Date.UTC(2027, 0, 3), isReminder: false };
       const { subject, text } = invitationNotice(language, asked);
       assert.ok(text.includes(link) && text.includes('2027'), text);
@@ -50,7 +53,7 @@ describe('the notice to a sender', () => {
   const notice = (recipients: Parameters<typeof senderNotice>[0]['recipients']): string =>
     senderNotice({ language: 'en', subject: 'Offer', writtenAt: 'today', recipients, stated: null }).text;
 
-  it('keeps what is true of PDFs and of mailboxes apart', () => {
+  it('distinguishes statements about PDFs from those about mailboxes', () => {
     const both = notice([
       { address: 'pat@client.example', outcome: { kind: 'pdf', password: told('12345') } },
       { address: mia, outcome: { kind: 'webmail', password: told('67890') } },
@@ -60,7 +63,7 @@ describe('the notice to a sender', () => {
     assert.ok(mailbox.includes('The old one no longer works'), mailbox);
     assert.ok(!mailbox.includes('Older messages') && !mailbox.includes('future messages'), mailbox);
   });
-  it('does not say that a password is the same as last time to who never had one', () => {
+  it('does not say that the password is unchanged to someone who never had one', () => {
     const text = notice([{ address: mia, outcome: { kind: 'webmail', password: { kind: 'given' } } }]);
     assert.ok(text.includes('was given the password with an earlier message'), text);
   });

@@ -1,4 +1,4 @@
-/** A letter that is taken back, and what its sender is told; how often a partner is told of letters. */
+/** Recalling a webmail message, notifying its sender, and how often a recipient is notified of new messages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -15,14 +15,14 @@ const recalled: MessageStatusEvent = { type: 'WebmailLetterRecalled', ...facts, 
 const answer = (server: string, found: 'unread' | 'read' | 'gone') =>
   ({ type: 'WebmailRecallAnswered', server, found, node: 'a', at: 2 }) as const;
 
-describe('a letter that is taken back', () => {
-  it('is asked for once', () => {
+describe('a recall', () => {
+  it('is requested once', () => {
     const command = { type: 'TakeLetterBack', ...facts, servers, at: 1 } as const;
     letter.given().when(command).records(recalled);
     letter.given(recalled).when(command).recordsNothing();
   });
 
-  it('is back when every server has hidden it, and not before', () => {
+  it('succeeds only when every server has hidden the message', () => {
     const endOf = (...events: MessageStatusEvent[]) => letter.given(recalled, ...events).state().recall?.end;
     assert.equal(endOf(answer('one', 'unread')), null);
     assert.equal(endOf(answer('one', 'unread'), answer('two', 'unread')), 'unread');
@@ -30,7 +30,7 @@ describe('a letter that is taken back', () => {
     assert.equal(endOf(answer('one', 'gone'), answer('two', 'gone')), 'gone');
   });
 
-  it('was read when one server has shown it, whatever another says', () => {
+  it('reports the message as read if any server has shown it', () => {
     assert.equal(letter.given(recalled, answer('two', 'read')).state().recall?.end, 'read');
     letter
       .given(recalled, answer('two', 'read'))
@@ -39,8 +39,8 @@ describe('a letter that is taken back', () => {
   });
 });
 
-describe('what is told of a letter', () => {
-  it('is told by the gateway that recorded it', () => {
+describe('a notification about a message', () => {
+  it('is sent by the gateway that recorded it', () => {
     const told: MessageStatusEvent = { type: 'WebmailSenderTold', what: 'read', node: 'a', at: 5 };
     letter.given().when({ type: 'TellOfLetter', what: 'read', node: 'a', at: 5 }).records(told);
     letter.given(told).when({ type: 'TellOfLetter', what: 'read', node: 'b', at: 6 }).recordsNothing();
@@ -48,7 +48,7 @@ describe('what is told of a letter', () => {
   });
 });
 
-describe('announcements of several letters together', () => {
+describe('combined notifications for several messages', () => {
   const news = specification(mailboxNotificationsDecider);
   const first: NotificationEvent = {
     type: 'WebmailPartnerTold',
@@ -60,7 +60,7 @@ describe('announcements of several letters together', () => {
   const tell = (item: string, at: number) =>
     ({ type: 'TellPartner', what: 'letters', item, node: 'b', everyMs: 60, at }) as const;
 
-  it('are one in that time', () => {
+  it('are sent once per period', () => {
     news.given(first).when(tell('two', 159)).recordsNothing();
     const { type: _, everyMs: __, ...second } = tell('two', 160);
     news
@@ -69,7 +69,7 @@ describe('announcements of several letters together', () => {
       .records({ type: 'WebmailPartnerTold', ...second });
   });
 
-  it('are not made twice for one letter', () => {
+  it('are not sent twice for one message', () => {
     news.given(first).when(tell('one', 500)).recordsNothing();
   });
 });

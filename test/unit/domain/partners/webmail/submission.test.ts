@@ -1,4 +1,4 @@
-/** Whose a mail is that was written in webmail, by what its readers see. */
+/** The visible author of a message written in webmail. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -22,7 +22,7 @@ const writtenBy = (from: string) =>
     ),
   );
 
-it('a mail of a partner is by whom its mailbox belongs to, and by nobody else', () => {
+it("a webmail message must name the mailbox's owner as its author, and no one else", () => {
   const people = [
     'mia@client.example',
     'jörg.müller@client.example',

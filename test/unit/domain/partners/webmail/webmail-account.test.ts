@@ -1,4 +1,4 @@
-/** The webmail account of a partner, as a specification. */
+/** The specification of an external user's webmail account. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
@@ -21,10 +21,10 @@ const closed: WebmailAccountEvent = { type: 'WebmailAccountClosed', by: 'operato
 const { type: _, ...anew } = reset;
 
 describe('a webmail account', () => {
-  it('is one for a partner, however the address is written', () => {
+  it('is unique per user, however the address is spelled', () => {
     assert.equal(webmailAccountStream('Mia@Client.example'), 'webmail-account/mia@client.example');
   });
-  it('is opened once: whoever comes second takes the first one', () => {
+  it('is created once: a second attempt gets the existing account', () => {
     given()
       .when({ ...opened, type: 'OpenWebmailAccount' })
       .records(opened);
@@ -32,7 +32,7 @@ describe('a webmail account', () => {
       .when({ ...opened, type: 'OpenWebmailAccount', publicKey: 'another' })
       .recordsNothing();
   });
-  it('gets another password with the same key', () => {
+  it('keeps its key when the password changes', () => {
     given(opened)
       .when({ ...anew, type: 'ResetWebmailPassword' })
       .records(reset);
@@ -42,45 +42,45 @@ describe('a webmail account', () => {
       .when({ ...anew, type: 'ResetWebmailPassword' })
       .refuses('unknown');
   });
-  it('remembers who wrote first when an operator sets the password', () => {
+  it('remembers the first sender when an operator sets the password', () => {
     assert.equal(given(opened, { ...reset, sender: '' }).state().sender, 'alice@example.org');
   });
-  it('knows that the partner has chosen a password, unless it was set anew meanwhile', () => {
+  it('records that the user has chosen a password, unless it was reset meanwhile', () => {
     given(opened)
       .when({ type: 'NoteWebmailPassword', password: 1, at: 20 })
       .records({ type: 'WebmailPasswordChosen', at: 20 });
     given(opened, reset).when({ type: 'NoteWebmailPassword', password: 1, at: 35 }).recordsNothing();
     assert.equal(given(opened, { type: 'WebmailPasswordChosen', at: 20 }, reset).state().chosenAt, null);
   });
-  it('loses its second step, and its servers and the partner are told', () => {
+  it('can have its 2FA removed, and the servers and the user are notified', () => {
     const removed = { type: 'WebmailSecondStepRemoved', at: 35 } as const;
     given(opened).when({ type: 'RemoveWebmailSecondStep', at: 35 }).records(removed);
     given(invited).when({ type: 'RemoveWebmailSecondStep', at: 35 }).recordsNothing();
     given().when({ type: 'RemoveWebmailSecondStep', at: 35 }).refuses('unknown');
     const { secondRemoved, untold, told, password: version } = given(opened, reset, removed).state();
-    // The partner still has to hear of the password, too.
+    // The user has yet to be notified of the password as well.
     assert.deepEqual([secondRemoved, untold, told, version], [3, 3, 1, 2]);
   });
-  it('is told to the messenger once for each password', () => {
+  it('is passed to the messenger once per password', () => {
     const handed = { type: 'WebmailPasswordHandedOver', password: 1, at: 12 } as const;
     given(opened).when({ type: 'RecordWebmailHandOver', password: 1, at: 12 }).records(handed);
     given(opened, handed).when({ type: 'RecordWebmailHandOver', password: 1, at: 13 }).recordsNothing();
     given(opened, reset).when({ type: 'RecordWebmailHandOver', password: 1, at: 33 }).recordsNothing();
     assert.equal(given(opened, handed, { ...reset, by: 'sender' }).state().handedOver, false);
-    // An operator has told it on the telephone.
+    // An operator has passed it on by telephone.
     assert.equal(given(opened, reset).state().handedOver, true);
   });
 });
 
 describe('a closed webmail account', () => {
-  it('is followed by another one, with another key, at the next mail', () => {
+  it('is replaced by a new one with a new key when the next message arrives', () => {
     const next = { ...opened, publicKey: 'next', at: 50 };
     given(opened, closed)
       .when({ ...next, type: 'OpenWebmailAccount' })
       .records(next);
     assert.equal(given(opened, closed, next).state().opened, 3);
   });
-  it('is opened again with the key that it had', () => {
+  it('is reopened with its previous key', () => {
     given(opened, closed)
       .when({ ...anew, type: 'ReopenWebmailAccount', at: 50 })
       .records({ type: 'WebmailAccountReopened', at: 50 }, { ...reset, at: 50 });
@@ -90,17 +90,17 @@ describe('a closed webmail account', () => {
     const state = given(opened, closed, { type: 'WebmailAccountReopened', at: 50 }, reset).state();
     assert.deepEqual([state.status, state.opened, state.password, state.closed], ['open', 1, 4, null]);
   });
-  it('takes no other change', () => {
+  it('accepts no other change', () => {
     given(opened, closed).when({ type: 'CloseWebmailAccount', by: 'partner', at: 50 }).refuses('unknown');
     given(opened, closed)
       .when({ ...anew, type: 'ResetWebmailPassword' })
       .refuses('unknown');
   });
-  it('is told to the servers once', () => {
+  it('is reported to the servers once', () => {
     const told = { type: 'WebmailChangeTold', change: 2, at: 41 } as const;
     given(opened, closed).when({ type: 'RecordWebmailChangeTold', change: 2, at: 41 }).records(told);
     given(opened, closed, told).when({ type: 'RecordWebmailChangeTold', change: 2, at: 42 }).recordsNothing();
-    // A change that came meanwhile is still to be told.
+    // A change made in the meantime still has to be reported.
     given(opened, reset, closed)
       .when({ type: 'RecordWebmailChangeTold', change: 2, at: 42 })
       .recordsNothing();
@@ -108,12 +108,12 @@ describe('a closed webmail account', () => {
 });
 
 describe('an invitation to webmail', () => {
-  it('is over when the partner has chosen a password, or an operator has set one', () => {
+  it('ends when the user has chosen a password or an operator has set one', () => {
     assert.equal(given(invited).state().invitedUntil, 100);
     assert.equal(given(invited, { type: 'WebmailPasswordChosen', at: 20 }).state().invitedUntil, null);
     assert.equal(given(invited, reset).state().invitedUntil, null);
   });
-  it('closes the account when its time is over, not before', () => {
+  it('closes the account when it expires, and not before', () => {
     given(invited).when({ type: 'ExpireWebmailInvitation', at: 99 }).refuses('not-yet');
     given(invited)
       .when({ type: 'ExpireWebmailInvitation', at: 100 })

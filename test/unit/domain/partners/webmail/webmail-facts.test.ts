@@ -1,4 +1,4 @@
-/** For whom a mailbox can be filled, as rules ask it. */
+/** When webmail is a possible method for a recipient, as rules see it. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -16,10 +16,10 @@ const whyNot = (change: Partial<typeof base>): string =>
   formatReason(webmailFactsOf({ ...base, ...change }).whyNot);
 
 describe('a mailbox', () => {
-  it('is possible for a partner who has none yet', () => {
+  it('is possible for an external user who has none yet', () => {
     assert.deepEqual(webmailFactsOf(base), { hasAccount: false, whyNot: '' });
   });
-  it('is filled by our own people only, and by nobody before webmail is set up', () => {
+  it('accepts mail from internal users only, and none before webmail is set up', () => {
     for (const change of [
       { zone: 'outside' as const },
       { senderIsOurs: false },
@@ -29,7 +29,7 @@ describe('a mailbox', () => {
     ])
       assert.notEqual(whyNot(change), '', JSON.stringify(change));
   });
-  it('is not for mails that have waited for its owner in vain; later ones invite anew', () => {
+  it('is not possible for messages whose invitation expired; later messages send a new invitation', () => {
     const closed = (by: 'gateway' | 'operator') => {
       return { ...webmailAccountDecider.zero, status: 'closed' as const, closed: { by, at: 100 } };
     };

@@ -1,4 +1,4 @@
-/** Our own authority and trust anchors, as specifications. */
+/** The specifications of the built-in CA and of trust anchors. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -41,7 +41,7 @@ const crl: AuthorityEvent = {
   at: 3,
 };
 
-describe('the own authority', () => {
+describe('the built-in CA', () => {
   const { given } = specification(authorityDecider);
   it('is created once', () => {
     given()
@@ -51,7 +51,7 @@ describe('the own authority', () => {
       .when({ type: 'CreateAuthority', ...facts, at: 2 })
       .refuses('already-exists');
   });
-  it('revokes a serial once', () => {
+  it('revokes a serial number once', () => {
     const { type: _, ...line } = revoked;
     given(created)
       .when({ ...line, type: 'RevokeSerial' })
@@ -76,14 +76,14 @@ describe('the own authority', () => {
       .records({ ...crl, number: 2 });
     assert.equal(nextCrlNumber(given().state()), 1);
   });
-  it('owes a CRL from its creation on, and after each revocation', () => {
+  it('needs a new CRL after its creation and after each revocation', () => {
     const due = (...events: AuthorityEvent[]) => {
       const state = given(...events).state();
       return state.status === 'active' && state.crlIsDue;
     };
     assert.deepEqual([due(created), due(created, crl), due(created, crl, revoked)], [true, false, true]);
   });
-  it('lists a serial until its certificate has ended (RFC 5280 §3.3)', () => {
+  it('lists a serial number until its certificate has expired (RFC 5280 §3.3)', () => {
     const other: AuthorityEvent = { ...revoked, serial: '0b', notAfter: 900, at: 4 };
     const state = given(created, revoked, other).state();
     assert.deepEqual(
@@ -95,7 +95,7 @@ describe('the own authority', () => {
     ]);
     assert.deepEqual(crlEntries(given().state(), 1), []);
   });
-  it('folds 20,000 revocations without delay', () => {
+  it('folds 20,000 revocations quickly', () => {
     let state = authorityDecider.evolve(authorityDecider.zero, created);
     for (let i = 0; i < 20_000; i++) {
       state = authorityDecider.evolve(state, { ...revoked, serial: i.toString(16) });
@@ -117,7 +117,7 @@ describe('a trust anchor', () => {
       .when({ type: 'AddTrustAnchor', isCa: true, ...anchor, at: 5 })
       .recordsNothing();
   });
-  it('is the certificate of a CA, and not expired', () => {
+  it('must be an unexpired CA certificate', () => {
     given()
       .when({ type: 'AddTrustAnchor', isCa: false, ...anchor, at: 5 })
       .refuses('not-a-ca');

@@ -1,4 +1,7 @@
-/** Which certificate of an address is used: a new one never replaces it silently, a bad one never stops a good one. */
+/**
+ * Choosing among an address's certificates. A new one never silently replaces the current one, and a bad one never
+ * blocks a good one.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -25,28 +28,28 @@ const choose = (candidates: readonly Candidate[], at = 50, pathIsGood = (_: Cand
   };
 };
 
-describe('of several certificates of one address', () => {
-  it('a new key from outside does not replace the one in use; it is in conflict', () => {
+describe('with several certificates for one address', () => {
+  it('a new key from outside causes a conflict instead of replacing the one in use', () => {
     assert.deepEqual(choose([first, second]), { inUse: 'first', conflicts: ['second'], unfit: [] });
   });
   it('the operator resolves the conflict by trusting the new one', () => {
     const resolved: Candidate = { ...second, trust: 'trusted' };
     assert.equal(choose([first, resolved]).inUse, 'second');
   });
-  it('or by distrusting the old one', () => {
+  it('the operator resolves the conflict by distrusting the old one', () => {
     const bad: Candidate = { ...first, trust: 'distrusted' };
     assert.deepEqual(choose([bad, second]), { inUse: 'second', conflicts: [], unfit: ['first: distrusted'] });
   });
-  it('a renewal for the same key is used, and is no conflict', () => {
+  it('a renewal for the same key is used without a conflict', () => {
     const renewal: Candidate = { ...second, publicKeyId: 'key-1', notAfter: 200 };
     assert.deepEqual(choose([first, renewal]), { inUse: 'second', conflicts: [], unfit: [] });
   });
-  it('the latest word of an operator counts', () => {
+  it("the operator's latest decision wins", () => {
     const a: Candidate = { ...first, trust: 'trusted' };
     const b: Candidate = { ...second, trust: 'trusted' };
     assert.deepEqual(choose([a, b]), { inUse: 'second', conflicts: [], unfit: [] });
   });
-  it('a bad one does not stop a good one', () => {
+  it('a bad one does not block a good one', () => {
     const revoked: Candidate = { ...first, revoked: true };
     const expired: Candidate = { ...first, id: 'expired', notAfter: 49 };
     const early: Candidate = { ...first, id: 'early', notBefore: 51 };
@@ -64,12 +67,12 @@ describe('of several certificates of one address', () => {
       ],
     });
   });
-  it('a path that does not hold is not used', () => {
+  it('one with an invalid path is not used', () => {
     assert.deepEqual(choose([first], 50, () => false).unfit, ['first: not-trusted']);
   });
-  it('is valid in its last second (RFC 5280 §4.1.2.5)', () =>
+  it('a certificate is valid in its last second (RFC 5280 §4.1.2.5)', () =>
     assert.equal(choose([first], 100).inUse, 'first'));
-  it('the order in which they are given does not matter', () => {
+  it('their order does not matter', () => {
     const candidate = fc.record({
       id: fc.uuid(),
       publicKeyId: fc.constantFrom('key-1', 'key-2', 'key-3'),

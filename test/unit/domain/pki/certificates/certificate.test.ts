@@ -1,4 +1,4 @@
-/** Life of a certificate, as a specification. */
+/** The specification of a certificate's life cycle. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -40,12 +40,12 @@ const importFrom = (origin: 'operator' | 'signed-mail', change: Partial<Certific
 
 describe('a certificate', () => {
   it('has a stream of its own', () => assert.equal(certificateStream('ab'), 'certificate/ab'));
-  it('is imported from a signed mail, good only by its path', () => {
+  it('imported from a signed message is trusted only through its path', () => {
     given().when(importFrom('signed-mail')).records(imported);
     const state = given(imported).state();
     assert.equal(state.status === 'known' && state.trust, 'by-path');
   });
-  it('is vouched for by the operator who imports it', () => {
+  it('imported by an operator is trusted', () => {
     given()
       .when(importFrom('operator'))
       .records({ ...imported, origin: 'operator' });
@@ -57,11 +57,12 @@ describe('a certificate', () => {
     const state = given(ca).state();
     assert.equal(state.status === 'known' && state.trust, 'by-path');
   });
-  it('seen again changes nothing', () => given(imported).when(importFrom('signed-mail')).recordsNothing());
-  it('imported again by an operator is told', () => {
+  it('is unchanged when it is seen again', () =>
+    given(imported).when(importFrom('signed-mail')).recordsNothing());
+  it('is reported as a duplicate when an operator imports it again', () => {
     given(imported).when(importFrom('operator')).refuses('already-known');
   });
-  it('without an address is of no use, until an operator says whom it is for', () => {
+  it('without an address is unusable until an operator assigns one', () => {
     given()
       .when(importFrom('signed-mail', { addresses: [] }))
       .refuses('no-address');
@@ -69,11 +70,11 @@ describe('a certificate', () => {
       .when(importFrom('operator', { addresses: [] }))
       .records({ ...imported, origin: 'operator', addresses: [] });
   });
-  it('with the key of another owner is refused', () => {
+  it("with another owner's key is rejected", () => {
     const command = { ...importFrom('operator'), keyKnownFor: ['mallory@example.org'] };
     given().when(command).refuses('key-of-another-owner');
   });
-  it('of our own CA is trusted', () => {
+  it('from the built-in CA is trusted', () => {
     given()
       .when({ type: 'RecordIssuedCertificate', authorityId: 'internal', ...facts, at: 500 })
       .records(issued);
@@ -99,12 +100,13 @@ describe('a certificate', () => {
     given(imported).when({ type: 'DistrustCertificate', at: monday }).records(distrusted);
     given(imported, distrusted).when({ type: 'DistrustCertificate', at: monday }).recordsNothing();
   });
-  it('is revoked once, for good', () => {
+  it('is revoked once, permanently', () => {
     given(imported).when({ type: 'RevokeCertificate', reason: 'keyCompromise', at: 700 }).records(revoked);
     given(imported, revoked)
       .when({ type: 'RevokeCertificate', reason: 'superseded', at: 800 })
       .recordsNothing();
     given(imported, revoked).when({ type: 'TrustCertificate', at: monday }).refuses('revoked');
   });
-  it('must be known first', () => given().when({ type: 'TrustCertificate', at: monday }).refuses('unknown'));
+  it('must exist before it can be changed', () =>
+    given().when({ type: 'TrustCertificate', at: monday }).refuses('unknown'));
 });

@@ -1,4 +1,4 @@
-/** What people are told to end soon, each thing once. */
+/** Expiry notices, which mention each item once. */
 import { it } from 'node:test';
 import { expiryNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
 import { specification } from '../../specification.ts';
@@ -9,7 +9,7 @@ const [first, next] = [
   { thing: 'receive.tlsCertificate', endsAt: 180 },
 ];
 
-it('is recorded with what is new in it, and not at all without', () => {
+it('is recorded with its new items, and not at all if there are none', () => {
   const told = { type: 'EndingsTold', things: [first], at: 1 } as const;
   given()
     .when({ type: 'TellEndings', things: [first], at: 1 })

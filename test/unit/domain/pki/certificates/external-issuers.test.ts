@@ -1,4 +1,4 @@
-/** Authorities of others that issue for our people, and what becomes of a request to one. */
+/** External CAs that issue certificates for users, and the life cycle of a request to one. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Decider } from '#domain/kernel/decider.ts';
@@ -27,7 +27,7 @@ const set = (fields: Partial<SetIssuer> = {}): SetIssuer => ({
   ...fields,
 });
 
-/** The state, and how many events there were. */
+/** Returns the state and the number of events. */
 function after<C, E extends { readonly type: string }, S>(
   decider: Decider<C, E, S, string>,
   ...commands: readonly C[]
@@ -59,7 +59,7 @@ describe('an external issuer', () => {
     assert.deepEqual(issuers(set(), { type: 'RemoveExternalIssuer', domain: '*', at: 2 })[0], []);
   });
 
-  it('is refused where a password would go in clear, or nobody knows it', () => {
+  it('is rejected if its password would be sent unencrypted, or is missing', () => {
     for (const wrong of ['http://ca.example/est', 'https://a:b@ca.example/est', 'https://ca.example/?a']) {
       const decision = externalIssuersDecider.decide(set({ url: wrong }), []);
       assert.deepEqual(decision, { kind: 'refused', refusal: 'malformed' });
@@ -75,7 +75,7 @@ describe('a request to an external issuer', () => {
   const state = (...commands: readonly ExternalRequestCommand[]): ExternalRequest =>
     after(externalRequestDecider, ...commands)[0];
 
-  it('waits with the same octets until there is an answer', () => {
+  it('stays pending with the same bytes until there is a response', () => {
     const later = {
       type: 'PutOffExternalRequest',
       askAt: 7,
@@ -105,7 +105,7 @@ describe('a request to an external issuer', () => {
     });
   });
 
-  it('knows the certificate that it renews, also after a refusal', () => {
+  it('remembers the certificate that it renews, even after a rejection', () => {
     const refuse = { type: 'RefuseExternalRequest', why: 'no', at: 4 } as const;
     const next = state(begin, answer, begin, refuse, begin);
     assert.equal(next.status === 'waiting' && next.renews, 'ab');
@@ -113,7 +113,7 @@ describe('a request to an external issuer', () => {
     assert.equal(elsewhere.status === 'waiting' && elsewhere.renews, null);
   });
 
-  it('is answered once: the second gateway with an answer is refused', () => {
+  it("is completed once: a second gateway's response is rejected", () => {
     const decision = externalRequestDecider.decide(answer, state(begin, answer));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'none-is-waiting' });
   });

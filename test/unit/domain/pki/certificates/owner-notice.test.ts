@@ -1,4 +1,4 @@
-/** What owners are told about their certificates, once for each stage. */
+/** Notices to owners about their certificates, sent once per stage. */
 import { it } from 'node:test';
 import { ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
 import { specification } from '../../specification.ts';
@@ -20,7 +20,7 @@ it('is recorded once for each stage', () => {
     .records({ type: 'OwnersTold', things: [late], at: 2 });
 });
 
-it('is nothing when it is switched off', () => {
+it('is not recorded when it is disabled', () => {
   const off = { type: 'OwnerNoticesChosen', wanted: false, at: 1 } as const;
   given().when({ type: 'ChooseOwnerNotices', wanted: true, at: 1 }).recordsNothing();
   given().when({ type: 'ChooseOwnerNotices', wanted: false, at: 1 }).records(off);

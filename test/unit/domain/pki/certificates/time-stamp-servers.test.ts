@@ -1,4 +1,4 @@
-/** The servers of time stamps: set, changed, removed. */
+/** Adding, changing and removing timestamp servers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -34,13 +34,13 @@ const refusal = (state: TimeStampServers, command: TimeStampCommand): string => 
   return decision.kind === 'refused' ? decision.refusal : 'accepted';
 };
 
-describe('a time stamp server', () => {
-  it('is set, and asked twice recorded once', () => {
+describe('a timestamp server', () => {
+  it('is recorded once if it is set twice', () => {
     assert.deepEqual(after(set()).servers, [{ url, user: null, policy: null, trusted: [] }]);
     assert.equal(after(set(), set()).version, 1);
   });
 
-  it('keeps its place among the others when it changes', () => {
+  it('keeps its position in the list when it changes', () => {
     const second = 'https://two.example/';
     const state = after(set(), set({ url: second }), set({ user: us, policy: '1.2.3' }));
     assert.deepEqual(
@@ -52,7 +52,7 @@ describe('a time stamp server', () => {
     );
   });
 
-  it('is refused with the reason', () => {
+  it('is rejected with the reason', () => {
     assert.equal(refusal(after(), set({ url: 'ftp://time.example' })), 'malformed');
     assert.equal(refusal(after(), set({ url: 'https://user:secret@time.example/' })), 'malformed');
     assert.equal(refusal(after(), set({ policy: 'best' })), 'malformed');

@@ -1,4 +1,4 @@
-/** Our private keys and partners' OpenPGP keys, as specifications. */
+/** The specifications of the gateway's private keys and of partners' OpenPGP keys. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
@@ -20,7 +20,7 @@ const secret = recordSecret({
 });
 
 describe('a sealed secret', () => {
-  it('goes into an event as text and comes back', () => {
+  it('round-trips through an event as text', () => {
     assert.deepEqual(secret, { v: 1, subject: 'person/alice@example.org', nonce: 'AQI', ciphertext: '_wA' });
     assert.deepEqual(secretOfRecord(secret).ciphertext, new Uint8Array([255, 0]));
   });
@@ -39,7 +39,7 @@ describe('a key record', () => {
   const generated: KeyEvent = { type: 'KeyGenerated', ...facts, at: 1 };
   const retired: KeyEvent = { type: 'KeyRetired', at: 2 };
   const revoked: KeyEvent = { type: 'KeyRevoked', reason: 'compromised', at: 3 };
-  it('begins with the sealed secret', () => {
+  it('starts with a sealed secret', () => {
     given()
       .when({ type: 'RecordGeneratedKey', ...facts, at: 1 })
       .records(generated);
@@ -47,7 +47,7 @@ describe('a key record', () => {
       .when({ type: 'RecordGeneratedKey', ...facts, at: 1 })
       .refuses('already-known');
   });
-  it('or with an imported one', () => {
+  it('can start with an imported secret', () => {
     const pgp = { ...facts, technology: 'openpgp' as const, fingerprint: 'ff' };
     given()
       .when({ type: 'RecordImportedKey', ...pgp, origin: 'openpgp', at: 1 })
@@ -56,12 +56,12 @@ describe('a key record', () => {
       .when({ type: 'RecordImportedKey', ...pgp, origin: 'openpgp', at: 1 })
       .refuses('already-known');
   });
-  it('is retired, and stays for reading', () => {
+  it('stays available for decryption after it is retired', () => {
     given(generated).when({ type: 'RetireKey', at: 2 }).records(retired);
     given(generated, retired).when({ type: 'RetireKey', at: 2 }).recordsNothing();
     assert.equal(given(generated, retired).state().status, 'retired');
   });
-  it('of OpenPGP says itself that it is revoked', () => {
+  it('for OpenPGP carries its own revocation', () => {
     const updated: KeyEvent = { type: 'KeyUpdated', publicKey: 'MAE', at: 3 };
     given(generated)
       .when({ type: 'RevokeKey', reason: 'compromised', publicKey: 'MAE', at: 3 })
@@ -69,7 +69,7 @@ describe('a key record', () => {
     const after = given(generated, updated).state();
     assert.equal(after.status === 'absent' || after.facts.publicKey, 'MAE');
   });
-  it('says where the key lives, when it was made in a hardware security module', () => {
+  it("records the key's location if it was generated in an HSM", () => {
     const { secret: _, ...publicFacts } = facts;
     const inHsm = { ...publicFacts, resident: { 'gateway-1': 'pkcs11:token=a;id=%01' } };
     const made: KeyEvent = { type: 'KeyGenerated', ...inHsm, at: 1 };
@@ -92,7 +92,7 @@ describe('a key record', () => {
       'gateway-2': 'pkcs11:token=b;id=%01',
     });
   });
-  it('is revoked for good', () => {
+  it('is revoked permanently', () => {
     given(generated, retired).when({ type: 'RevokeKey', reason: 'compromised', at: 3 }).records(revoked);
     given(generated, revoked).when({ type: 'RevokeKey', reason: 'superseded', at: 4 }).recordsNothing();
     given(generated, revoked).when({ type: 'RetireKey', at: 4 }).refuses('revoked');
@@ -100,10 +100,10 @@ describe('a key record', () => {
   });
 });
 
-describe('the choice where new keys live', () => {
+describe('the storage location for new keys', () => {
   const { given } = specification(keyResidenceDecider);
   const recommended = { authorities: true, signing: true, decryption: false, dkim: false };
-  it('is the log, until operators choose', () => {
+  it('is the log by default', () => {
     given()
       .when({
         type: 'ChooseKeyResidence',
@@ -115,7 +115,7 @@ describe('the choice where new keys live', () => {
       .when({ type: 'ChooseKeyResidence', ...recommended, at: 1 })
       .records({ type: 'KeyResidenceChosen', ...recommended, at: 1 });
   });
-  it('counts a key that signs and opens mail as one that opens it', () => {
+  it('treats a key that both signs and decrypts as a decryption key', () => {
     const person = { kind: 'person', address: 'alice@example.org' } as const;
     const inHsm = (['authority', 'sign', 'encrypt', 'both'] as const).filter((usage) =>
       isMadeInHsm(recommended, { usage, owner: person }),
@@ -145,11 +145,11 @@ describe("a partner's OpenPGP key", () => {
     at: 5,
   };
   const trusted: PartnerKeyEvent = { type: 'PartnerKeyTrusted', at: 6 };
-  it('that came by mail is not trusted', () => {
+  it('is not trusted if it arrived by email', () => {
     given().when(fromMail).records(imported);
     assert.equal(given(imported).state().status, 'untrusted');
   });
-  it('that an operator imports is trusted', () => {
+  it('is trusted if an operator imports it', () => {
     assert.equal(given({ ...imported, origin: 'operator' }).state().status, 'trusted');
   });
   it('is trusted by an operator until it expires', () => {
@@ -157,7 +157,7 @@ describe("a partner's OpenPGP key", () => {
     given(imported, trusted).when({ type: 'TrustPartnerKey', at: 6 }).recordsNothing();
     given(imported).when({ type: 'TrustPartnerKey', at: 100 }).refuses('expired');
   });
-  it('is not replaced by a copy that has ended, which old programs go on sending', () => {
+  it('is not replaced by an expired copy, which old clients keep sending', () => {
     const [old, older] = [
       { ...facts, publicKey: 'OLD' },
       { ...facts, publicKey: 'OLDER', expiresAt: 50 },
@@ -171,7 +171,7 @@ describe("a partner's OpenPGP key", () => {
       .when({ ...fromMail, ...older, at: 150 })
       .recordsNothing();
   });
-  it('is brought up to date, and stays trusted', () => {
+  it('stays trusted when it is updated', () => {
     const longer = { ...facts, publicKey: 'BBBB', expiresAt: 200 };
     const updated: PartnerKeyEvent = { type: 'PartnerKeyUpdated', origin: 'mail', ...longer, at: 5 };
     given(imported, trusted)
@@ -180,7 +180,7 @@ describe("a partner's OpenPGP key", () => {
     given(imported).when(fromMail).recordsNothing();
     assert.equal(given(imported, trusted, updated).state().status, 'trusted');
   });
-  it('is revoked by its owner, in a copy of it', () => {
+  it("is revoked by a copy that carries its owner's revocation", () => {
     const withdrawn = { ...facts, publicKey: 'BBBB', usages: [], expiresAt: 4 };
     const revoked: PartnerKeyEvent = { type: 'PartnerKeyRevoked', at: 5 };
     const updated: PartnerKeyEvent = { type: 'PartnerKeyUpdated', origin: 'mail', ...withdrawn, at: 5 };
@@ -191,7 +191,7 @@ describe("a partner's OpenPGP key", () => {
       .when({ ...fromMail, origin: 'operator', revoked: true })
       .records({ ...imported, origin: 'operator' }, revoked);
   });
-  it('does not take over a further address from outside', () => {
+  it('does not gain an additional address from an outside copy', () => {
     const wider = { ...facts, publicKey: 'CCCC', addresses: ['bob@partner.example', 'ceo@partner.example'] };
     given(imported)
       .when({ ...fromMail, ...wider })
@@ -200,7 +200,7 @@ describe("a partner's OpenPGP key", () => {
       .when({ ...fromMail, ...wider, origin: 'operator' })
       .records({ type: 'PartnerKeyUpdated', origin: 'operator', ...wider, at: 5 });
   });
-  it('without an address is of no use, until an operator says whom it is for', () => {
+  it('without an address is unusable until an operator assigns one', () => {
     const nobody = { ...facts, addresses: [] };
     given()
       .when({ ...fromMail, ...nobody })
@@ -209,7 +209,7 @@ describe("a partner's OpenPGP key", () => {
       .when({ ...fromMail, ...nobody, origin: 'operator' })
       .records({ ...imported, ...nobody, origin: 'operator' });
   });
-  it('is distrusted, or revoked for good', () => {
+  it('can be distrusted, or revoked permanently', () => {
     const distrusted: PartnerKeyEvent = { type: 'PartnerKeyDistrusted', at: 7 };
     const revoked: PartnerKeyEvent = { type: 'PartnerKeyRevoked', at: 8 };
     given(imported).when({ type: 'DistrustPartnerKey', at: 7 }).records(distrusted);

@@ -1,4 +1,4 @@
-/** Keys for addresses that they do not name, and tags in addresses. */
+/** Assigning keys to addresses that they do not name, and subaddress tags. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { reachDecider, withoutTag } from '#domain/pki/partners/key-assignments.ts';
@@ -9,11 +9,11 @@ import { specification } from '../../specification.ts';
 const target = 'company.example';
 const key = `smime/${'ab'.repeat(32)}`;
 
-describe('a key of a whole domain', () => {
+describe('a domain key', () => {
   const { given } = specification(reachDecider);
   const assigned = { type: 'KeyAssigned', target, key, at: 1 } as const;
 
-  it('is assigned once, and taken away again', () => {
+  it('is assigned once, and can be unassigned', () => {
     given().when({ type: 'AssignKey', target, key, at: 1 }).records(assigned);
     given(assigned).when({ type: 'AssignKey', target, key, at: 2 }).recordsNothing();
     given(assigned)
@@ -22,7 +22,7 @@ describe('a key of a whole domain', () => {
     given().when({ type: 'UnassignKey', target, key, at: 2 }).refuses('unknown');
   });
 
-  it('stands behind what is said of one address', () => {
+  it('has lower priority than an assignment to a single address', () => {
     const projection = new ReachProjection();
     const own = { type: 'KeyAssigned', target: 'Anna@company.example', key: 'smime/cd', at: 5 } as const;
     const history = recorded(
@@ -40,13 +40,13 @@ describe('a key of a whole domain', () => {
 });
 
 describe('an address without its tag', () => {
-  it('is what stands before the mark of its domain', () => {
+  it("is the part before its domain's separator", () => {
     assert.equal(withoutTag('bob.miller+invoice@x.example', '+'), 'bob.miller@x.example');
     assert.equal(withoutTag('bob+a+b@x.example', '+'), 'bob@x.example');
     assert.equal(withoutTag('bob-list@x.example', '-'), 'bob@x.example');
   });
 
-  it('is none where there is no tag, no name before it, or no such custom', () => {
+  it('does not exist if there is no tag, nothing before it, or no separator for the domain', () => {
     for (const address of ['bob@x.example', '+tag@x.example', '"a+b c"@x.example', 'bob@x+y.example'])
       assert.equal(withoutTag(address, '+'), null, address);
     assert.equal(withoutTag('bob+tag@x.example', 'none'), null);

@@ -22,18 +22,18 @@ const set = (given: unknown) => {
   return keySearchDecider.decide(command, DEFAULT_KEY_SEARCH);
 };
 
-describe('whom a search for a key asks', () => {
+describe('the sources of a key lookup', () => {
   const names = (address: string, methods: ('smime' | 'openpgp')[] = ['smime', 'openpgp']) =>
     sourcesFor(search, address, methods).map(({ name }) => name);
 
-  it('is who can know the address and has such keys, in order', () => {
+  it('are those that may know the address and serve that kind of key, in order', () => {
     assert.deepEqual(names('ann@tax.gov.example'), ['Directory', 'WKD']);
     assert.deepEqual(names('ann@tax.gov.example', ['smime']), ['Directory']);
     assert.deepEqual(names('bob@partner.example'), ['WKD']);
     assert.deepEqual(names('bob@partner.example', ['smime']), []);
   });
 
-  it('is nobody for addresses that are named as private, and as long as nothing is set', () => {
+  it('are empty for addresses marked as private, and until sources are configured', () => {
     assert.deepEqual(names('ann@secret.gov.example'), []);
     assert.deepEqual(names('Boss@Partner.example'), []);
     assert.deepEqual(sourcesFor(DEFAULT_KEY_SEARCH, 'bob@partner.example', ['smime', 'openpgp']), []);
@@ -41,7 +41,7 @@ describe('whom a search for a key asks', () => {
 });
 
 describe('a list of key servers', () => {
-  it('is refused with two of one name, a path behind a server, and a pattern that matches nobody', () => {
+  it('is rejected with duplicate names, a path after a server, or a pattern that can never match', () => {
     const twice = { sources: [directory, { ...directory, name: 'directory' }] };
     assert.deepEqual(set(twice), { kind: 'refused', refusal: 'two-of-one-name' });
     for (const wrong of [

@@ -1,4 +1,4 @@
-/** What a partner announced is remembered once, never by an old mail, and an operator's choice stands above it. */
+/** A partner's announced capabilities are recorded once and never from an old message. An operator's choice overrides them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -29,7 +29,7 @@ const learnt = (capabilities: readonly Capability[], at: number, signedAt = at):
 const strong = { type: 'ChooseProfile', address, profile: 'strong', capabilities: [gcm], at: day } as const;
 const chosen: PartnerEvent = { ...strong, type: 'PartnerProfileChosen' };
 
-describe('the form of mail to a partner', () => {
+describe('the message format for a partner', () => {
   const opaque = { ...chosen, form: { signForm: 'opaque' } } as const;
   it('is recorded with the profile, and stays when only the profile changes', () => {
     given(chosen)
@@ -40,14 +40,14 @@ describe('the form of mail to a partner', () => {
       .when({ ...strong, profile: 'compatible', capabilities: [cbc] })
       .records({ ...opaque, profile: 'compatible', capabilities: [cbc] });
   });
-  it('is up to the rules again when an operator says so', () => {
+  it('is left to the rules again when an operator resets it', () => {
     given(opaque)
       .when({ ...strong, form: {} })
       .records(chosen);
   });
 });
 
-describe('a partner who reads post-quantum mail', () => {
+describe('a partner who supports post-quantum encryption', () => {
   it('still gets what was announced', () => {
     const profile = { ...chosen, profile: 'post-quantum', capabilities: [pss] } as const;
     const partner = [learnt([gcm], day), profile].reduce(partnerDecider.evolve, partnerDecider.zero);
@@ -55,13 +55,13 @@ describe('a partner who reads post-quantum mail', () => {
   });
 });
 
-describe('what a partner announced', () => {
+describe("a partner's announcement", () => {
   it('is recorded the first time', () => {
     given()
       .when(announces([gcm, cbc], day))
       .records(learnt([gcm, cbc], day));
   });
-  it('is recorded no second time', () => {
+  it('is not recorded a second time', () => {
     given(learnt([gcm, cbc], day))
       .when(announces([gcm, cbc], 2 * day))
       .recordsNothing();
@@ -71,22 +71,22 @@ describe('what a partner announced', () => {
       .when(announces([gcm, cbc], 9 * day))
       .records(learnt([gcm, cbc], 9 * day));
   });
-  it('shrinks at once to what both lists hold', () => {
+  it('shrinks immediately to the intersection of both lists', () => {
     given(learnt([gcm, cbc], day))
       .when(announces([cbc], 2 * day))
       .records(learnt([cbc], 2 * day));
   });
-  it('does not swing with two programs that sign in turn', () => {
+  it('does not flap when two clients sign in turn', () => {
     given(learnt([gcm, cbc], day), learnt([cbc], 2 * day))
       .when(announces([gcm, cbc], 3 * day))
       .recordsNothing();
   });
-  it('is not rolled back by an old mail that is sent again', () => {
+  it('is not rolled back by a replayed old message', () => {
     given(learnt([gcm], 9 * day))
       .when(announces([cbc], 20 * day, 8 * day))
       .recordsNothing();
   });
-  it('cannot be dated into the future, where nothing could replace it', () => {
+  it('cannot be dated in the future, where nothing could replace it', () => {
     given()
       .when(announces([gcm], day, 900 * day))
       .records(learnt([gcm], day, day));
@@ -101,15 +101,16 @@ describe("an operator's profile", () => {
       .when({ ...strong, profile: 'automatic', capabilities: [] })
       .recordsNothing();
   });
-  it('counts instead of what was announced, until it is given up', () => {
+  it('overrides the announcement until it is removed', () => {
     assert.deepEqual(capabilitiesInUse(given(learnt([cbc], day), chosen).state()), [gcm]);
     const back: PartnerEvent = { ...chosen, profile: 'automatic', capabilities: [] };
     assert.deepEqual(capabilitiesInUse(given(learnt([cbc], day), chosen, back).state()), [cbc]);
   });
-  it('stands for at most so many capabilities as a program has', () => {
+  it('has at most as many capabilities as a client would', () => {
     given()
       .when({ ...strong, capabilities: new Array<Capability>(65).fill(pss) })
       .refuses('malformed');
   });
-  it('nothing is known of a stranger', () => assert.equal(capabilitiesInUse(given().state()), null));
+  it('nothing is known about an unknown address', () =>
+    assert.equal(capabilitiesInUse(given().state()), null));
 });

@@ -1,4 +1,4 @@
-/** Every kind of event that changes the gateway's state shows in the difference of two moments, as the cause of a row. */
+/** Every kind of event that changes the gateway's state appears in the diff between two points in time, as the cause of a row. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -9,7 +9,7 @@ import { changesBetween } from '#node/admin/audit/past-state.ts';
 import { STATE_SECTIONS } from '#projections/gateway-state.ts';
 import { formsWritten } from '../../../../support/domain/forms-written.ts';
 
-/** Why these make no row. They are found in the log, and `sealgate audit diff` lists them with all other events. */
+/** Why these events produce no row. They are still in the log, and `sealgate audit diff` lists them with all other events. */
 const NO_STATE = {
   'an act that leaves everything as it was': `SecretShown DataExported PrivateKeyExported RevocationExported PdfPasswordShown
     AuthorityKeyLent DirectoryCertificatesWritten`,
@@ -26,8 +26,8 @@ const NO_STATE = {
 };
 
 /**
- * Stream by stream, each event changes what an auditor sees. A kind is there again for each secret, key or picture that can be
- * replaced while all else stays. Secrets begin with SECRET.
+ * Stream by stream, each event changes what an auditor sees. A kind is repeated for each secret, key or image that can
+ * be replaced on its own. Secrets begin with SECRET.
  */
 const history = globSync('test/unit/node/admin/audit/every-change/*.yaml').flatMap((file) =>
   Object.entries<Record<string, object>[]>(parse(readFileSync(file, 'utf8'), { merge: true })),
@@ -46,8 +46,8 @@ const log = {
   read: async (from: bigint, limit: number) => events.slice(Number(from) - 1, Number(from) - 1 + limit),
 } as unknown as ConstructorParameters<typeof LogFold>[0];
 
-describe('the difference of two moments', () => {
-  it('is tried with every kind of event: a new one goes into every-change/, or gets a reason in NO_STATE', async () => {
+describe('the diff between two points in time', () => {
+  it('is tested with every kind of event: add a new one to every-change/, or give a reason in NO_STATE', async () => {
     const without = Object.values(NO_STATE).flatMap((kinds) => kinds.split(/\s+/));
     assert.deepEqual(
       [...new Set(events.map(({ kind }) => kind)), ...without].sort(),

@@ -12,19 +12,19 @@ const removedFrom = (lines: readonly ChangedLine[]): string[] =>
 const addedTo = (lines: readonly ChangedLine[]): string[] =>
   lines.filter((l) => l.kind === 'added').map((l) => l.text);
 
-describe('the difference of two texts', () => {
-  it('is nothing between equal ones', () => assert.deepEqual(lineDifference('a\nb\n', 'a\nb\n'), []));
-  it('names a changed line among equal ones', () => {
+describe('the diff of two texts', () => {
+  it('is empty for equal texts', () => assert.deepEqual(lineDifference('a\nb\n', 'a\nb\n'), []));
+  it('shows a changed line among equal ones', () => {
     assert.deepEqual(marked(lineDifference('a\nb\nc\n', 'a\nB\nc\n')), ['-b', '+B']);
   });
-  it('of nothing and a text is the text', () => {
+  it('is the whole text if the other is empty', () => {
     assert.deepEqual(marked(lineDifference('', 'a\nb\n')), ['+a', '+b']);
     assert.deepEqual(marked(lineDifference('a\n', '')), ['-a']);
   });
-  it('is the smallest for a moved line', () => {
+  it('is minimal for a moved line', () => {
     assert.deepEqual(marked(lineDifference('a\nb\nc\nd\n', 'b\nc\nd\na\n')), ['-a', '+a']);
   });
-  it('keeps the lines that are not named, on both sides, in their order', () => {
+  it('leaves the same unchanged lines on both sides, in order', () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { maxLength: 12 });
     fc.assert(
       fc.property(text, text, (before, after) => {
@@ -39,7 +39,7 @@ describe('the difference of two texts', () => {
       { seed: 20261123, numRuns: 500 },
     );
   });
-  it('of two very long texts is still told', () => {
+  it('is still computed for very long texts', () => {
     const long = (mark: string): string => Array.from({ length: 3000 }, (_, n) => `${mark}${n}`).join('\n');
     assert.equal(lineDifference(long('a'), long('b')).length, 6000);
   });

@@ -1,4 +1,4 @@
-/** `sealgate certs import`: several files go on after a bad one, and a password file is read as it was saved. */
+/** `sealgate certs import` continues after a bad file, and reads a password file in any encoding. */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,7 +25,7 @@ interface Call {
   readonly password: string;
 }
 
-/** A gateway whose files open under PASSWORD, but for `broken.pem`. */
+/** Runs against a gateway on which PASSWORD decrypts every file except `broken.pem`. */
 async function run(words: readonly string[]) {
   const calls: string[] = [];
   function respond(procedure: string, { fileName, password }: Call) {
@@ -41,7 +41,7 @@ async function run(words: readonly string[]) {
 }
 
 describe('an import of several files', () => {
-  it('names each with its result and goes on after one that cannot be read', async () => {
+  it('reports the result of each, and continues after one that cannot be read', async () => {
     const files = [file('a.pem', 'a'), file('broken.pem', 'b'), join(folder, 'gone.pem'), file('c.pem', 'c')];
     const { good, text } = await run(files);
     assert.equal(good, false);
@@ -51,11 +51,11 @@ describe('an import of several files', () => {
     assert.match(text, /c\.pem:\n {2}imported/);
   });
 
-  it('of one file fails with its reason', async () => {
+  it('fails with the reason if there is only one file', async () => {
     await assert.rejects(run([file('broken.pem', 'b')]), /Nothing in this file could be read/);
   });
 
-  it('only looks when it is told to', async () => {
+  it('changes nothing in a dry run', async () => {
     const { calls } = await run([file('a.pem', 'a'), '--dry-run']);
     assert.deepEqual(calls, ['certificates.look a.pem']);
   });
@@ -75,7 +75,7 @@ describe('the password of a file', () => {
     });
   }
 
-  it('that is wrong is told, whatever it was saved as', async () => {
+  it('is reported if it is wrong, however it was saved', async () => {
     const options = ['--password-file', file('password.txt', Buffer.from('falsch für ihn', 'latin1'))];
     await assert.rejects(run([file('hans.p12', 'x'), ...options]), /password for this file is incorrect/);
   });

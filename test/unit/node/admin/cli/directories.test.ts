@@ -1,4 +1,4 @@
-/** `sealgate directories update` and `preview`, with a stand-in for the gateway: what they send, and what they advise. */
+/** The requests and advice of `sealgate directories update` and `preview`, against a stub gateway. */
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -31,18 +31,18 @@ it('keeps --take-over when the groups with seats change, until --no-take-over', 
   await assert.rejects(run('update', ['--take-over', '--no-take-over']), /not both/);
 });
 
-it('says when a change has stopped the readings', async () => {
+it('reports when a change has paused synchronisation', async () => {
   const stopped = await run('update', ['--seats', 'Board'], { isStarted: false });
   assert.match(stopped.said, /not read until you confirm: sealgate directories sync office --yes/);
   assert.doesNotMatch((await run('update', ['--every', '15'])).said, /confirm/);
 });
 
-it('names the limit of a number', async () => {
+it('names the limit of a numeric option', async () => {
   await assert.rejects(run('update', ['--every', '1']), { message: '--every: at least 5' });
   await assert.rejects(run('update', ['--max-removed', '101']), { message: '--max-removed: at most 100' });
 });
 
-it('advises to change a rule that nobody would meet, before it says how to confirm', async () => {
+it('advises changing a rule that would match no one, before it explains how to confirm', async () => {
   const none = { count: 0, first: [] };
   const people = {
     ...{ list: 'people', kind: 'people', size: 0, sizeBefore: 0, sample: null, withoutAddress: 0 },
@@ -57,7 +57,7 @@ it('advises to change a rule that nobody would meet, before it says how to confi
   assert.doesNotMatch(await preview('group'), /Change the rule/);
 });
 
-it('says in words what rules ask about a person', async () => {
+it("describes the rules' conditions on a user in words", async () => {
   const rules = [
     { rule: 'A', condition: { group: { of: 'sender', is: ['Board', 'HR'] } }, answer: 'always' },
     {

@@ -1,4 +1,4 @@
-/** `sealgate directories update`: what was switched on can be switched off, and what is not named stays. */
+/** `sealgate directories update`: every option can be turned off again, and omitted options are unchanged. */
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -20,18 +20,18 @@ async function changed(options: string[]): Promise<DirectorySettings | undefined
   return set;
 }
 
-it('switches StartTLS and taking over off, and removes the user', async () => {
+it('turns off StartTLS and take-over, and removes the user', async () => {
   assert.deepEqual(await changed([]), before);
   assert.deepEqual(await changed(['--no-start-tls']), { ...before, startTls: false });
   assert.deepEqual(await changed(['--user', 'none']), { ...before, user: null });
   assert.deepEqual((await changed(['--no-take-over']))?.seats, { groups: ['Mail'], takesOver: false });
 });
 
-it('goes on taking over when other groups get the seats', async () => {
+it('keeps take-over on when other groups get the seats', async () => {
   assert.deepEqual((await changed(['--seats', 'Board']))?.seats, { groups: ['Board'], takesOver: true });
 });
 
-it('refuses what contradicts itself, and an empty file of a password', async () => {
+it('rejects contradictory options and an empty password file', async () => {
   await assert.rejects(changed(['--start-tls', '--no-start-tls']), /not both/);
   await assert.rejects(changed(['--user', 'none', '--password-file', 'secret.txt']), /leave out/);
   await assert.rejects(changed(['--password-file', '/dev/null']), /is empty/);

@@ -1,4 +1,4 @@
-/** What the command line says about a token and its PIN, without a gateway. */
+/** The CLI's output about a token and its PIN, without a gateway. */
 import assert from 'node:assert/strict';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,9 +19,9 @@ const said = (state: HsmState, pin?: { file: string } | { credential: string }):
   ).join('\n');
 
 describe('hsm status', () => {
-  it('names the token that is not there', () => assert.match(said('absent'), /^gw-1: token not found/));
+  it('names the missing token', () => assert.match(said('absent'), /^gw-1: token not found/));
 
-  it('says why the PIN of the settings is missing, and never shows it', () => {
+  it('explains why the configured PIN is unavailable, and never shows it', () => {
     assert.match(said('no-pin', { credential: 'hsm-pin' }), /no PIN from the credential hsm-pin/);
     writeFileSync(file, '123456\nmore\n');
     assert.match(said('no-pin', { file }), /pin has several lines/);
@@ -30,17 +30,17 @@ describe('hsm status', () => {
     assert.doesNotMatch(said('no-pin', { file }), /123456/);
   });
 
-  it('says where the refused PIN is', () =>
+  it('says where the rejected PIN is configured', () =>
     assert.ok(said('wrong-pin', { file }).includes(`correct the PIN in ${file}`)));
 
-  it('has no advice on a PIN that is typed, or right', () => {
+  it('gives no advice on a PIN that is typed in or correct', () => {
     assert.doesNotMatch(said('no-pin'), /!/);
     assert.doesNotMatch(said('ready', { file }), /!/);
   });
 });
 
 describe('config check', () => {
-  it('finds a PIN that every user may read', async () => {
+  it('reports a world-readable PIN', async () => {
     const config = join(folder, 'sealgate.yaml');
     writeFileSync(join(folder, 'module.so'), '');
     writeFileSync(config, 'hsm: {module: module.so, token: gw-1, pin: {file: pin}}\n');

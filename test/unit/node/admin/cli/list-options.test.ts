@@ -1,4 +1,4 @@
-/** Long lists of the command line: a screen or all, in the order that was typed. */
+/** Paging and sorting of long lists in the CLI. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -10,13 +10,13 @@ import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
 
 const ROWS = Array.from({ length: 4_500 }, (_, sinceMs) => ({ sinceMs }));
 
-describe('a long list of the command line', () => {
+describe('a long list in the CLI', () => {
   const listed = (input: { all?: boolean; sort?: 'sinceMs'; descending?: boolean }) =>
     fetchPages({ all: false, sort: undefined, descending: false, ...input }, async (paging) =>
       paginate(ROWS, paging),
     );
 
-  it('is a screen long and says so, unless all is asked for', async () => {
+  it('is cut to one screen with a note, unless all rows are requested', async () => {
     assert.equal(pageFooter(await listed({})), '200 of 4500; use --all to list all');
     assert.deepEqual(
       (await listed({ all: true, sort: 'sinceMs', descending: true })).rows,
@@ -24,7 +24,7 @@ describe('a long list of the command line', () => {
     );
   });
 
-  it('refuses an order that it does not have', async () => {
+  it('rejects an unknown sort order', async () => {
     const users = (...options: string[]) => runWith(() => assert.fail('not reached'), 'users', ...options);
     for (const column of ['size', 'toString'])
       await assert.rejects(
@@ -34,7 +34,7 @@ describe('a long list of the command line', () => {
     await assert.rejects(users('--descending'), new UsageError('--descending requires --sort'));
   });
 
-  it('searches on where an answer has found nothing yet', async () => {
+  it('keeps searching if a response has no results yet', async () => {
     const answers = [[], ['a'], [], ['b', 'c']];
     const ask = async (next: string | null) => {
       const n = Number(next);
@@ -45,7 +45,7 @@ describe('a long list of the command line', () => {
     assert.deepEqual([all.rows, all.isTruncated], [['a', 'b', 'c'], false]);
   });
 
-  it('makes a table of more rows than a call can have arguments', () => {
+  it('formats a table with more rows than a function call can have arguments', () => {
     assert.equal(table(Array(200_000).fill(1), { n: String }).length, 200_001);
   });
 });

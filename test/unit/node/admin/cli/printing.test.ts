@@ -1,4 +1,4 @@
-/** What the command line prints: tables, and nothing that could steer a terminal. */
+/** CLI output: tables, and no terminal control sequences. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { formatTime, printable, table } from '#node/admin/cli/core/output.ts';
@@ -16,7 +16,7 @@ describe('a table', () => {
       ['id    why', 'a     x', 'bbbb'],
     );
   });
-  it('keeps what strangers wrote on its line, without control characters', () => {
+  it('keeps untrusted text on one line, without control characters', () => {
     const answer = '550 no\r\n7  admin  trusted \x1b[2J\u202egnp.exe';
     assert.deepEqual(table([answer], { answer: (text) => text }), [
       'answer',
@@ -26,7 +26,7 @@ describe('a table', () => {
 });
 
 describe('printable text', () => {
-  it('is left as it is when it is text', () => assert.equal(printable('Grüße, 你好'), 'Grüße, 你好'));
+  it('is unchanged if it is ordinary text', () => assert.equal(printable('Grüße, 你好'), 'Grüße, 你好'));
 });
 
 describe('a time', () => {

@@ -1,11 +1,11 @@
-/** What `sealgate trace` says: the column `protection`, and the story of one mail. */
+/** The output of `sealgate trace`: the `protection` column, and the history of one message. */
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { describeProtection } from '#node/admin/cli/commands/trace.ts';
 import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
 
-it('tells how a protected mail came in, and how any other one left', () => {
+it('shows how a protected message arrived, and how any other message was sent', () => {
   for (const [encryption, signature, left, text] of [
     ['opened', 'valid', 'clear', 'decrypted, signature valid'],
     ['opened', 'none', 'clear', 'decrypted'],
@@ -21,7 +21,7 @@ it('tells how a protected mail came in, and how any other one left', () => {
   assert.equal(describeProtection({ verdict, protections: ['clear'] }), 'written in webmail');
 });
 
-it('says that a mail is queued while the next server does not take it, never that it is delivered', async () => {
+it('shows a message as queued, never as delivered, while the next hop does not accept it', async () => {
   const bob = ['bob@partner.example'];
   const moment = { atMs: 0, afterMs: 0, recipients: bob, host: '', answer: '', by: '', reason: '' };
   const timeline = [

@@ -1,4 +1,4 @@
-/** The search in the traces of all gateways: merged by time, page by page, with who answered and who did not. */
+/** Searching the traces of all gateways: merged by time and paginated, with a report of which gateways responded. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { buildTrace, momentOf } from '#node/admin/features/mail/messages/build-trace.ts';
@@ -27,7 +27,7 @@ function partsOf(journal: 'receive' | 'protect' | 'send', record: object, before
   return withRecords(before, [read]);
 }
 
-/** What a gateway answers from these mails. */
+/** A gateway that serves these messages. */
 function source(
   of: string | null,
   mails: Mails,
@@ -81,7 +81,7 @@ function tracesOf(world: World): ClusterTraces {
 
 const ALL = { search: '', state: null as MailState | null, before: null as string | null, limit: 3 };
 
-/** All pages, one after the other; from the oldest on they have the same mails. */
+/** Reads all pages in turn, and checks that oldest-first order gives the same messages. */
 async function walk(traces: ClusterTraces, state: MailState | null = null): Promise<string[]> {
   const ids = await pages(traces, state, '-atMs');
   assert.deepEqual(await pages(traces, state, 'atMs'), ids.toReversed());
@@ -99,13 +99,13 @@ async function pages(traces: ClusterTraces, state: MailState | null, order: stri
   }
 }
 
-describe('a search over all gateways', () => {
-  it('merges by time, page by page, and leaves nothing out', async () => {
+describe('a search across all gateways', () => {
+  it('merges by time, page by page, and omits nothing', async () => {
     const [one, two]: Record<string, MailParts>[] = [{}, {}];
     const all: string[] = [];
     for (let n = 0; n < 20; n++) {
       const id = `mail-${String(n).padStart(2, '0')}`;
-      // Unequal shares: the page of the busier gateway ends earlier.
+      // Unequal shares, so that the busier gateway's page ends earlier.
       (n % 5 === 0 ? two : one)[id] = received(id, START + n * 1000);
       all.unshift(id);
     }
@@ -119,10 +119,10 @@ describe('a search over all gateways', () => {
     assert.deepEqual(silent, []);
   });
 
-  it('shows a mail once that one gateway accepted and another one took over, with what both know', async () => {
+  it('shows a message that one gateway accepted and another took over once, with the data of both', async () => {
     const decided = partsOf('protect', { ...journals.protect[0]!, atMs: START + 30_000 });
     const done = journals.send.reduce((parts, record) => partsOf('send', record, parts), decided);
-    // When it is back, the first one drops what it had queued.
+    // When the first gateway returns, it drops what it had queued.
     const dropped = {
       ...journals.send[0]!,
       event: 'removed',
@@ -139,7 +139,7 @@ describe('a search over all gateways', () => {
     });
     const ids = await walk(traces);
     assert.deepEqual(ids, ['m-5', 'm-4', 'm-3', 'm-2', 'm-1', 'm-0', MAIL_ID]);
-    assert.deepEqual(await walk(traces, 'in-line'), ids.slice(0, 6)); // To the first gateway alone it looks so.
+    assert.deepEqual(await walk(traces, 'in-line'), ids.slice(0, 6)); // This is how it looks to the first gateway alone.
     assert.deepEqual(await walk(traces, 'sent'), [MAIL_ID]);
     const { mail } = await traces.get(MAIL_ID);
     assert.deepEqual(mail?.gateways, [
@@ -150,7 +150,7 @@ describe('a search over all gateways', () => {
     assert.equal(mail?.session?.helo, 'mail.example.org');
   });
 
-  it('finds a mail that was taken over by what the second gateway did, wherever a page ends', async () => {
+  it("finds a message that was taken over by the second gateway's result, wherever a page ends", async () => {
     const sent = (atMs: number): MailParts =>
       journals.send.reduce(
         (parts, record) => partsOf('send', record, parts),
@@ -164,7 +164,7 @@ describe('a search over all gateways', () => {
     assert.deepEqual(await walk(traces, 'sent'), ['taken', 'm-5', 'm-4', 'm-3', 'm-2', 'm-1', 'm-0']);
   });
 
-  it('names a gateway that cannot list its oldest mails first, and takes them from its copy', async () => {
+  it('reports a gateway that cannot list oldest first, and uses its replica instead', async () => {
     const old = { old: received('old', START) };
     const own = { young: received('young', START + 1) };
     const earlier = { own: old, isEarlier: true };
@@ -176,8 +176,8 @@ describe('a search over all gateways', () => {
     assert.deepEqual((await listMessages(bare, { ...ALL, order: 'sender' })).silent, []);
   });
 
-  it('sorts the newest mails by another field, and leads on to the older ones', async (context) => {
-    context.mock.timers.enable({ apis: ['Date'] }); // However slow the machine is, no answer is cut short.
+  it('sorts the newest messages by another field, and continues to the older ones', async (context) => {
+    context.mock.timers.enable({ apis: ['Date'] }); // No response times out, however slow the machine is.
     const mails = Array.from({ length: 260 }, (_, n) => {
       const sender = `p${(n * 7) % 260}@example.org`;
       const record = { ...journals.receive[0]!, spoolId: `m-${n}`, atMs: START + n, sender };
@@ -200,7 +200,7 @@ describe('a search over all gateways', () => {
     assert.equal(second.next, null);
   });
 
-  it('shows the mails of a lost gateway from its copy, and says so; from its own word when it is there', async () => {
+  it("shows a lost gateway's messages from its replica and says so, but prefers the gateway itself when it is up", async () => {
     const lost = { lost: received('lost', START) };
     const holder = { own: {}, copies: { 'gw-2': lost } };
     const gone = tracesOf({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': holder });
@@ -213,7 +213,7 @@ describe('a search over all gateways', () => {
     assert.deepEqual(await bare.get('lost'), { mail: null, silent: [{ name: 'gw-2', hasCopy: false }] });
   });
 
-  it('names a gateway that was removed by its node', async () => {
+  it('names a removed gateway by its node ID', async () => {
     const traces = tracesOf({
       'gw-1': { own: {}, copies: { 'gw-9': { old: received('old', START) } } },
       'gw-2': { own: {} },
@@ -223,7 +223,7 @@ describe('a search over all gateways', () => {
     assert.deepEqual(silent, []);
   });
 
-  it('names no gateway where there is one only', async () => {
+  it('names no gateway if there is only one', async () => {
     const traces = tracesOf({ '': { own: { one: received('one', START) } } });
     assert.deepEqual((await traces.search(ALL)).rows[0]?.gateways, []);
   });

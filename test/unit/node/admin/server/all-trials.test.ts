@@ -1,4 +1,4 @@
-/** What several gateways found when they tried a draft, as one answer. */
+/** Merging the results of testing a draft on several gateways. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { mergeTrials } from '#node/admin/features/policy/decisions/decisions-service.ts';
@@ -11,7 +11,7 @@ const told = (effect: Change['effect']): Change => ({
   to: { rule: 'New', result: effect },
 });
 
-/** One mail to one recipient at each time, all changed alike. */
+/** One message to one recipient at each of the times, all with the same change. */
 function tried(change: Change, ...times: number[]): TriedMails {
   return {
     mails: times.map((atMs) => [atMs, 1]),
@@ -26,7 +26,7 @@ function tried(change: Change, ...times: number[]): TriedMails {
   };
 }
 
-it('counts the newest mails of all gateways together, and shows first what would leave in clear', () => {
+it('counts the newest messages of all gateways together, and lists first those that would be sent unencrypted', () => {
   const all = mergeTrials([tried(told('held'), 9, 7, 5, 1), tried(told('in-clear'), 8, 2)], 4);
   assert.deepEqual([all.mails, all.recipients, all.sinceMs, all.changed], [4, 4, 5, 4]);
   assert.deepEqual(
@@ -39,7 +39,7 @@ it('counts the newest mails of all gateways together, and shows first what would
   assert.deepEqual(all.unknown, [{ asked: 'x-project', recipients: 4 }]);
 });
 
-it('says of no mail at all that there is none', () => {
+it('reports when there are no messages at all', () => {
   const { mails, sinceMs, groups } = mergeTrials([], 10);
   assert.deepEqual([mails, sinceMs, groups], [0, null, []]);
 });

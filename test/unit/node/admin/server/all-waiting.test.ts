@@ -1,4 +1,7 @@
-/** Queue and hold of several gateways as one list: in each order, page by page, also beside an earlier version. */
+/**
+ * The queues and quarantines of several gateways as one paginated list, in every order, including gateways of an
+ * earlier version.
+ */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,7 +22,7 @@ after(() => rmSync(root, { recursive: true, force: true }));
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
 const idOf = (n: number): string => `m-${String(n).padStart(4, '0')}`;
-/** Three mails in each millisecond; senders differ in case. */
+/** Three messages per millisecond; the senders differ in case. */
 const mailOf = (n: number) => ({
   spoolId: idOf(n),
   sender: `${'aBcD'[n % 4]}@example.org`,
@@ -27,7 +30,7 @@ const mailOf = (n: number) => ({
   to: `to@d${n}.example`,
 });
 
-/** A gateway that has these mails in its queue, and holds them as long as they are in `mails`. */
+/** A gateway whose queue and quarantine hold whatever is currently in `mails`. */
 function gateway(mails: number[]): LocalQueue {
   const layout = layoutOf(mkdtempSync(join(root, 'gateway-')));
   mkdirSync(layout.queueState, { recursive: true });
@@ -55,7 +58,7 @@ const current =
   async (text) =>
     JSON.stringify(await serveQueueRequest(own, JSON.parse(text)));
 
-/** It refuses what it does not know, and its answers have no `next`. */
+/** An earlier version rejects unknown parameters, and its responses have no `next`. */
 const earlier =
   (own: LocalQueue): Answers =>
   async (text) => {
@@ -94,13 +97,13 @@ async function walk(list: Lists[keyof Lists], asked: object): Promise<string[]> 
   return ids;
 }
 
-describe('the waiting mails of all gateways', () => {
+describe('the waiting messages of all gateways', () => {
   const all = upTo(60);
   const [few, many] = [all.filter((n) => n % 5 === 0), all.filter((n) => n % 5 !== 0)];
   const bySender = all.toSorted((a, b) => (a % 4) - (b % 4)).map(idOf);
 
   for (const [version, answering] of Object.entries({ current, earlier })) {
-    it(`come page by page, each once, in the order that is asked for; the other gateway is ${version}`, async () => {
+    it(`are listed page by page, each once, in the requested order; the other gateway is ${version}`, async () => {
       const { held, queued } = cluster(gateway(few), answering(gateway(many)));
       for (const [list, time] of [
         [held, 'heldAtMs'],
@@ -120,12 +123,12 @@ describe('the waiting mails of all gateways', () => {
     });
   }
 
-  it('go on where one gateway has more, though the other has none', async () => {
+  it('continue if one gateway has more, although the other has none', async () => {
     const { held } = cluster(gateway([]), current(gateway(all)));
     assert.deepEqual(await walk(held, { limit: 20 }), all.map(idOf));
   });
 
-  it('leave none out when mails of the page before have gone meanwhile', async () => {
+  it('omit none if messages from the previous page have left in the meantime', async () => {
     const mails = upTo(9);
     const { held } = cluster(gateway([]), current(gateway(mails)));
     const { next } = await held({ limit: 4 });
@@ -133,14 +136,14 @@ describe('the waiting mails of all gateways', () => {
     assert.equal((await held({ limit: 4, after: next })).rows[0]?.spoolId, idOf(4));
   });
 
-  it('name a gateway that is silent, and an earlier one that has more than it can list', async () => {
+  it('name a gateway that does not respond, and an older one that has more than it can list', async () => {
     const { queued } = cluster(gateway([700]), earlier(gateway(upTo(600))));
     const { rows, total, next, partial } = await queued({ limit: 2000 });
     assert.deepEqual([rows.length, total, next, partial], [501, 601, null, ['gw-2']]);
     assert.deepEqual((await cluster(gateway([1]), async () => null).held({})).silent, ['gw-2']);
   });
 
-  it('say when not all domains are named', async () => {
+  it('report when the list of domains is incomplete', async () => {
     const domainsOf = async (count: number) => {
       const { queued } = cluster(gateway([5000]), current(gateway(upTo(count - 1))));
       const { domains, hasMoreDomains } = await queued({});

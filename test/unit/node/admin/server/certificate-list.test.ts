@@ -1,4 +1,4 @@
-/** The list of certificates: a page costs what its rows cost, however many certificates are known. */
+/** The cost of a page of the certificate list depends on its rows, not on the total number of certificates. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -18,10 +18,10 @@ function knowing(certificates: number): ServiceDeps {
     certificateArrives(idOf(n), { der, subject: `CN=Person ${n}`, addresses: [`p${n}@partner.example`] }),
   );
   for (const event of recorded(...arrivals)) models.apply(event);
-  return { models } as unknown as ServiceDeps; // Nothing else is looked at.
+  return { models } as unknown as ServiceDeps; // No other field is read.
 }
 
-describe('the list of certificates', () => {
+describe('the certificate list', () => {
   const parts = knowing(CERTIFICATES);
   const asked: string[] = [];
   const judge = {
@@ -42,7 +42,7 @@ describe('the list of certificates', () => {
     });
   };
 
-  it('judges the rows of the page alone', async () => {
+  it('validates only the rows on the page', async () => {
     const { rows, total } = await list({ page: 2 });
     assert.equal(total, CERTIFICATES);
     const expected = Array.from({ length: 10 }, (_, n) => idOf(CERTIFICATES - 21 - n));
@@ -53,14 +53,14 @@ describe('the list of certificates', () => {
     assert.deepEqual(asked.toSorted(), expected.toSorted());
   });
 
-  it('searches all of them, and judges what it found', async () => {
+  it('searches all certificates, and validates the matches', async () => {
     const { rows, total } = await list({ search: 'P123@Partner' });
     assert.equal(total, 1);
     assert.deepEqual(rows[0]?.addresses, ['p123@partner.example']);
     assert.deepEqual(asked, [idOf(123)]);
   });
 
-  it('calls revoked what its CA has revoked', async () => {
+  it('shows a certificate that its CA has revoked as revoked', async () => {
     const revoked = { mayEncrypt: async () => false, isRevoked: async () => true };
     const request = { search: 'p1@', kind: null, technology: null, page: 0, pageRows: 1 };
     const rows = {
@@ -73,7 +73,7 @@ describe('the list of certificates', () => {
     assert.deepEqual([row?.revoked, row?.usable], [true, false]);
   });
 
-  it('judges none where the kind or the technology has none', async () => {
+  it('validates none if the kind or technology filter excludes them all', async () => {
     assert.equal((await list({ kind: 'own' })).total, 0);
     assert.equal((await list({ technology: 'openpgp' })).total, 0);
     assert.deepEqual(asked, []);

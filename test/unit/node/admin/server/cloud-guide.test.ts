@@ -1,4 +1,4 @@
-/** What the trace says of a test mail between a cloud and the gateway, in a word for which there is an explanation. */
+/** Classifying the trace of a test message between a cloud and the gateway into a result that has an explanation. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hintOf } from '#domain/mail/cloud-setup/reply-hints.ts';
@@ -35,26 +35,26 @@ function mail(
   } as unknown as MailTrace;
 }
 
-describe('a test mail', () => {
-  it('passed when it was delivered', () => {
+describe('a test message', () => {
+  it('passes when it is delivered', () => {
     const found = findingOf('out', [mail('sent', [attempt('delivered', '250 ok')])]);
     assert.deepEqual([found.state, found.answer, found.hint], ['passed', '250 ok', null]);
   });
 
-  it('has not come, or not as one from this customer', () => {
+  it("has not arrived, or was not recognised as this customer's", () => {
     assert.equal(findingOf('out', []).state, 'nothing');
     assert.equal(findingOf('out', [mail('sent', [], { zone: 'outside' })]).state, 'not-proven');
     assert.equal(findingOf('in', [mail('sent', [], { zone: 'outside' })]).state, 'passed');
   });
 
-  it('came again: the rules in the cloud do not see the word of the gateway', () => {
+  it("looped back, because the cloud's rules do not see the gateway's secret", () => {
     const twice = [mail('sent', [], { spoolId: 'b' }), mail('sent')];
     assert.equal(findingOf('out', twice).state, 'again');
     const other = mail('sent', [], { messageId: '<two@x>' });
     assert.equal(findingOf('out', [mail('sent'), other]).state, 'passed');
   });
 
-  it('was refused or put off, with what the last answer means', () => {
+  it('was rejected or deferred, with the meaning of the last reply', () => {
     const denied = '550 5.7.64 TenantAttribution; Relay Access Denied SMTP';
     const first = attempt('deferred', '451 4.7.500 Server busy', 1);
     const refused = findingOf('out', [mail('returned', [first, attempt('failed', denied, 2)])]);
@@ -62,11 +62,11 @@ describe('a test mail', () => {
     const waits = findingOf('out', [mail('sending', [first])]);
     assert.deepEqual([waits.state, waits.hint], ['waits', 'busy']);
     assert.equal(findingOf('out', [mail('in-line')]).state, 'on-its-way');
-    assert.equal(findingOf('out', [mail('returned')]).state, 'sent-back'); // By a rule: no server was asked.
+    assert.equal(findingOf('out', [mail('returned')]).state, 'sent-back'); // Caused by a rule, so no server was contacted.
   });
 });
 
-describe('the answer of a cloud', () => {
+describe("a cloud's reply", () => {
   const answers: readonly [string, string][] = [
     ['550 5.7.64 TenantAttribution; Relay Access Denied SMTP', 'not-attributed'],
     ['550 5.7.51 TenantInboundAttribution; There is a partner connector configured', 'other-connector'],
@@ -81,6 +81,6 @@ describe('the answer of a cloud', () => {
     ['550 something else', 'other'],
   ];
   for (const [answer, hint] of answers) {
-    it(`is understood: ${hint}`, () => assert.equal(hintOf(answer), hint));
+    it(`is recognised: ${hint}`, () => assert.equal(hintOf(answer), hint));
   }
 });

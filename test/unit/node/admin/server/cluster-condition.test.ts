@@ -1,4 +1,4 @@
-/** How the cluster is, from who is there and what stands in the way of changes; and what health makes of it. */
+/** Deriving the cluster's condition from member availability and from what blocks changes, and its effect on health. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LogObstacle } from '#consensus/event-log.ts';
@@ -15,7 +15,7 @@ import { healthy } from '../../../../support/node/admin/server/demo-ports.ts';
 
 type Word = 'there' | 'away' | 'unknown';
 
-/** `voter there, witness away`; the first one is this gateway. */
+/** Takes members such as `voter there, witness away`. The first is this gateway. */
 function condition(
   members: string,
   over: { obstacle?: LogObstacle; shadow?: 'require' | 'prefer' | 'off'; refusing?: boolean } = {},
@@ -34,28 +34,28 @@ function condition(
 }
 
 describe('the condition of a cluster', () => {
-  it('is well while everybody is there', () => {
+  it('is healthy while all members are up', () => {
     assert.equal(condition('voter there'), 'alone');
     assert.equal(condition('voter there, standby there'), 'well');
     assert.equal(condition('voter there, voter there, witness there'), 'well');
     assert.equal(condition('gateway there, voter there, witness unknown'), 'well');
   });
 
-  it('names a gateway that is gone while there is another one for second copies', () => {
+  it('names a gateway that is down while another can hold second copies', () => {
     assert.equal(condition('voter there, voter away, voter there', { shadow: 'require' }), 'gateway-gone');
     assert.equal(condition('voter there, voter away, voter there, witness away'), 'gateway-gone');
   });
 
-  it('names a witness that is gone', () => {
+  it('names a witness that is down', () => {
     assert.equal(condition('voter there, voter there, witness away'), 'witness-gone');
   });
 
-  it('says that there is one copy when the other of a pair is gone', () => {
+  it('reports a single copy when the other gateway of a pair is down', () => {
     assert.equal(condition('voter there, voter away, witness there'), 'one-copy');
     assert.equal(condition('voter there, standby away'), 'one-copy');
   });
 
-  it('says that no mail is accepted where a second copy is demanded, and that nothing is amiss where none is asked for', () => {
+  it('reports that no mail is accepted if a second copy is required, and no problem if none is wanted', () => {
     assert.equal(
       condition('voter there, voter away, witness there', { shadow: 'require' }),
       'no-second-copy',
@@ -63,21 +63,21 @@ describe('the condition of a cluster', () => {
     assert.equal(condition('voter there, voter away, witness there', { shadow: 'off' }), 'gateway-gone');
   });
 
-  it('tells a pair without a third box from a lost majority', () => {
+  it('distinguishes a pair without a witness from a lost majority', () => {
     const obstacle = 'no-quorum';
     assert.equal(condition('standby there, voter unknown', { obstacle }), 'pair-apart');
     assert.equal(condition('voter there, standby unknown', { obstacle }), 'no-majority');
     assert.equal(condition('voter there, voter unknown, witness unknown', { obstacle }), 'no-majority');
   });
 
-  it('says that no mail is accepted where a second copy is demanded and nobody answers', () => {
+  it('reports that no mail is accepted if a second copy is required and no gateway responds', () => {
     const facts = { obstacle: 'no-quorum', shadow: 'require' } as const;
     const members = 'voter there, voter unknown, voter unknown';
     assert.equal(condition(members, { ...facts, refusing: true }), 'cut-off');
     assert.equal(condition(members, facts), 'no-majority');
   });
 
-  it('tells a newer generation, and other obstacles, from both', () => {
+  it('distinguishes a newer generation and other obstacles from both', () => {
     assert.equal(
       condition('voter there, voter unknown', { obstacle: 'fenced', refusing: true }),
       'superseded',
@@ -94,7 +94,7 @@ describe('health in a cluster', () => {
     return { ...healthy, log, cluster: glanceOf(cluster) };
   };
 
-  it('has no alarm while all is well', () => {
+  it('has no alert while the cluster is healthy', () => {
     assert.deepEqual(statusAlerts(statusOf(pairWithWitness), Date.now()), []);
   });
 
@@ -107,7 +107,7 @@ describe('health in a cluster', () => {
   });
 
   for (const [word, cluster] of Object.entries(degraded)) {
-    it(`has one alarm: ${word}`, () => {
+    it(`has one alert: ${word}`, () => {
       const alarms = statusAlerts(statusOf(cluster), Date.now());
       const code = word === 'changes-stopped' ? 'log-not-writable' : word;
       assert.deepEqual(
@@ -122,14 +122,14 @@ describe('health in a cluster', () => {
     });
   }
 
-  it('tells when the engine keeps too much, and for whom', () => {
+  it('reports when etcd retains too many events, and for which gateway', () => {
     const room = { ...pairWithWitness.room!, bytes: 700 * 1024 * 1024, isLarge: true, heldBy: 'gw-2 at 12' };
     const [alarm] = statusAlerts(statusOf({ ...pairWithWitness, room }), Date.now());
     assert.equal(alarm?.code, 'engine-large');
     assert.deepEqual(alarm?.facts, { megabytes: 700, quota: 2048, heldBy: 'gw-2 at 12' });
   });
 
-  it('tells a notice of the log beside the condition, in a cluster and alone', () => {
+  it('reports a notice from the log in addition to the condition, in a cluster and standalone', () => {
     const notice = 'the standby is away; 3 events are stored on this gateway only';
     for (const cluster of [degraded['one-copy'], single]) {
       const status = statusOf(cluster);
@@ -142,7 +142,7 @@ describe('health in a cluster', () => {
     }
   });
 
-  it('tells what waits in the line, by reason, and that a gateway which leaves is not ready', () => {
+  it('reports what is waiting in the pipeline, by reason, and that a departing gateway is not ready', () => {
     const line = { facts: 2, waits: [{ reason: 'no quorum', mails: 3 }] };
     const alarms = statusAlerts({ ...statusOf(pairWithWitness), line }, Date.now());
     assert.deepEqual(
@@ -158,7 +158,7 @@ describe('health in a cluster', () => {
     assert.equal(isReady(leaving), false);
   });
 
-  it('names who is gone', () => {
+  it('names the members that are down', () => {
     assert.equal(statusAlerts(statusOf(degraded['gateway-gone']), Date.now())[0]?.facts.names, 'gw-2');
   });
 });

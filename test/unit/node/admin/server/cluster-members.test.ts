@@ -1,4 +1,4 @@
-/** The members as the management shows them: who is there, how far behind, and what is not known here. */
+/** The members as the admin API shows them: availability, lag and what this gateway cannot know. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
@@ -55,8 +55,8 @@ const log: LogStatus = {
 const witness: EtcdMember = { node: 'w', state: 'voter', version: '3.5.33', leader: false, answers: true };
 const there = (rows: ReturnType<typeof memberRows>) => rows.map(({ alive }) => alive);
 
-describe('the rows of the members', () => {
-  it('count how far each is behind the newest position that anybody has; the own one is known exactly', () => {
+describe('the member rows', () => {
+  it('measure lag against the newest position of any member; the local position is exact', () => {
     const rows = memberRows({ view, log, engine: [] });
     assert.deepEqual(
       rows.map(({ position, behind }) => [position, behind]),
@@ -70,7 +70,7 @@ describe('the rows of the members', () => {
     assert.equal(own?.behind, 20);
   });
 
-  it('know of a witness by the engine alone', () => {
+  it('know about a witness only through etcd', () => {
     assert.deepEqual(there(memberRows({ view, log, engine: [witness] })), [true, false, true]);
     assert.deepEqual(there(memberRows({ view, log, engine: [{ ...witness, answers: false }] })), [
       true,
@@ -80,7 +80,7 @@ describe('the rows of the members', () => {
     assert.deepEqual(there(memberRows({ view, log, engine: [] })), [true, false, null]);
   });
 
-  it('do not tell of the others what was true before the quorum was lost', () => {
+  it('do not show stale data about other members after the quorum is lost', () => {
     for (const obstacle of ['no-quorum', 'fenced'] as const) {
       assert.deepEqual(there(memberRows({ view, log: { ...log, obstacle }, engine: [] })), [
         true,

@@ -1,4 +1,4 @@
-/** Gateways that are told to hand over their mails, or to stay, over the real log. */
+/** Asking gateways to hand over their messages or to stay, using the real log. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
@@ -35,8 +35,8 @@ function leaving() {
   );
 }
 
-describe('a gateway that is told to stay', () => {
-  it('is replaced no more, or it would be told to leave again', async () => {
+describe('a gateway whose departure is cancelled', () => {
+  it('also has its replacement cancelled, which would otherwise make it leave again', async () => {
     await replace('b');
     await cluster.change({ type: 'BeginDeparture', node: 'b', aim: 'out', toPair: false, at: 3 });
     await leaving().drain({ member: 'b', on: false }, by);
@@ -44,7 +44,7 @@ describe('a gateway that is told to stay', () => {
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun', 'ReplacementEnded']);
   });
 
-  it('leaves the replacement of another one alone', async () => {
+  it('does not affect the replacement of another gateway', async () => {
     await replace('b');
     await cluster.change({ type: 'BeginDeparture', node: 'c', aim: 'empty', toPair: false, at: 3 });
     await leaving().drain({ member: 'c', on: false }, by);

@@ -1,4 +1,4 @@
-/** A disk that fills: told before mail is refused, and a load balancer learns when it is. */
+/** A filling disk raises an alert before mail is rejected, and a load balancer learns when it is. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
@@ -13,7 +13,7 @@ for (const [freeBytes, freeBytesMin, severity, ready] of [
   [15 * GB, 10 * GB, 'amber', true],
   [9 * GB, 10 * GB, 'red', false],
 ] as const) {
-  it(`with ${freeBytes / GB} GB free of at least ${freeBytesMin / GB}: ${severity ?? 'no alarm'}`, () => {
+  it(`with ${freeBytes / GB} GB free and a minimum of ${freeBytesMin / GB}: ${severity ?? 'no alert'}`, () => {
     const status = { ...healthy, spool: { ...healthy.spool, freeBytes, freeBytesMin } };
     const alarm = statusAlerts(status, Date.now()).find(({ code }) => code === 'spool-nearly-full');
     assert.deepEqual([alarm?.severity, isReady(status)], [severity, ready]);

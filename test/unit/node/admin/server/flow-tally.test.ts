@@ -1,4 +1,4 @@
-/** The mail flow as it is counted from journals, and added up over gateways. */
+/** Mail flow statistics, counted from journals and summed across gateways. */
 
 import assert from 'node:assert/strict';
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
@@ -46,7 +46,7 @@ const to = (recipient: string, protection: string) => ({
   copies: [{ deliverTo: recipient, protection }],
 });
 
-it('counts each recipient by how the mail left, or came', async (t) => {
+it('counts each recipient by how the message was sent or received', async (t) => {
   const { write, open, file } = stage(t);
   const held = { recipient: 'd@x.example', end: 'hold', copies: [] };
   const recipients = [to('b@x.example', 'smime signed and encrypted'), to('c@example.org', 'clear'), held];
@@ -88,14 +88,14 @@ it('counts nothing twice after a restart, a rotation, or a move of the files', a
   assert.deepEqual((await open().totals()).totals, { refused: 4 });
 });
 
-it('adds up the gateways step by step, and names one that is silent', async (t) => {
+it('sums the gateways per interval, and names one that does not respond', async (t) => {
   const { write, open } = stage(t);
   for (const hours of [0, 2, 2, 30])
     write('receive', { event: 'received', zone: 'inside', atMs: NOW - hours * HOUR_MS });
   const tally = open();
   for (const ageMs of [5, 9, 2]) tally.noteQueueAge(NOW, ageMs);
   const question = flowQuery('24h', NOW, 0);
-  // As they travel between gateways.
+  // In the form in which they are sent between gateways.
   const flow = await tally.steps(traceQuerySchema.parse(question) as typeof question);
   const { sources } = traceResponseSchema.parse(
     JSON.parse(JSON.stringify({ sources: [{ of: null, flow }] })),
@@ -117,7 +117,7 @@ it('adds up the gateways step by step, and names one that is silent', async (t) 
   );
 });
 
-it('begins days at the midnight of the reader', () => {
+it("starts days at the viewer's local midnight", () => {
   const { firstHour } = flowQuery('30d', Date.parse('2026-03-30T22:30Z'), 120);
   assert.equal(new Date(firstHour * HOUR_MS).toISOString(), '2026-03-01T22:00:00.000Z');
 });

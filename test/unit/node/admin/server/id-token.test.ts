@@ -1,4 +1,4 @@
-/** ID tokens that no real provider would give (OpenID Connect Core 1.0, section 3.1.3.7), so this one is made by hand. */
+/** Invalid ID tokens (OpenID Connect Core 1.0, section 3.1.3.7). No real provider would issue them, so this one is hand-made. */
 import assert from 'node:assert/strict';
 import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -45,7 +45,7 @@ async function subjectOf({ claims = {}, header = {}, signer = by(own.privateKey)
 }
 
 describe('an ID token', () => {
-  it('counts only from this issuer, for this client and this sign-in, and in its time', async () => {
+  it('is valid only from this issuer, for this client and this sign-in, and within its lifetime', async () => {
     assert.equal(await subjectOf({}), 'u-1');
     for (const claims of [
       { iss: 'https://id.example.net' },
@@ -60,7 +60,7 @@ describe('an ID token', () => {
     );
   });
 
-  it('counts only with a signature by a key that the issuer publishes', async () => {
+  it('is valid only if it is signed by a key that the issuer publishes', async () => {
     const other = newKeys();
     const header = { jwk: other.publicKey.export({ format: 'jwk' }) };
     await assert.rejects(subjectOf({ header, signer: by(other.privateKey) }));
@@ -70,8 +70,8 @@ describe('an ID token', () => {
   });
 });
 
-describe('a ticket of the sign-in', () => {
-  it('is good for its own step only, and not for long', async () => {
+describe('a sign-in ticket', () => {
+  it('is valid only for its own step, and only briefly', async () => {
     const ticket = await sealTicket(demo, 'challenge', {});
     assert.deepEqual(await openTicket(demo, 'challenge', ticket), {});
     assert.equal(await openTicket(demo, 'provider', ticket), null);

@@ -1,4 +1,4 @@
-/** What an operator is told of a certificate that says it is an authority, and may be a person's. */
+/** How a certificate that claims to be a CA but may be a personal one is described to an operator. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { previewCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
@@ -15,13 +15,13 @@ const parts = { models: new ReadModels() } as unknown as ServiceDeps;
 const look = (shape: Shape) => previewCertificate(parts, make(shape).certificate, NOW);
 const mail = ['bob@partner.example'];
 
-it('takes a self-signed certificate whose key may not sign others for what it is: of a person', () => {
+it('treats a self-signed certificate whose key may not sign certificates as a personal one', () => {
   const { what, note } = look({ ca: true, usage: ['digitalSignature', 'keyEncipherment'], mail });
   assert.deepEqual({ what, note }, { what: 'certificate', note: '' });
 });
 
-it('says that no mail is encrypted to an authority which names a mail address', () => {
-  const { what, note } = look({ ca: true, mail }); // As `openssl req -x509` makes it.
+it('warns that mail is not encrypted to a CA certificate that names an email address', () => {
+  const { what, note } = look({ ca: true, mail }); // As `openssl req -x509` generates it.
   assert.equal(what, 'authority');
   assert.match(note, /not used for encryption/);
   assert.match(previewCertificate(parts, root().certificate, NOW).note, /until you trust it/);

@@ -1,4 +1,4 @@
-/** One mail's story for people: its moments in order, and the one thing that decided for each recipient. */
+/** The readable history of a message: its events in order, and the deciding reason for each recipient. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -43,7 +43,7 @@ const partsOf = (lines: readonly (typeof LINES)[number][]): MailParts =>
     return withRecords(parts, [read]);
   }, NO_PARTS);
 
-describe('a mail in webmail', () => {
+describe('a message in webmail', () => {
   const inMailbox = [{ queueId: 'q9', deliverTo: otto, protection: 'webmail' }];
   const decided = { ...held, recipients: [{ ...recipient, end: 'delivered', why: '', copies: inMailbox }] };
   const told = { ...sent, queueId: 'q10', event: 'delivered', atMs: atMs + 2_000, reply: '250 Ok' };
@@ -62,7 +62,7 @@ describe('a mail in webmail', () => {
   ] as const;
   const parts = partsOf(lines as unknown as typeof LINES);
 
-  it('shows when its recipient was told, read and answered it, once each, by whichever server said it first', () => {
+  it('shows once each when its recipient was notified, read it and replied, as first reported by any server', () => {
     const [first] = buildTrace(HELD_ID, parts).decision?.recipients ?? [];
     assert.deepEqual(
       first?.mailbox?.map(({ act: what, atMs: at }) => [what, at - atMs]),
@@ -90,7 +90,7 @@ describe('a mail in webmail', () => {
     assert.deepEqual(marks[0]?.[1], ['read', 3_000]);
   });
 
-  it('says so in one sentence, and no other mail has such a mark', () => {
+  it('is summarised in one sentence, which no other message gets', () => {
     const [first] = buildTrace(HELD_ID, parts).decision?.recipients ?? [];
     assert.ok(first);
     assert.equal(explainOutcome(first).kind, 'mailbox');
@@ -98,8 +98,8 @@ describe('a mail in webmail', () => {
   });
 });
 
-describe('the story of a mail', () => {
-  it('tells when it was held, who released it, and each attempt, with the time in between', () => {
+describe('the history of a message', () => {
+  it('shows the quarantine, who released it and each delivery attempt, with the time in between', () => {
     const told = timelineOf(partsOf(LINES)).map(({ what, afterMs }) => [what, afterMs]);
     assert.deepEqual(told, [
       ['received', 0],
@@ -111,14 +111,14 @@ describe('the story of a mail', () => {
     ]);
   });
 
-  it('is the same when lines are read twice, and when two gateways know a part of it each', () => {
+  it('is the same if lines are read twice, or if two gateways each know a part of it', () => {
     const whole = timelineOf(partsOf(LINES));
     assert.deepEqual(timelineOf(partsOf([...LINES, ...LINES])), whole);
     assert.deepEqual(timelineOf(mergeParts(partsOf(LINES), partsOf(LINES.slice(0, 3)))), whole);
   });
 });
 
-describe('why a recipient got it as it left', () => {
+describe("the reason for a recipient's protection", () => {
   const answer = (over: object): PlainAnswer =>
     explainOutcome({
       rule: 'R',
@@ -132,7 +132,7 @@ describe('why a recipient got it as it left', () => {
     copies: [{ queueId: 'q', deliverTo: otto, protection, attempts: [] }],
   });
 
-  it('is the rule that did not ask, the key that was missing, or the sender who had done it', () => {
+  it("is a rule that did not require it, a missing key, or the sender's own encryption", () => {
     assert.deepEqual(answer(left('clear')), { kind: 'not-asked', rule: 'R' });
     const reasons = [
       'smime not possible: no certificate known',
@@ -167,7 +167,7 @@ describe('why a recipient got it as it left', () => {
     assert.equal(of(reason('step.direction.internal')).kind, 'inside');
   });
 
-  it('tells a bounce by a rule from a message that matches no rule', () => {
+  it('distinguishes a bounce by a rule from a message that matches no rule', () => {
     const bounced = { end: 'back-to-sender', why: 'no-rule-matches' };
     assert.deepEqual(answer(bounced), { kind: 'returned', why: 'bounced-by-rule', rule: 'R' });
     assert.deepEqual(answer({ ...bounced, rule: null }), {
@@ -181,7 +181,7 @@ describe('why a recipient got it as it left', () => {
     assert.equal(answer({ end: 'hold', why: 'lookup-pending' }).rule, '');
   });
 
-  it('never says encrypted while one copy is open', () => {
+  it('never says encrypted if any copy is unencrypted', () => {
     assert.equal(answer(left('pdf, carrier signed with smime')).kind, 'encrypted');
     const two = { copies: [...left('smime encrypted').copies, ...left('clear').copies] };
     assert.equal(answer(two).kind, 'not-asked');

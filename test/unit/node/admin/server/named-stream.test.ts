@@ -1,4 +1,4 @@
-/** Whom the events of a key are about, for an auditor. */
+/** Showing an auditor whom a key's events concern. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';

@@ -1,4 +1,4 @@
-/** A table of passwords as people keep it: whose password belongs to which file. */
+/** A user-maintained table that maps files to their passwords. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { passwordTable } from '#node/admin/features/pki/imports/imports-service.ts';
@@ -13,7 +13,7 @@ it('finds a file by its name, however it is written', () => {
   assert.deepEqual(passwordTable(new Uint8Array())('anna.p12'), []);
 });
 
-it('finds the column of the password, and tries it without spaces around it, too', () => {
+it('finds the password column, and also tries the password without surrounding spaces', () => {
   assert.deepEqual(asked('Passwort,Datei\ngeheim,anna.p12\n', 'anna.p12'), ['geheim']);
   assert.deepEqual(asked('anna.p12, geheim\n', 'anna.p12'), [' geheim', 'geheim']);
   assert.deepEqual(asked('anna.p12,"a,b;c"\n', 'anna.p12'), ['a,b;c']);

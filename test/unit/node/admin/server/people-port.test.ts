@@ -1,10 +1,10 @@
-/** One address or domain in a field of the page, as people type and paste it. */
+/** A single address or domain in a field of the admin UI, as users type and paste it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 
 describe('a field for one address', () => {
-  it('takes it with spaces, a name, a link', () => {
+  it('accepts it with spaces, with a name or as a link', () => {
     for (const text of [
       'jo@Example.org',
       ' jo@example.org ',
@@ -13,14 +13,14 @@ describe('a field for one address', () => {
     ])
       assert.equal(addressOf(text), 'jo@example.org', text);
   });
-  it('takes no second one, and no name alone', () => {
+  it('rejects a second address, and a name alone', () => {
     for (const text of ['jo@example.org, ann@example.org', 'Jo Doe', '', 'jo@'])
       assert.throws(() => addressOf(text), /is not an email address/, text);
   });
 });
 
 describe('a field for a mail domain', () => {
-  it('takes it in any spelling, and nothing else', () => {
+  it('accepts it in any spelling, and nothing else', () => {
     for (const text of ['@Example.org', ' example.org.', 'EXAMPLE.ORG'])
       assert.equal(domainOf(text), 'example.org');
     for (const text of ['jo@example.org', '*.example.org', 'a.example, b.example', ''])

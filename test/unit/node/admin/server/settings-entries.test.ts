@@ -1,4 +1,4 @@
-/** The entries of `sealgate.yaml` on the page, and what the first run tells there. */
+/** The `sealgate.yaml` entries in the admin UI, and the answers given at first run. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ENTRY_NAMES, entriesOf, KEEPERS } from '#node/admin/features/system/settings/settings-entries.ts';
@@ -9,14 +9,14 @@ import { adminTexts } from '../../../../support/admin-texts.ts';
 const texts = adminTexts('en');
 
 describe('the entries that operators may change', () => {
-  it('are entries of the file, and the page says what each does', () => {
+  it('exist in the file, and each has a description in the admin UI', () => {
     for (const name of KEEPERS.keys()) {
       assert.ok(ENTRY_NAMES.includes(name), name);
       assert.ok(texts.settings.does[name.replaceAll('.', '_')], name);
     }
   });
 
-  it('show no password that somebody wrote into an address', () => {
+  it('do not reveal a password embedded in a URL', () => {
     const text = 'send: {routes: [{domain: "*", host: "smtp://jo:hunter2@relay.example"}]}';
     const shown = JSON.stringify(entriesOf(text));
     assert.match(shown, /relay\.example/);
@@ -24,19 +24,19 @@ describe('the entries that operators may change', () => {
   });
 });
 
-describe('the answers of the first run', () => {
+describe('the first-run answers', () => {
   const situation = { domains: ['acme.example'], staysTryOut: false, namesAuthority: false };
   const valueAfter = (answers: Parameters<typeof settingsFromAnswers>[0], text: string, name: string) =>
     settingsFromAnswers(answers, { ...situation, text }).find(({ path }) => path.join('.') === name)?.value;
 
-  it('leave the port for inside on this machine while no mail server is named', () => {
+  it('keep the inside port local while no mail server is specified', () => {
     const listen = { address: '0.0.0.0', insidePort: 2525, outsidePort: 25 };
     const listeners = valueAfter({ listen, mailServer: { kind: 'google' } }, '', 'receive.listeners');
     const addresses = (listeners as { address: string }[]).map(({ address }) => address);
     assert.deepEqual(addresses, ['127.0.0.1', '0.0.0.0']);
   });
 
-  it('put the own domains in front of the route for all others, and keep the other routes', () => {
+  it('put the local domains before the default route, and keep the other routes', () => {
     const text = 'send: {routes: [{domain: b.example, host: b.example}, {domain: "*", host: r.example}]}';
     const mailServer = { kind: 'other', host: 'm.example', port: 25, tls: 'none' } as const;
     const routes = valueAfter({ mailServer: { ...mailServer, peers: ['192.0.2.1'] } }, text, 'send.routes');
@@ -44,7 +44,7 @@ describe('the answers of the first run', () => {
     assert.deepEqual(domains, ['acme.example', 'b.example', '*']);
   });
 
-  it('are judged in the same words on the page and on the command line', () => {
+  it('are validated with the same messages in the admin UI and the CLI', () => {
     for (const [code, text] of Object.entries(texts.setup.finding))
       assert.equal(found(code as Finding['code'], '{{name}}', '{{detail}}').text, text);
   });

@@ -1,4 +1,4 @@
-/** The trace of a mail to many: how it ended for each is kept, and what happens again and again stays bounded. */
+/** The trace of a message with many recipients keeps each one's outcome, and bounds repeated events. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { buildTrace } from '#node/admin/features/mail/messages/build-trace.ts';
@@ -45,18 +45,18 @@ const sent = (queueId: string, event: string, atMs: number, recipients: string[]
 const blind = decided((address) => address);
 const delivered = OTHERS.map((address, n) => sent(address, 'delivered', 100 + n, [address]));
 
-/** As the index takes them in when each comes alone. */
+/** Adds the records one at a time, as the index does. */
 const partsOf = (...records: TraceRecord[]): MailParts =>
   records.reduce((parts, record) => withRecords(parts, [record]), NO_PARTS);
 const stateOf = (parts: MailParts): string => buildTrace(MAIL_ID, parts).state;
 
-describe('the trace of a mail to many', () => {
-  it('says sent when each blind copy has left', () => {
+describe('the trace of a message with many recipients', () => {
+  it('says sent when every blind copy has been delivered', () => {
     assert.equal(stateOf(partsOf(blind, ...delivered)), 'sending');
     assert.equal(stateOf(partsOf(blind, sent(FIRST, 'delivered', 2, [FIRST]), ...delivered)), 'sent');
   });
 
-  it('does not forget that the first copy came back, or was stopped before its first attempt', () => {
+  it('remembers that the first copy bounced, or was stopped before its first attempt', () => {
     assert.equal(stateOf(partsOf(blind, sent(FIRST, 'bounced', 2, [FIRST]), ...delivered)), 'returned');
     assert.equal(stateOf(partsOf(blind, sent(FIRST, 'held', 2, []), ...delivered)), 'held');
   });
@@ -74,7 +74,7 @@ describe('the trace of a mail to many', () => {
     );
   });
 
-  it('is whole from two gateways, whatever the first says of the takeover', () => {
+  it('is complete from two gateways, whatever the first says about the takeover', () => {
     const first = partsOf(
       blind,
       sent(FIRST, 'bounced', 2, [FIRST]),
@@ -85,7 +85,7 @@ describe('the trace of a mail to many', () => {
     assert.equal(stateOf(mergeParts(second, first)), 'returned');
   });
 
-  it('keeps the last forty retries and the end of each recipient, also when old lines are read again', () => {
+  it("keeps the last forty retries and each recipient's outcome, even if old lines are read again", () => {
     const retries = Array.from({ length: 120 }, (_, n) => sent(FIRST, 'deferred', 1000 + n, [FIRST]));
     const parts = partsOf(blind, ...delivered, ...retries, sent(FIRST, 'delivered', 2000, [FIRST]));
     assert.equal(parts.sent.length, OTHERS.length + 40);
@@ -93,7 +93,7 @@ describe('the trace of a mail to many', () => {
     assert.deepEqual(withRecords(parts, retries), parts);
   });
 
-  it('tells of each recipient that the mail was held before it left', () => {
+  it('shows for each recipient that the message was quarantined before it was sent', () => {
     const parts = partsOf(decided(String, 'hold', 1), decided(String, 'delivered', 2));
     assert.deepEqual(timelineOf(parts).find(({ what }) => what === 'hold')?.recipients, PEOPLE);
   });

@@ -1,4 +1,4 @@
-/** What a draft would change for one recorded mail. */
+/** What a draft would change for one recorded message. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { compileRuleSet } from '#domain/policy/compile.ts';
@@ -51,7 +51,7 @@ function tried(zone: 'inside' | 'outside', draft: RuleSet, senderPerson?: Person
   return trier.result();
 }
 
-it('says that a mail would leave in clear, and nothing where nothing changes', () => {
+it('reports that a message would be sent unencrypted, and nothing if nothing changes', () => {
   assert.deepEqual(
     tried('inside', bookOf({ do: 'nothing' })).changes.map(({ effect }) => effect),
     ['in-clear'],
@@ -60,7 +60,7 @@ it('says that a mail would leave in clear, and nothing where nothing changes', (
   assert.notEqual(tried('outside', bookOf({ do: 'nothing' })).changes[0]?.effect, 'in-clear');
 });
 
-it('knows, as the replay does, whom a rule forwards to when the mail is for that one as well', () => {
+it('has facts about a forwarding target who is also a recipient, as the replay does', () => {
   const book = bookOf(encrypt, { do: 'forward', to: ['carol@partner.example'] });
   const facts = (address: string) => ({ address, isOurs: false, possible, impossibleBecause: {} });
   const view = {
@@ -93,7 +93,7 @@ it('knows, as the replay does, whom a rule forwards to when the mail is for that
   assert.deepEqual(trier.result().unknown, []);
 });
 
-it('does not take a mail for held because no directory had to be asked about its sender', () => {
+it('does not report a message as quarantined just because its sender needed no directory lookup', () => {
   const byGroup = bookOf(encrypt);
   const when = { group: { of: 'sender', is: 'Board' } } as const;
   const draft = parseRuleSet({
@@ -109,7 +109,7 @@ it('does not take a mail for held because no directory had to be asked about its
   assert.equal(found('silent').changes[0]?.effect, 'held');
 });
 
-it('does not guess whether somebody can read what the draft forwards to him', () => {
+it('does not guess whether a new forwarding target has a key', () => {
   const forward = { do: 'forward', to: ['eve@else.example'] };
   const { changed, unknown } = tried('outside', bookOf(encrypt, forward));
   assert.deepEqual([changed.length, unknown.map(({ asked }) => asked)], [0, ['eve@else.example']]);

@@ -1,4 +1,4 @@
-/** Authorities that several gateways have seen with mail. */
+/** CAs that several gateways have seen in mail. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -27,7 +27,7 @@ const gateway = (node: string, authorities: SeenAuthority[] | null): GatewayResp
   sources: authorities && [{ of: null, moments: [], next: null, mails: [], authorities }],
 });
 
-it('are one line, whichever gateway took the mails, and though one gives no answer', async () => {
+it('are merged into one row, whichever gateway received the messages, even if one does not respond', async () => {
   const askGateways = async (): Promise<GatewayResponse[]> => [
     gateway('a', [seen('ann@x.example', { mails: 3, lastAtMs: NOW + 5 })]),
     gateway('b', [seen('bob@x.example', { firstAtMs: NOW - 7 })]),

@@ -1,4 +1,4 @@
-/** The drain of a gateway for its upgrade beside those of operators, over the real log. */
+/** How the drain for an upgrade interacts with drains requested by operators, using the real log. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,7 @@ const status = {
   status: async () => ({ spool: { waiting: 0 }, queue: { waiting: 0, deferred: 0 }, processes: [] }),
 };
 
-/** It is the turn of `b`, in the step `drain`. */
+/** Sets up an upgrade in which `b` is at the `drain` step. */
 async function inItsTurn(t: TestContext, drain: DrainMode) {
   const cluster = await recordedCluster('a', 'b');
   const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-drain-')));
@@ -61,7 +61,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
     byOperator: (command: Parameters<typeof cluster.change>[0]) => cluster.change(command).then(reached),
     drained: () => drainFor(parts, status as never, 'b')(drain, models.upgrade.last!),
     callOff: () => record({ type: 'CallOffUpgrade', at: 4 }),
-    /** Who is without mail, and the run level, after the gateway has looked at that. */
+    /** The drained gateways and the run level, after the gateway has polled. */
     async left() {
       await endOwnDrain(parts, 'b');
       return [models.gateways.departure?.node, readRunLevel(layout)?.level];
@@ -69,7 +69,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
   };
 }
 
-it('hands over the mails until the upgrade needs that no more', async (t) => {
+it('hands over the messages until the upgrade no longer needs the drain', async (t) => {
   const { drained, callOff, left } = await inItsTurn(t, 'hand-over');
   assert.deepEqual(await drained(), { kind: 'done' });
   assert.deepEqual(await left(), ['b', undefined]);
@@ -77,7 +77,7 @@ it('hands over the mails until the upgrade needs that no more', async (t) => {
   assert.deepEqual(await left(), [undefined, undefined]);
 });
 
-it('pauses until the upgrade needs that no more', async (t) => {
+it('pauses until the upgrade no longer needs the pause', async (t) => {
   const { drained, callOff, left } = await inItsTurn(t, 'pause');
   await drained();
   assert.deepEqual(await left(), [undefined, 'draining']);
@@ -85,14 +85,14 @@ it('pauses until the upgrade needs that no more', async (t) => {
   assert.deepEqual(await left(), [undefined, 'running']);
 });
 
-it('does not overrule an operator who calls off the drain', async (t) => {
+it('does not overrule an operator who cancels the drain', async (t) => {
   const { drained, byOperator } = await inItsTurn(t, 'hand-over');
   await drained();
   await byOperator({ type: 'CallOffDeparture', node: 'b', at: 4 });
   assert.deepEqual(await drained(), { kind: 'fault', why: 'an operator has called off its drain' });
 });
 
-it('ends no drain and no run level of an operator', async (t) => {
+it('does not end a drain or a run level that an operator has set', async (t) => {
   const { layout, byOperator, callOff, left } = await inItsTurn(t, 'none');
   await byOperator({ type: 'BeginDeparture', node: 'b', aim: 'empty', toPair: false, at: 4 });
   writeRunLevel(layout, { level: 'draining', sinceMs: 1, actor: 'cli', reason: 'disks' });

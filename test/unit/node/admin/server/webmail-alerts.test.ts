@@ -1,4 +1,4 @@
-/** Alarms of webmail: a short silence is none, one of two servers is enough, and mail in general does not depend on it. */
+/** Webmail alerts: a short outage raises none, one of two servers is enough, and other mail does not depend on webmail. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -54,16 +54,16 @@ for (const [what, servers, expected] of [
   ['mails that it lacks', [{ ...well, behindSinceMs: NOW - 5 * MINUTE }], ['amber webmail-behind']],
   ['mails that it has lacked for a moment', [{ ...well, behindSinceMs: NOW - MINUTE }], []],
 ] as const) {
-  it(`${what}: ${expected.join(', ') || 'no alarm'}`, () => {
+  it(`${what}: ${expected.join(', ') || 'no alert'}`, () => {
     assert.deepEqual(alarmsWith([...servers]), expected);
   });
 }
 
-it('answers that could not be taken are an alarm of their own', () => {
+it('replies that could not be accepted raise their own alert', () => {
   assert.deepEqual(alarmsWith([well], 1), ['amber webmail-answers']);
 });
 
-it('a state file of another version says nothing, and breaks nothing', () => {
+it('a state file from another version is ignored', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-state-'));
   const webmailState = join(folder, 'webmail.json');
   writeFileSync(webmailState, JSON.stringify({ v: 2, servers: [{ name: 'dmz' }] }));

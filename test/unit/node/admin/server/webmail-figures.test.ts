@@ -1,4 +1,4 @@
-/** How soon letters are read, over several pages of traces. */
+/** How soon webmail messages are read, across several pages of traces. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
@@ -13,7 +13,7 @@ const mail = (...mailboxes: (readonly [MailboxMark['act'], number])[][]) =>
     mailboxes: mailboxes.map((marks) => marks.map(([act, hours]) => ({ act, atMs: NOW + hours * HOUR }))),
   }) as unknown as MailPage['rows'][number];
 
-it('counts each recipient once, and whoever answers as a reader', async () => {
+it('counts each recipient once, and counts a reply as a read', async () => {
   const pages: Record<string, MailPage> = {
     first: {
       rows: [

@@ -32,13 +32,13 @@ const content: ClusterFile = {
 };
 
 describe('cluster.json', () => {
-  it('is absent on a gateway of its own, and gives back what was written', () => {
+  it('is absent on a standalone gateway, and round-trips', () => {
     assert.equal(readClusterFile(layout), null);
     writeClusterFile(layout, content);
     assert.deepEqual(readClusterFile(layout), content);
   });
 
-  it('stops the start when it is damaged: never a reason to go on alone', () => {
+  it('prevents the start if it is corrupt, instead of letting the gateway run standalone', () => {
     writeFileSync(layout.clusterFile, '{"format":1');
     assert.throws(() => readClusterFile(layout), /damaged/);
   });

@@ -1,5 +1,6 @@
 /**
- * Old data of the engine are kept, some of them, and of each generation at least the newest.
+ * A limited number of old etcd data folders is kept, including at least the newest of each generation.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -16,13 +17,13 @@ after(() => rmSync(root, { recursive: true }));
 
 const leave = (name: string): void => void mkdirSync(join(layout.etcd, name), { recursive: true });
 
-describe('engines that were set aside', () => {
-  it('are none at first', () => {
+describe('etcd data that was set aside', () => {
+  it('is initially empty', () => {
     assert.equal(setEtcdAside(layout, 1), null);
     assert.equal(etcdSetAside(layout, 1), null);
   });
 
-  it('attempts of a generation do not push out the engine of the one before', () => {
+  it('from the previous generation is not evicted by attempts in the current one', () => {
     leave('left-gen1-1000');
     for (let attempt = 0; attempt < 8; attempt++) leave(`left-gen2-${2000 + attempt}`);
     leave('gen2');

@@ -1,10 +1,10 @@
-/** Who does a job of the cluster: one gateway, which asks again and again without making the engine write. */
+/** Each cluster job runs on one gateway, which polls its lock without causing writes in etcd. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { OwnLease } from '#node/cluster/membership/member/own-lease.ts';
 import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
 
-it('is held by one, is only read while it stands, and passes on from who is no member', async (t) => {
+it('has one holder, is only read while it is held, and is taken over from a non-member', async (t) => {
   const engine = new FakeQuorum();
   const members = new Set(['a', 'b']);
   let writing = 0;

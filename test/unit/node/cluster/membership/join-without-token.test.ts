@@ -1,4 +1,4 @@
-/** A gateway without a security module asks to join a cluster whose key lives in such modules. */
+/** A gateway without an HSM tries to join a cluster whose key is stored in HSMs. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { it } from 'node:test';
@@ -15,7 +15,7 @@ import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts'
 const atMs = Date.UTC(2026, 10, 23);
 const text = (bytes: number): string => randomBytes(bytes).toString('base64url');
 
-it('is refused with the reason before it is admitted, and may use its token again', async () => {
+it('is rejected with the reason before it is admitted, and can reuse its join token', async () => {
   const ledger = memoryLedger();
   const commands: KeyStoreCommand[] = [
     {
@@ -49,7 +49,7 @@ it('is refused with the reason before it is admitted, and may use its token agai
     return admitMember(ports, joinRequestSchema.parse({ ...request, ...more }));
   };
   assert.deepEqual(await ask({}), { kind: 'refused', refusal: 'no-security-module', detail: '' });
-  // The next thing that is wrong with it.
+  // With an HSM, it gets as far as the next error.
   const withToken = await ask({ hasToken: true });
   assert.deepEqual(withToken, { kind: 'refused', refusal: 'other-engine', detail: 'external' });
 });

@@ -1,5 +1,6 @@
 /**
- * Claims of spools go on in a new generation: what another gateway has taken over stays taken over.
+ * Spool claims carry over into a new generation, so a spool that was taken over stays taken over.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -34,11 +35,11 @@ const member = (node: string, spoolEpoch: number, spoolOwner: string): ClusterMe
   ...{ spoolEpoch, spoolOwner },
 });
 
-describe('what is known of spools', () => {
-  it('is what the quorum told last, and never an older epoch', async () => {
+describe('the known spool claims', () => {
+  it('are the latest that the quorum reported, and never from an older epoch', async () => {
     const gone = { node: 'c', alive: false, spoolEpoch: 2, spoolOwner: 'a' };
     saveSpools({ cluster }, { members: [member('a', 1, 'a'), member('b', 3, 'a')], former: [gone] });
-    // After a restart without a quorum nothing has been told yet.
+    // After a restart without a quorum, nothing has been reported yet.
     saveSpools({ cluster }, { members: [member('a', 1, 'a'), member('b', 1, 'b')], former: [] });
     const quorum = new FakeQuorum();
     const client = quorum.client();
@@ -57,7 +58,7 @@ describe('what is known of spools', () => {
     );
   });
 
-  it('is the higher of both when the old engine is read', async () => {
+  it('take the higher epoch when the old etcd data is read', async () => {
     const claims = { b: { epoch: 2, owner: 'old' }, d: { epoch: 4, owner: 'a' }, e: 'no claim' };
     const old = new FakeQuorum().client();
     for (const [node, claim] of Object.entries(claims)) {

@@ -1,4 +1,4 @@
-/** A gateway that was told to leave brings it about by itself, over the real log; its mails and the clock are played. */
+/** A gateway that is asked to leave carries out its own departure. Uses the real log, with simulated messages and clock. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
@@ -47,8 +47,8 @@ const chore = (): OwnDeparture =>
 
 const kinds = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
 
-describe('a gateway that was told to leave', () => {
-  it('takes itself out once, when it has nothing left, for the reason that the operator gave', async () => {
+describe('a gateway that is asked to leave', () => {
+  it("removes itself once, with the operator's reason, when it has no messages left", async () => {
     const departure = await told('out');
     const gateway = chore();
     mails = { ...EMPTY, left: 2, queued: 2 };
@@ -61,7 +61,7 @@ describe('a gateway that was told to leave', () => {
     assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, WHY);
   });
 
-  it('does not go while its mails are not known, or it has not begun to give them away', async () => {
+  it('does not leave until its messages are known and it has begun to hand them over', async () => {
     const departure = await told('out');
     for (const unknown of [null, { ...EMPTY, draining: false }]) {
       mails = unknown;
@@ -71,7 +71,7 @@ describe('a gateway that was told to leave', () => {
     assert.deepEqual(await kinds(), ['DepartureBegun']);
   });
 
-  it('gives up when nothing has moved for a minute, and says why', async () => {
+  it('gives up after a minute without progress, and reports why', async () => {
     const departure = await told('out');
     const gateway = chore();
     for (const left of [3, 2, 1]) {
@@ -90,7 +90,7 @@ describe('a gateway that was told to leave', () => {
     assert.equal((await kinds()).length, 2);
   });
 
-  it('goes on while its mails become more, too: those of a gateway that has died', async () => {
+  it('continues while its message count grows through a takeover from a dead gateway', async () => {
     const departure = await told('out');
     const gateway = chore();
     for (const left of [5, 4000, 3000, 2000, 1000]) {
@@ -101,12 +101,12 @@ describe('a gateway that was told to leave', () => {
     assert.deepEqual(await kinds(), ['DepartureBegun']);
   });
 
-  it('stays without mails when it was only to be emptied', async () => {
+  it('stays a member, without messages, if it was only drained', async () => {
     const departure = await told('empty');
     const gateway = chore();
     await gateway.poll(departure);
     nowMs += 10 * MINUTE_MS;
-    mails = { ...EMPTY, left: 1, held: 1 }; // Of a gateway that has died.
+    mails = { ...EMPTY, left: 1, held: 1 }; // Messages taken over from a dead gateway.
     await gateway.poll(departure);
     assert.deepEqual(await kinds(), ['DepartureBegun']);
   });

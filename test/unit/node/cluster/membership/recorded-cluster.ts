@@ -1,4 +1,4 @@
-/** The real log of a gateway on its own that tells of a cluster, for what follows from its events. */
+/** A standalone gateway's real log that describes a cluster, for testing reactions to cluster events. */
 import assert from 'node:assert/strict';
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand, MemberFacts } from '#domain/cluster/cluster-messages.ts';
@@ -17,14 +17,14 @@ const factsOf = (node: string): MemberFacts => ({
 
 export interface RecordedCluster {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  /** By an operator. */
+  /** Executes a command as an operator. */
   change(command: ClusterCommand): Promise<Extract<Cluster, { status: 'formed' }>>;
-  /** Of the events of a stream since its beginning here. */
+  /** The kinds of the events that the test has added to a stream. */
   kinds(stream: string): Promise<string[]>;
   close(): Promise<void>;
 }
 
-/** The first votes, the others follow; their node ids are their names. */
+/** The first node votes and the others follow. Their node IDs are also their names. */
 export async function recordedCluster(...nodes: readonly string[]): Promise<RecordedCluster> {
   const folder = await scratchFolder();
   const log = await openLog(folder);

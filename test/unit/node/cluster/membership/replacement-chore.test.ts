@@ -1,4 +1,4 @@
-/** A replacement that was asked for goes on by itself, over the real log; what is seen of the members is played. */
+/** A requested replacement proceeds automatically. Uses the real log, with simulated member status. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
@@ -30,7 +30,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-/** `b` is to be replaced, and `c` has come for it. */
+/** `b` is to be replaced, and `c` has joined to replace it. */
 async function asked(withoutDrain = false): Promise<void> {
   const parts = {
     node: 'b',
@@ -65,7 +65,7 @@ const chore = (node = 'a', look = async () => seen): ReplacementJob =>
 const changes = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
 
 describe('a replacement', () => {
-  it('tells the old gateway to leave when the new one has all; one gateway does it, and not the old one', async () => {
+  it('asks the old gateway to leave once the new one has caught up; one gateway does this, and not the old one', async () => {
     await asked();
     seen = { ...seen, members: [founder, member('b'), member('c', { behind: 5000 })] };
     await chore().poll();
@@ -80,7 +80,7 @@ describe('a replacement', () => {
     assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, WHY);
   });
 
-  it('does not hurry a gateway that leaves, and asks an operator when it could not', async () => {
+  it('does not hurry a departing gateway, and needs an operator if the departure fails', async () => {
     await asked();
     for (const givenUp of ['', 'nothing has moved for a minute']) {
       departure = { node: 'b', aim: 'out', toPair: false, at: 3, givenUp };
@@ -92,14 +92,14 @@ describe('a replacement', () => {
     assert.deepEqual(await changes(), ['GatewayRemoved']);
   });
 
-  it('tells a gateway to leave that was emptied before', async () => {
+  it('asks a gateway that was already drained to leave', async () => {
     await asked();
     departure = { node: 'b', aim: 'empty', toPair: false, at: 1, givenUp: '' };
     await chore().poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
   });
 
-  it('does no more for one that was called off while the members were looked at', async () => {
+  it('does nothing more if it was cancelled while the members were being checked', async () => {
     await asked();
     const members = seen;
     const slow = chore('a', async () => {
@@ -112,15 +112,15 @@ describe('a replacement', () => {
     assert.deepEqual(await changes(), []);
   });
 
-  it('goes on when the gateway that did the last one is the next to go', async () => {
-    locks.set('replacement/c', 'b'); // It has replaced `c`, and keeps that lock as long as it lives.
+  it('proceeds if the gateway that ran the last replacement is the next to go', async () => {
+    locks.set('replacement/c', 'b'); // It has replaced `c`, and keeps that lock for as long as it runs.
     await asked();
     await chore('b').poll();
     await chore('a').poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
   });
 
-  it('takes a silent gateway out after a minute: one that restarts has mails to give away', async () => {
+  it('removes an unresponsive gateway only after a minute, because one that is restarting has messages to hand over', async () => {
     await asked();
     seen = { ...seen, members: [founder, member('b', { alive: false }), member('c')] };
     const going = chore();
@@ -133,7 +133,7 @@ describe('a replacement', () => {
     assert.deepEqual(await changes(), ['GatewayRemoved']);
   });
 
-  it('ends when as many vote as before', async () => {
+  it('ends when there are as many voters as before', async () => {
     await asked();
     seen = { ...seen, members: [founder, member('c')], settling: 'a new voter is copying the etcd data' };
     await chore().poll();

@@ -1,4 +1,4 @@
-/** How far a replacement is, told by the members alone: a lost voter, a follower in its place, a witness. */
+/** The progress of a replacement, derived from member status alone: for a lost voter, a follower and a witness. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
@@ -15,7 +15,7 @@ import {
   withoutMember,
 } from '../../../../support/node/admin/server/demo-cluster.ts';
 
-const cluster = degraded['no-second-copy']; // Three voters, two of them away; it can make changes all the same here.
+const cluster = degraded['no-second-copy']; // Three voters, two of which are down. In this test, changes are still possible.
 const threeVoters: ClusterStatus = { ...cluster, warnings: [], progress: [] };
 const lost = threeVoters.members[2]!;
 const begun = replacementOf(threeVoters, lost, 0);
@@ -38,20 +38,20 @@ describe('the replacement of a voter', () => {
     return [at, now];
   };
 
-  it('needs a token, waits until its gateway has started and has all, then the lost one goes', () => {
+  it('needs a token, waits until the new gateway has started and caught up, then removes the lost one', () => {
     assert.deepEqual(replacementPlan(threeVoters, lost), { steps: ['token', 'out', 'votes'], spare: '' });
     assert.deepEqual(seen(threeVoters), [0, { stage: 'token', joins: 'gateway' }]);
     const joined = (over: Partial<ClusterMemberRow>) =>
       seen(withMember(threeVoters, { ...follower, ...over }));
     assert.deepEqual(joined({ alive: false, behind: null }), [0, { stage: 'starts', name: 'gw-4' }]);
     assert.deepEqual(joined({ behind: 1200 }), [0, { stage: 'catches-up', name: 'gw-4', behind: 1200 }]);
-    // Seen while a change a second goes on.
+    // The lag seen while there is one change per second.
     assert.deepEqual(joined({ behind: 5 }), [1, { stage: 'remove' }]);
     assert.deepEqual(joined({ behind: null }), [0, { stage: 'catches-up', name: 'gw-4', behind: null }]);
     assert.deepEqual(joined({}), [1, { stage: 'remove' }]);
   });
 
-  it('is complete when as many vote as before, and the cluster waits for nothing', () => {
+  it('is complete when there are as many voters as before and nothing is pending', () => {
     const removed = withoutMember(withMember(threeVoters, follower), lost.node);
     assert.deepEqual(
       removed.members.map(({ role }) => role),
@@ -65,16 +65,16 @@ describe('the replacement of a voter', () => {
       2,
       { stage: 'votes', there: 3, count: 3, waitsFor: 'no leader' },
     ]);
-    const renewed = 'the authorities of the cluster are renewed'; // Takes long, and no vote waits for it.
+    const renewed = 'the authorities of the cluster are renewed'; // This takes a long time, and voting does not depend on it.
     assert.deepEqual(seen({ ...allVote(removed), progress: [renewed] }), [3, { stage: 'done' }]);
   });
 
-  it('believes the roles where the engine cannot be seen', () => {
+  it("relies on the recorded roles if etcd's status is unavailable", () => {
     const removed = withoutMember(withMember(threeVoters, follower), lost.node);
     assert.equal(replacementProgress({ ...removed, mode: 'client' }, begun).now.stage, 'done');
   });
 
-  it('takes a gateway that follows already and has all', () => {
+  it('uses an existing follower that has caught up', () => {
     const before = withMember(threeVoters, follower);
     const plan = replacementPlan(before, lost);
     assert.deepEqual(plan, { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
@@ -84,7 +84,7 @@ describe('the replacement of a voter', () => {
     assert.equal(replacementPlan(late, lost).spare, '');
   });
 
-  it('lets a follower be replaced by a newcomer only', () => {
+  it('replaces a follower only with a new gateway', () => {
     const before = withMember(withMember(threeVoters, follower), {
       ...follower,
       node: 'gw-5-0000000a',
@@ -100,7 +100,7 @@ describe('the replacement of a witness', () => {
   const witness = pairWithWitness.members[2]!;
   const asked = replacementOf(pairWithWitness, witness, 0);
 
-  it('makes its place free first; one gateway votes until the new one is there', () => {
+  it('removes the old witness first; one gateway votes until the new one has joined', () => {
     const steps = ['free', 'witness-token', 'votes'];
     assert.deepEqual(replacementPlan(pairWithWitness, witness), { steps, spare: '' });
     const first = replacementProgress(pairWithWitness, asked);
@@ -121,7 +121,7 @@ describe('the replacement of a witness', () => {
     assert.deepEqual(replacementProgress(full, asked), { steps, spare: '', at: 3, now: { stage: 'done' } });
   });
 
-  it('is complete at once when a gateway that follows takes its vote', () => {
+  it('is complete immediately if a follower takes its vote', () => {
     const before = withMember(pairWithWitness, follower);
     assert.deepEqual(replacementPlan(before, witness), { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
     const after = allVote(withoutMember(before, witness.node));

@@ -1,4 +1,4 @@
-/** A copy that becomes an own mail. */
+/** Adopting a copy as one of the gateway's own messages. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ import { OwnerNotes } from '#node/cluster/shadow/owner-notes.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
-it('is known as one before the line can be done with it, or it would be copied and sent again', async (t) => {
+it('is registered before the pipeline can finish it, or it would be copied and sent again', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-adoption-'));
   const layout = layoutOf(folder);
   const store = new CopyStore(layout.shadow, 0);

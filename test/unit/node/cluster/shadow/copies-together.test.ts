@@ -1,4 +1,4 @@
-/** Copies that go to their holder in one request: each has its own answer, and none counts without one. */
+/** Copies sent to their holder in one request. Each gets its own result, and none counts as stored without one. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -29,7 +29,7 @@ const mailsOf = (count: number) =>
   Array.from({ length: count }, (_, n) => ({ id: newSpoolId('a', 1, n), bytes: randomBytes(10 + n) }));
 const bare = (status: number): PeerResponse => ({ status, headers: {}, body: Buffer.alloc(0) });
 
-/** A real holder of `a`, for whom epoch 1 is the current one. */
+/** A real holder for `a`, whose current epoch is 1. */
 function holderOf(t: TestContext, ownId = '') {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-together-'));
   const store = new CopyStore(folder, 0);
@@ -83,8 +83,8 @@ function ownerOf(answer: Answering) {
   return { methods, copy };
 }
 
-describe('copies that come at the same time', () => {
-  it('go in one request, and each is held or refused for itself', async (t) => {
+describe('concurrent copies', () => {
+  it('are sent in one request, and each is stored or rejected individually', async (t) => {
     const mails = mailsOf(3);
     const { store, answer } = holderOf(t, mails[1]!.id);
     const { methods, copy } = ownerOf(answer);
@@ -94,32 +94,32 @@ describe('copies that come at the same time', () => {
       assert.deepEqual(readFileSync(store.pathOf('a', 1, id)), bytes);
   });
 
-  it('go in several when they are too many for one', async (t) => {
+  it('are split into several requests if there are too many for one', async (t) => {
     const { methods, copy } = ownerOf(holderOf(t).answer);
     assert.deepEqual(new Set(await copy(mailsOf(COPIES_MAX + 2))), new Set([204]));
     assert.deepEqual(methods, ['POST', 'POST']);
   });
 
-  it('are all refused under an epoch that is over', async (t) => {
+  it('are all rejected under an expired epoch', async (t) => {
     const { store, answer } = holderOf(t);
     assert.deepEqual([await ownerOf(answer).copy(mailsOf(2), 0), store.count], [[409, 409], 0]);
   });
 
-  it('go one by one to a holder of an earlier release', async (t) => {
+  it('are sent one by one to a holder of an earlier release', async (t) => {
     const { store, answer } = holderOf(t);
     const { methods, copy } = ownerOf(async (asked) => (asked.method === 'POST' ? bare(404) : answer(asked)));
     assert.deepEqual([...(await copy(mailsOf(2))), ...(await copy(mailsOf(2)))], [204, 204, 204, 204]);
     assert.deepEqual([methods, store.count], [['POST', 'PUT', 'PUT', 'PUT', 'PUT'], 4]);
   });
 
-  it('do not count as held without an answer of their own', async () => {
+  it('do not count as stored without their own result', async () => {
     const short = ownerOf(async () => ({ ...bare(204), headers: { [STATUSES_HEADER]: '204' } }));
     assert.deepEqual(await short.copy(mailsOf(2)), [204, 500]);
     const lost = ownerOf(() => Promise.reject(new PeerError('timeout', 'no answer')));
     assert.deepEqual(await lost.copy(mailsOf(2)), ['timeout', 'timeout']);
   });
 
-  it('do not wait for the end of a request that hangs', async () => {
+  it('do not wait for a hanging request', async () => {
     const hanging = Promise.withResolvers<void>();
     const { methods, copy } = ownerOf(async () => {
       if (methods.length > 1) return bare(204);
@@ -132,14 +132,14 @@ describe('copies that come at the same time', () => {
   });
 });
 
-describe('a holder that is sent copies together', () => {
+describe('a holder that receives a batch of copies', () => {
   const [first, second] = mailsOf(2).map(({ id }) => id) as [string, string];
   const asked = (body: Buffer | Readable, copies = `${first} 2,${second} 2`): PeerRequestOptions => ({
     ...{ method: 'POST', path: '/shadow/copies', body, timeoutMs: HOLDER_MS },
     headers: { [EPOCH_HEADER]: '1', [COPIES_HEADER]: copies },
   });
 
-  it('keeps none when the octets are not those that were told, or the list is none', async (t) => {
+  it('keeps none if the bytes do not match the list, or the list is invalid', async (t) => {
     const { store, answer } = holderOf(t);
     for (const size of [3, 5])
       assert.equal((await answer(asked(Buffer.alloc(size)))).headers[STATUSES_HEADER], '400,400');
@@ -148,7 +148,7 @@ describe('a holder that is sent copies together', () => {
     assert.equal(store.count, 0);
   });
 
-  it('does not keep one that is discarded while they arrive', async (t) => {
+  it('does not keep a copy that is discarded while the batch arrives', async (t) => {
     const { store, answer } = holderOf(t);
     const body = new PassThrough();
     const answered = answer(asked(body));

@@ -1,4 +1,4 @@
-/** What `send` was told about a mail counts for a moment: it may stand still, and the mail be taken over meanwhile. */
+/** Permission for `send` to deliver a message is short-lived, because the process may stall while the message is taken over. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { bootId, fencePublisher } from '#node/cluster/shadow/fence-file.ts';
 import type { Verdict } from '#node/cluster/shadow/local-wire.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
-it('asks again before a later attempt, as long as the fence is closed', async (t) => {
+it('checks again before a later attempt, as long as the fence is closed', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
@@ -42,7 +42,7 @@ it('asks again before a later attempt, as long as the fence is closed', async (t
   assert.equal(await asked(), 'wait');
 });
 
-it('is written again with the next renewal when its file was lost', (t) => {
+it('is rewritten at the next renewal if its file was lost', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');

@@ -1,4 +1,4 @@
-/** What a power cut, a restart or a full disk leaves behind keeps no mail from going on. */
+/** The state left by a power failure, a restart or a full disk does not block any message. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,8 +15,8 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-disk-'));
 after(() => rmSync(folder, { recursive: true }));
 
-describe('a promise that a power cut has emptied', () => {
-  it('is over when the longest one would be, as one of another boot', () => {
+describe('a promise file emptied by a power failure', () => {
+  it('expires after the maximum duration, like one from another boot', () => {
     let nowNs = 0n;
     writeFileSync(join(folder, 'promise.json'), '');
     const promises = promisesIn({ folderOf: () => folder, bootId: 'this', nowNs: () => nowNs });
@@ -26,8 +26,8 @@ describe('a promise that a power cut has emptied', () => {
   });
 });
 
-describe('a policy that a power cut has emptied', () => {
-  it('lets no mail in on one copy before it is told anew', () => {
+describe('a policy file emptied by a power failure', () => {
+  it('accepts no message with a single copy until the policy is published again', () => {
     const layout = layoutOf(join(folder, 'gateway'));
     mkdirSync(dirname(layout.spoolPolicy), { recursive: true });
     writeFileSync(layout.spoolPolicy, '');
@@ -39,7 +39,7 @@ describe('a policy that a power cut has emptied', () => {
 });
 
 describe('the folder of copies', () => {
-  it('is opened while this gateway gives its mails away: the mark of that lies there, too', async () => {
+  it('can be opened during a drain, whose marker file is also stored there', async () => {
     const root = join(folder, 'shadow');
     mkdirSync(root);
     writeFileSync(join(root, 'draining'), '');

@@ -1,4 +1,4 @@
-/** When a gateway gives away its mails, and when it accepts them again, by what the log and the majority say. */
+/** When a gateway hands over its messages and when it accepts mail again, depending on the log and the majority. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Departure } from '#domain/cluster/departure.ts';
@@ -23,7 +23,7 @@ function gateway() {
 }
 
 describe('a gateway', () => {
-  it('accepts no mail while the log says that it shall leave', () => {
+  it('accepts no mail while the log says that it is leaving', () => {
     const { state, told } = gateway();
     told.update(wanted);
     assert.equal(state.drains, true);
@@ -33,7 +33,7 @@ describe('a gateway', () => {
     assert.equal(state.drains, false);
   });
 
-  it('accepts mail again when there has been no majority for a minute: nobody could tell it to stay', () => {
+  it('accepts mail again after a minute without a majority, because no one could cancel the departure', () => {
     const { state, told } = gateway();
     told.update(wanted);
     told.update({ ...wanted, quorum: false });
@@ -47,7 +47,7 @@ describe('a gateway', () => {
     assert.equal(state.drains, true);
   });
 
-  it('accepts no mail any more when it is a member no longer', () => {
+  it('accepts no mail once it is no longer a member', () => {
     const { state, told } = gateway();
     told.update(wanted);
     told.update({ ...wanted, members: members.slice(1), quorum: false, departure: null });

@@ -1,4 +1,4 @@
-/** What a holder has to hear of mails that became its own, before its copies are made void. */
+/** A holder must be notified of the messages granted to it before its copies are voided. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,8 +12,8 @@ after(() => rmSync(folder, { recursive: true }));
 
 const [first, second] = [newSpoolId('a', 1, Date.now()), newSpoolId('a', 1, Date.now())];
 
-describe('news of grants', () => {
-  it('are told until they are answered, also after a restart, and also those that come while one asks', async () => {
+describe('grant notifications', () => {
+  it('are resent until acknowledged, including after a restart and those added during a call', async () => {
     const path = join(folder, 'grants.json');
     const told: string[][] = [];
     const before = new GrantNotifier(path);

@@ -1,4 +1,4 @@
-/** Which gateways are asked for a copy, and in which order. */
+/** Which gateways are asked to hold a copy, and in which order. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Departure } from '#domain/cluster/departure.ts';
@@ -18,7 +18,7 @@ const departure: Departure = { node: 'c', aim: 'out', toPair: false, at: 1, give
 const rested = (): boolean => false;
 
 describe('a copy', () => {
-  it('goes to another site first, and to who failed lately when nobody else is there', () => {
+  it('goes to another site first, and to a recently failed gateway only as a last resort', () => {
     assert.deepEqual(holdersFor(view, rested), ['c', 'b']);
     assert.deepEqual(
       holdersFor(view, (node) => node === 'c'),
@@ -26,7 +26,7 @@ describe('a copy', () => {
     );
   });
 
-  it('does not go to a gateway that leaves while there is another one', () => {
+  it('does not go to a departing gateway while there is another', () => {
     assert.deepEqual(holdersFor({ ...view, departure }, rested), ['b', 'c']);
     const stays = { ...departure, givenUp: 'nothing has moved' };
     assert.deepEqual(holdersFor({ ...view, departure: stays }, rested), ['c', 'b']);

@@ -1,4 +1,4 @@
-/** A gateway whose spool was taken over, and taken over again while it comes back. */
+/** A gateway whose spool was taken over, and is taken over again while it returns. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import pino from 'pino';
@@ -11,7 +11,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const MAIL = 'a.1.01';
 
-/** Of `a`, whose spool is `owner`'s under `epoch`. */
+/** The view of `a`, whose spool belongs to `owner` under `epoch`. */
 function viewOf(epoch: number, owner: string): ClusterView {
   const members = [{ node: 'a', spoolEpoch: epoch, spoolOwner: owner }];
   const leaseUntilNs = process.hrtime.bigint() + 60_000_000_000n;
@@ -55,7 +55,7 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
 }
 
 describe('a gateway without a lease', () => {
-  it('delivers a mail that has no copy, unless one may be left with a holder out of reach', () => {
+  it('delivers a message that has no copy, unless an unreachable holder may still have one', () => {
     const registry = new MessageRegistry(() => 0n);
     registry.note(MAIL, 'b');
     const notifier = { hasPending: () => false } as unknown as HolderNotifier;
@@ -64,15 +64,15 @@ describe('a gateway without a lease', () => {
     const { spool } = ownSpool({ registry, mayBeHeld: (id) => reconcile.mayBeHeld(id) });
     spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
     assert.equal(spool.verdict(MAIL), 'wait');
-    reconcile.holderLost('b'); // It may be back, and claim the mail.
+    reconcile.holderLost('b'); // The holder may return and claim the message.
     assert.deepEqual([registry.get(MAIL)?.holder, spool.verdict(MAIL)], [null, 'wait']);
     reconcile.begin();
     assert.equal(spool.verdict(MAIL), 'go');
   });
 });
 
-describe('a gateway that comes back', () => {
-  it('takes its spool from nobody whom it does not know of: it has to ask who adopted what', async () => {
+describe('a returning gateway', () => {
+  it('does not reclaim its spool from an owner it does not know of, because it must ask who adopted what', async () => {
     const engine = { epoch: 3, owner: 'c' };
     const asked: string[] = [];
     const { spool, state } = ownSpool({
@@ -88,7 +88,7 @@ describe('a gateway that comes back', () => {
         return { ids: [], claimants: [] };
       },
     });
-    spool.onView(viewOf(2, 'b')); // `c` has followed `b` already.
+    spool.onView(viewOf(2, 'b')); // `c` has already taken over from `b`.
     await spool.tick();
     assert.deepEqual([engine.owner, spool.verdict(MAIL)], ['c', 'wait']);
     spool.onView(viewOf(3, 'c'));
@@ -96,7 +96,7 @@ describe('a gateway that comes back', () => {
     assert.deepEqual([asked, state().epoch, state().returning], [['b', 'c'], 4, null]);
   });
 
-  it('does not forget that it was taken over again before it was back', async () => {
+  it('remembers that it was taken over again before it had returned', async () => {
     let claimed = false;
     const { spool, state } = ownSpool({
       async messagesOnDisk() {

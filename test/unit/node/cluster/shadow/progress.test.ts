@@ -1,4 +1,4 @@
-/** What the next owner of a message leaves out. */
+/** The recipients that the next owner of a message skips. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** Files of copies and originals that are done are written over by later mails, but only when that is safe. */
+/** The files of finished copies and originals are reused for later messages, but only when that is safe. */
 import assert from 'node:assert/strict';
 import {
   linkSync,
@@ -35,7 +35,7 @@ describe('the file of a discarded copy', () => {
     return { id, path, inode: statSync(path).ino };
   }
 
-  it('takes a copy of its size, once the end of its name is synced', async () => {
+  it('is reused for a copy of its size once the removal of its name is synced', async () => {
     const store = new CopyStore(folder, 0);
     const done = await put(store, 'first');
     await store.discard('a', [done.id]);
@@ -45,7 +45,7 @@ describe('the file of a discarded copy', () => {
     await store.close();
   });
 
-  it('is not written over while it has another name', async () => {
+  it('is not overwritten while it has another link', async () => {
     const store = new CopyStore(folder, 0);
     const done = await put(store, 'first');
     linkSync(done.path, join(folder, 'link'));
@@ -55,14 +55,14 @@ describe('the file of a discarded copy', () => {
     await store.close();
   });
 
-  it('is no copy after a crash, and is removed', async () => {
+  it('is not mistaken for a copy after a crash, and is removed', async () => {
     const crashed = new CopyStore(folder, 0);
     await crashed.discard('a', [(await put(crashed, 'first')).id]);
     assert.deepEqual([new CopyStore(folder, 0).count, readdirSync(join(folder, 'a', '1'))], [0, []]);
     await crashed.close();
   });
 
-  it('is removed when no copy wants it', async (t) => {
+  it('is removed if no copy needs it', async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     const store = new CopyStore(folder, 0);
     await store.discard('a', [(await put(store, 'first')).id]);
@@ -78,8 +78,8 @@ describe('the file of a discarded copy', () => {
   });
 });
 
-describe('the file of a kept original that is done', () => {
-  it('becomes a spare of the spool after a sync, unless it may be read', async () => {
+describe('the file of a finished original', () => {
+  it('becomes a spare of the spool after a sync, unless it may still be read', async () => {
     const layout = layoutOf(folder);
     const { spoolKept, spoolSpare } = layout;
     mkdirSync(spoolKept, { recursive: true });

@@ -1,11 +1,11 @@
-/** A claim on the spool of a gateway whose first claimant has died, too. */
+/** A claim on the spool of a gateway whose first claimant has also died. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import pino from 'pino';
 import { Takeover } from '#node/cluster/shadow/takeover.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
-it('is noted with who had it before, also when the answer of the engine is lost', async () => {
+it("is recorded with the previous owner, even if etcd's response is lost", async () => {
   let owner = 'b';
   const followed: unknown[] = [];
   const gone = ['a', 'b'].map((node) => ({ node, alive: false, spoolEpoch: 2, spoolOwner: 'b' }));

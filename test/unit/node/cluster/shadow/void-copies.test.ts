@@ -1,4 +1,4 @@
-/** A copy whose holder did not answer in time is void: it must not come into being behind its discard, nor be taken for a new one. */
+/** A copy whose holder timed out is void. It must not appear after its discard, or be mistaken for a new copy. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,14 +23,14 @@ const VIEW = {
 } as unknown as ClusterView;
 
 describe('a copy that is discarded while it arrives', () => {
-  it('is not kept; the same mail may come again', async (t) => {
+  it('is not kept, and the same message may be sent again', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-copies-'));
     const store = new CopyStore(folder, 0);
     t.after(async () => {
       await store.close();
       rmSync(folder, { recursive: true });
     });
-    // Small ones are gathered, large ones streamed.
+    // Small copies are buffered, large ones streamed.
     for (const size of [4, 3_000_000]) {
       const body = new PassThrough();
       const put = store.put('a', 1, ID, body, size);
@@ -45,7 +45,7 @@ describe('a copy that is discarded while it arrives', () => {
 });
 
 describe('a copy that is to be discarded', () => {
-  it('is not counted as one by the comparison, though its holder still names it', async (t) => {
+  it('is not counted by the comparison, although its holder still lists it', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-copies-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const layout = layoutOf(folder);
@@ -64,7 +64,7 @@ describe('a copy that is to be discarded', () => {
       drain: () => ({ isHandingOver: () => false, isHolding: () => false }),
       view: () => VIEW,
       async heldBy() {
-        discarding = false; // Answered while the question was under way.
+        discarding = false; // The discard is acknowledged while the listing request is in flight.
         return [ID];
       },
       nowNs,
@@ -77,7 +77,7 @@ describe('a copy that is to be discarded', () => {
   });
 });
 
-describe('a holder that failed in the middle', () => {
+describe('a holder that failed partway', () => {
   it('is told to discard what it may have kept', async () => {
     const discarded: string[] = [];
     const copies = copyMaker({
@@ -96,9 +96,9 @@ describe('a holder that failed in the middle', () => {
   });
 });
 
-describe('a holder that did not answer in time', () => {
+describe('a holder that timed out', () => {
   for (const purpose of ['require', 'prefer'] as const)
-    it(`gets the mail again only when it has discarded the first copy: ${purpose}`, async () => {
+    it(`gets the message again only after it has discarded the first copy: ${purpose}`, async () => {
       let discarding = false;
       let asked = 0;
       const copies = copyMaker({
@@ -118,7 +118,7 @@ describe('a holder that did not answer in time', () => {
           discarding = true;
           setTimeout(() => {
             discarding = false;
-          }, 300); // Some rounds of asking.
+          }, 300); // Enough for a few polls.
         },
         isDiscarding: () => discarding,
         hasPendingDiscards: () => discarding,

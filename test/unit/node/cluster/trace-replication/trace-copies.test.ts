@@ -1,4 +1,7 @@
-/** Copies of trace journals on another gateway: complete, resumed, bounded, and gone when nobody can ask for them any more. */
+/**
+ * Replicas of trace journals on another gateway are complete, resumable and bounded, and are deleted once they are past
+ * retention.
+ */
 import assert from 'node:assert/strict';
 import {
   appendFileSync,
@@ -24,7 +27,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const log = pino({ level: 'silent' });
 
-describe('the copy of a trace journal', () => {
+describe('the replica of a trace journal', () => {
   let root: string;
   let journals: string;
   const holders = new Map<string, TraceCopies>();
@@ -83,7 +86,7 @@ describe('the copy of a trace journal', () => {
   const copied = (node = 'b', file = 'send.jsonl'): string =>
     readFileSync(join(root, node, 'a', file), 'utf8');
 
-  it('gets the complete lines, and later ones once, across a rotation and restarts on both sides', async () => {
+  it('receives each complete line once, across a rotation and restarts on both sides', async () => {
     write('1\n2\nhal');
     await pushing.push();
     assert.equal(copied(), '1\n2\n');
@@ -104,7 +107,7 @@ describe('the copy of a trace journal', () => {
     assert.equal(asks, before, 'nothing new, nobody is asked');
   });
 
-  it('begins anew with another holder, and goes on with the first one when that is back', async () => {
+  it('starts afresh with another holder, and resumes with the first when that is back', async () => {
     write('1\n');
     await pushing.push();
     alive = ['c'];
@@ -121,7 +124,7 @@ describe('the copy of a trace journal', () => {
     assert.equal(copied('b'), '1\n2\n3\n');
   });
 
-  it('is taken from its owner only, under known names', async () => {
+  it('is accepted only from its owner, under known file names', async () => {
     const put = (from: string, path: string[], query = 'from=start&at=1.1') =>
       holder('b').route.handle({
         from,

@@ -1,4 +1,4 @@
-/** Keys and certificates as people copy, save and send them: found by their content, and damage is called damage. */
+/** Keys and certificates as users copy, save and send them. They are recognised by content, and damage is reported as such. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -8,7 +8,7 @@ import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts'
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 
-/** Begins like a certificate; long enough for several lines and padding at the end. */
+/** Begins like a certificate, and is long enough for several lines and trailing padding. */
 const der = encodeDer(sequence(sequence(integer(Buffer.alloc(140, 0x61)))));
 const p7b = encodeDer(sequence(oid(OID.signedData), explicit(0, sequence(integer(1), set()))));
 const pfx = encodeDer(sequence(integer(3), sequence(oid(OID.data))));
@@ -24,7 +24,7 @@ const partsOf = (file: string | Uint8Array): readonly KeyFilePart[] =>
 const lines = (text: string, change: (line: string) => string): string =>
   text.split('\n').map(change).join('\n');
 
-/** The same text, as programs and people pass it on. */
+/** The ways in which programs and users alter the text. */
 const WAYS: Readonly<Record<string, (text: string) => string | Uint8Array>> = {
   'as it was': (text) => text,
   'by Notepad, with a byte-order mark': (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`,
@@ -51,7 +51,7 @@ describe('a certificate or key in text', () => {
     });
   }
 
-  it('is found whatever the empty line of the armour is', () => {
+  it("is found whatever the armour's empty line contains", () => {
     for (const empty of ['', '\n', '\u00a0\n', ' \t\n', 'Version: x\n', 'Version: x\nComment: y: z\n \n']) {
       const text = armour.replace('BLOCK-----\n\n', `BLOCK-----\n${empty}`);
       assert.deepEqual(partsOf(text), [{ kind: 'openpgp', octets: key }], JSON.stringify(empty));
@@ -67,7 +67,7 @@ describe('a certificate or key in text', () => {
 });
 
 describe('a file', () => {
-  it('is what its content is, not what its label says', () => {
+  it('is identified by its content, not by its label', () => {
     assert.deepEqual(partsOf(pem(p7b)), [{ kind: 'certificates', octets: p7b }]);
     assert.deepEqual(partsOf(pem(pfx, 'PKCS12')), [{ kind: 'pkcs12', octets: pfx }]);
     assert.deepEqual(partsOf(pem(pfx)), [{ kind: 'pkcs12', octets: pfx }]);
@@ -76,7 +76,7 @@ describe('a file', () => {
     assert.deepEqual(partsOf(pkcs8), [{ kind: 'private-key', octets: pkcs8 }]);
   });
 
-  it('may hold several, in text or one behind the other', () => {
+  it('may hold several items, as text or concatenated', () => {
     const text = `subject=CN = x\n${pem(der)}Bag Attributes\n    localKeyID: 01\n${pem(p7b)}${armour}`;
     const kinds = partsOf(text).map((part) => part.kind);
     assert.deepEqual(kinds, ['certificates', 'certificates', 'openpgp']);
@@ -86,7 +86,7 @@ describe('a file', () => {
     ]);
   });
 
-  it('with nothing of that kind is empty', () => {
+  it('without keys or certificates gives an empty result', () => {
     for (const none of ['', 'hello', '\ufeffhello', 'a'.repeat(300)]) assert.deepEqual(partsOf(none), []);
   });
 });
@@ -98,7 +98,7 @@ describe('damage', () => {
     return part?.kind === 'unreadable' ? part.reason : (part?.kind ?? 'nothing');
   };
 
-  it('by quoted-printable is named, never half read', () => {
+  it('from quoted-printable is reported, and never partly read', () => {
     const wrapped = (text: string): string => text.replace(/^(\S{50})(\S{14})$/m, '$1=\n$2');
     for (const text of [armour, pem(der)]) {
       assert.match(damageOf(text.replaceAll('=', '=3D')), /^damaged: it is quoted-printable encoded \("=3D"/);
@@ -106,13 +106,13 @@ describe('damage', () => {
     }
   });
 
-  it('by a cut, or by foreign characters, is named', () => {
+  it('from truncation or stray characters is reported', () => {
     assert.match(damageOf(armour.slice(0, 120)), /^damaged: its end is missing/);
     assert.match(damageOf(pem(der).slice(0, 120)), /^damaged: its end is missing/);
     assert.match(damageOf(pem(der).replace('YWFh', 'YW&amp;')), /^damaged: it holds "&"/);
   });
 
-  it('does not hide the block behind it', () => {
+  it('does not hide the next block', () => {
     const parts = partsOf(pem(der).slice(0, 120) + pem(p7b));
     assert.deepEqual(
       parts.map((part) => part.kind),
@@ -120,13 +120,13 @@ describe('damage', () => {
     );
   });
 
-  it('is not what a request or a key for SSH has: they are named', () => {
+  it('is not reported for a CSR or an SSH key, which are identified instead', () => {
     assert.match(damageOf(pem(der, 'CERTIFICATE REQUEST')), /certificate signing request/);
     assert.match(damageOf(pem(der, 'OPENSSH PRIVATE KEY')), /SSH/);
   });
 });
 
-describe('a file that a program keeps its keys in', () => {
+describe("an application's key store", () => {
   for (const [name, octets, reason] of [
     ['Java keystore (JKS)', Buffer.from('feedfeed0000000200000001', 'hex'), /keytool -importkeystore/],
     ['GnuPG keybox', Buffer.from('00000020010100024b425866', 'hex'), /gpg --export/],
@@ -134,7 +134,7 @@ describe('a file that a program keeps its keys in', () => {
     ['gpg-agent private key', Buffer.from('Key: (private-key (rsa'), /--export-secret-keys/],
     ['ZIP archive', Buffer.from('PK\x03\x04..'), /unpack/],
   ] as const) {
-    it(`is called what it is, with the way out: ${name}`, () => {
+    it(`is identified, with advice on what to do: ${name}`, () => {
       const [part, ...more] = partsOf(octets);
       assert.deepEqual(
         [part?.kind, part?.kind === 'unreadable' && part.name, more],

@@ -12,14 +12,14 @@ const pkcs1 = (key: Buffer) => publicEncrypt({ key: publicKey, padding: constant
 
 describe('unwrapping an RSA transported key', () => {
   for (const lengthBytes of [5, 16, 24, 32]) {
-    it(`gives the ${lengthBytes} octets that were wrapped with PKCS#1 v1.5`, () => {
+    it(`returns the ${lengthBytes} bytes that were wrapped with PKCS#1 v1.5`, () => {
       const key = randomBytes(lengthBytes);
       assert.deepEqual(unwrapRsa(privateKey, PKCS1, pkcs1(key), lengthBytes), key);
     });
   }
 
   for (const hash of ['sha1', 'sha224', 'sha256', 'sha384', 'sha512'] as HashName[]) {
-    it(`gives the key that was wrapped with OAEP and ${hash}, with a label and without`, () => {
+    it(`returns the key that was wrapped with OAEP and ${hash}, with and without a label`, () => {
       const key = randomBytes(32);
       for (const label of [undefined, Buffer.from('label')]) {
         const options = { key: publicKey, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: hash };
@@ -34,7 +34,7 @@ describe('unwrapping an RSA transported key', () => {
     });
   }
 
-  it('whatever is wrong yields random octets of the expected length, each time others', () => {
+  it('returns fresh random bytes of the expected length for any invalid input', () => {
     const key = randomBytes(32);
     const good = Buffer.concat([Buffer.from([0, 2]), Buffer.alloc(221, 7), Buffer.from([0]), key]);
     assert.deepEqual(unwrapRsa(privateKey, PKCS1, raw(good), 32), key);

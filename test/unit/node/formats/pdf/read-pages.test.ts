@@ -1,11 +1,11 @@
-/** The reader of Chromium's PDFs: what it takes, what it leaves, and that nothing odd makes it more than a null. */
+/** The parser for Chromium's PDFs: what it keeps, what it drops, and that malformed input only yields null. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { foreignPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
 import { readPages } from '#node/formats/pdf/read/read-pages.ts';
 
-/** As Chromium writes it: a table of references, objects in the clear. */
+/** A PDF as Chromium writes it, with a cross-reference table and uncompressed objects. */
 function pdf(objects: readonly string[], trailer = ''): Buffer {
   let text = '%PDF-1.4\n';
   const offsets: number[] = [];
@@ -32,8 +32,8 @@ const OBJECTS = [
   '<</S /JavaScript /JS (never)>>',
 ];
 
-describe('a PDF of Chromium', () => {
-  it('gives its pages, what they need, and their order; nothing that acts', () => {
+describe('a PDF from Chromium', () => {
+  it('yields its pages in order, with their resources and without active content', () => {
     const read = readPages(pdf(OBJECTS), 10)!;
     assert.deepEqual(foreignPagesSchema.parse(read), read, 'it passes the socket');
     const [page] = read.pages;
@@ -58,7 +58,7 @@ describe('a PDF of Chromium', () => {
     });
   });
 
-  it('is refused when it is encrypted, has too many pages, circles, or streams that lie', () => {
+  it('is rejected if it is encrypted, or has too many pages, cycles or inconsistent streams', () => {
     const refused = (objects: readonly string[], trailer = ''): void =>
       assert.equal(readPages(pdf(objects, trailer), 10), null);
     refused(OBJECTS, '/Encrypt 9 0 R');
@@ -73,7 +73,7 @@ describe('a PDF of Chromium', () => {
     assert.equal(readPages(Buffer.alloc(0), 10), null);
   });
 
-  it('never throws, whatever was changed in it', () => {
+  it('never causes an exception, however it is modified', () => {
     const whole = pdf(OBJECTS);
     fc.assert(
       fc.property(

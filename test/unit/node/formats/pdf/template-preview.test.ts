@@ -1,4 +1,4 @@
-/** A template as it would look: the pages' own layout as a picture, texts in each language, and nothing that acts in it. */
+/** The template preview: the real page layout as an image, texts in each language, and no active content. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
@@ -10,7 +10,7 @@ const NOW = Date.UTC(2026, 10, 28);
 const base = { template: EMPTY_TEMPLATE, language: 'en', domain: 'clinic.example' } as const;
 
 describe('the preview of a template', () => {
-  it('draws cover and last page, in the page, the colour and with the logo of the form', () => {
+  it('draws the cover and the last page with the page size, colour and logo from the form', () => {
     const logo = { type: 'image/png', base64: pdfFixture('logo.png').toString('base64') } as const;
     const template = templateSchema.parse({ accent: '#123456', page: 'a4', logo });
     for (const sheet of ['cover', 'last'] as const) {
@@ -23,7 +23,7 @@ describe('the preview of a template', () => {
     }
   });
 
-  it('follows what is typed, and takes no text for markup', () => {
+  it('reflects the typed text, and never treats it as markup', () => {
     const typed = (coverTitle: string): string => {
       const template = templateSchema.parse({ texts: { en: { coverTitle } } });
       const made = templatePreview({ ...base, template, sheet: 'cover' }, NOW);
@@ -41,7 +41,7 @@ describe('the preview of a template', () => {
     ]);
   });
 
-  it('shows the mails around the PDF in each language, with no password of anybody', () => {
+  it('shows the accompanying emails in each language, without any real password', () => {
     for (const language of LANGUAGES) {
       for (const sheet of ['mail', 'notice', 'invitation'] as const) {
         const made = templatePreview({ ...base, language, sheet }, NOW);

@@ -1,4 +1,4 @@
-/** The turns of an upgrade, with the real decider and gateways that are played. */
+/** The rolling upgrade job, with the real decider and simulated gateways. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
@@ -28,7 +28,7 @@ class Played {
   isUp = true;
   chore = new UpgradeJob();
   last: Installation | null = null;
-  /** What the installation does to it. */
+  /** The effect of the installation on this gateway. */
   installs: () => Partial<Installation> = () => this.restarts('2.0');
 
   constructor(name: string, role: GatewayRole = 'voter') {
@@ -99,7 +99,7 @@ function upgrading(t: TestContext, ...all: Played[]) {
         withoutDrain: false,
         at: Date.now(),
       }),
-    /** How it stands after so many looks of each. */
+    /** The state after each gateway has polled this many times. */
     async after(looks = 100): Promise<string> {
       for (let look = 0; look < looks; look++) {
         t.mock.timers.tick(POLL_MS);
@@ -115,7 +115,7 @@ function upgrading(t: TestContext, ...all: Played[]) {
 const two = (): [Played, Played] => [new Played('a'), new Played('b')];
 
 describe('the turns of an upgrade', () => {
-  it('come one after the other, those that do not vote first, and none for a witness or who has the version', async (t) => {
+  it('run one at a time, non-voters first, and skip witnesses and gateways that already have the version', async (t) => {
     const has = new Played('has');
     has.restarts('2.0');
     const others = [new Played('w', 'witness'), new Played('s', 'standby'), new Played('f', 'gateway')];
@@ -127,7 +127,7 @@ describe('the turns of an upgrade', () => {
     );
   });
 
-  it('install nothing while a member is away, also one that went during the drain', async (t) => {
+  it('install nothing while a member is down, even one that went down during the drain', async (t) => {
     const witness = new Played('w', 'witness');
     const { acts, after, goOn } = upgrading(t, ...two(), witness);
     assert.equal(await after(1), 'running a drain');
@@ -139,7 +139,7 @@ describe('the turns of an upgrade', () => {
     assert.equal(await after(), 'complete');
   });
 
-  it('stop with the words of apt, and try again when they are told to', async (t) => {
+  it("stop with apt's error message, and retry on request", async (t) => {
     const [a, b] = two();
     a.installs = () => ({ end: 'failed', problem: 'no room' });
     const { acts, after, goOn } = upgrading(t, a, b);
@@ -159,7 +159,7 @@ describe('the turns of an upgrade', () => {
     assert.equal(await upgrading(t, a, b).after(), 'stopped a install it does not answer b, after 1 min');
   });
 
-  it('stop at a new version of which a process ends again and again', async (t) => {
+  it('stop if a process of the new version keeps crashing', async (t) => {
     const [a, b] = two();
     const { after } = upgrading(t, a, b);
     assert.equal(await after(4), 'running a check');
@@ -170,13 +170,13 @@ describe('the turns of an upgrade', () => {
     assert.match(await after(0), /^stopped a check process send/);
   });
 
-  it('stop at a new version that accepts no mail', async (t) => {
+  it('stop if the new version accepts no mail', async (t) => {
     const [a, b] = two();
     a.facts.acceptsMail = false;
     assert.match(await upgrading(t, a, b).after(), /^stopped a accept it accepts no mail/);
   });
 
-  it('wait for an installation by hand as long as it takes, and take no other version', async (t) => {
+  it('wait indefinitely for a manual installation, and accept no other version', async (t) => {
     const [a, b] = two();
     a.facts.offers = null;
     const { after, goOn } = upgrading(t, a, b);
@@ -189,7 +189,7 @@ describe('the turns of an upgrade', () => {
     assert.equal(await after(), 'complete');
   });
 
-  it('ask for an installation by hand only while the other members are there', async (t) => {
+  it('request a manual installation only while the other members are up', async (t) => {
     const [a, b] = two();
     a.facts.offers = null;
     const { after } = upgrading(t, a, b, new Played('c'));
@@ -217,7 +217,7 @@ describe('the turns of an upgrade', () => {
     );
   });
 
-  it('do not lead to an older version by hand', () => {
+  it('do not allow a manual downgrade', () => {
     const [member] = surveyOf([new Played('a')]).members;
     const facts = { ...WELL, version: '1.10.0+5.gabc', offers: null };
     assert.match(lacksVersion({ ...member!, facts }, '1.9.0'), /which is newer/);
@@ -226,13 +226,13 @@ describe('the turns of an upgrade', () => {
     assert.match(lacksVersion({ ...member!, facts }, '1.10.0+4.gdef'), /which is newer/);
   });
 
-  it('name a gateway that has joined with an older one, and none that is ahead or silent', () => {
+  it('name a gateway that joined with an older version, but none that is ahead or unresponsive', () => {
     const versions = { a: '1.10.0', b: '1.9.0', c: '1.11.0', d: '' };
     const gateways = Object.entries(versions).map(([name, version]) => ({ name, version }));
     assert.deepEqual(outdatedGateways(gateways, '1.10.0'), ['b']);
   });
 
-  it('are offered with the newest version last, also when a gateway is ahead', () => {
+  it('are offered with the newest version last, even if a gateway is ahead', () => {
     const [a, b] = two();
     Object.assign(a.facts, { version: '2.0', offers: ['3.0', '4.0'] });
     b.facts.offers = ['1.5', '2.0', '3.0'];

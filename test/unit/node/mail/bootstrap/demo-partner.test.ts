@@ -1,5 +1,6 @@
 /**
- * The try-out's partner comes into the log once, trusted, however often the gateway starts.
+ * The demo mode's partner is recorded once, as trusted, however often the gateway starts.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -14,7 +15,7 @@ import { demoPartner } from '#node/mail/demo/demo-partner.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { all, openLog } from '../../../../support/consensus/scratch-log.ts';
 
-describe('the demonstration partner at the first start', () => {
+describe('the demo partner at the first start', () => {
   const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-first-')));
   const now = Date.now();
   let log: Awaited<ReturnType<typeof openLog>>;
@@ -32,11 +33,11 @@ describe('the demonstration partner at the first start', () => {
     rmSync(layout.root, { recursive: true, force: true });
   });
 
-  it('is not waited for without end', async () => {
+  it('is not waited for indefinitely', async () => {
     assert.equal(await importDemoPartner(ledger(), layout, now, 100), false);
   });
 
-  it('is trusted as by an operator, with the first start as the reason', async () => {
+  it('is trusted as if by an operator, with the first start as the reason', async () => {
     const { smime } = await demoPartner(layout, now);
     assert.equal(await importDemoPartner(ledger(), layout, now), true);
     const stored = await all(log.readStream(certificateStream(smime.certificate.sha256)));

@@ -1,4 +1,4 @@
-/** What is found out about a mail from outside, where DNS is silent, the peer is a server of the own network, or a stranger is odd. */
+/** Authentication checks on incoming mail when DNS does not respond, the peer is an internal server, or the input is malformed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -31,7 +31,7 @@ const REJECTS = {
   'partner.example': 'v=spf1 ip4:8.8.4.4 -all',
 };
 
-describe('the check of a mail from outside', () => {
+describe('the authentication check of an incoming message', () => {
   it('fails a forgery', async () => {
     const { words, results, chain } = await checkMail(received(MAIL, '8.8.8.8'), HOST, dns(REJECTS));
     assert.deepEqual(words, { spf: 'fail', dkim: 'none', dmarc: 'fail', arc: 'none' });
@@ -41,13 +41,13 @@ describe('the check of a mail from outside', () => {
     assert.deepEqual([good.words.spf, good.words.dmarc], ['pass', 'pass']);
   });
 
-  it('does not blame a sender whom only a server of the own network has seen', async () => {
+  it('does not fail a sender that only an internal server has seen', async () => {
     const { words, results } = await checkMail(received(MAIL, '10.0.0.5'), HOST, dns(REJECTS));
     assert.deepEqual([words.spf, words.dmarc], ['none', 'none']);
     assert.doesNotMatch(results, /fail/);
   });
 
-  it('goes on when DNS is silent, and seals nothing then', async () => {
+  it('continues if DNS does not respond, and then adds no seal', async () => {
     const silent: Pick<FetchPort, 'dnsRecords'> = {
       dnsRecords: async () => ({ kind: 'timeout', detail: 'no answer' }),
     };
@@ -57,7 +57,7 @@ describe('the check of a mail from outside', () => {
     assert.equal(chain, null);
   });
 
-  it('asks DNS a limited number of questions, however many signatures there are', async () => {
+  it('limits its DNS queries, however many signatures there are', async () => {
     let asked = 0;
     const counting: Pick<FetchPort, 'dnsRecords'> = {
       async dnsRecords() {
@@ -74,7 +74,7 @@ describe('the check of a mail from outside', () => {
     assert.ok(Math.max(...results.split('\r\n').map((line) => line.length)) <= 998);
   });
 
-  it('writes no line that a stranger has broken, and never rejects', async () => {
+  it('writes no line break from untrusted input, and never rejects', async () => {
     const odd = [
       'From: <a@x.example>, <b@y.example>\r\nFrom: c\r\n\r\n',
       '\r\n',

@@ -1,4 +1,4 @@
-/** What the search for challenges costs a mail that is none. */
+/** The cost of checking an ordinary message for an ACME challenge. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -9,7 +9,7 @@ import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { answerChallenge } from '#node/mail/protect/pipeline/plan/acme-challenge.ts';
 
-it('a header is looked at once, not for each of a thousand recipients', async () => {
+it('the header is read once, not once for each of a thousand recipients', async () => {
   const recipients = Array.from({ length: 1000 }, (_, i) => `p${i}@example.org`);
   const text = `From: bob@partner.example\r\nTo: ${recipients.join(', ')}\r\n\r\nhello\r\n`;
   const { octets, entity } = entityOf(octetsOf(Buffer.from(text))) ?? assert.fail();

@@ -1,4 +1,4 @@
-/** What a cloud would refuse for its size is not encrypted first. */
+/** A message that a cloud would reject as too large is not encrypted first. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { CopyGroup } from '#domain/mail/groups.ts';
@@ -15,7 +15,7 @@ const group = {
   copy: { protection: { encrypt: 'smime' } },
 } as unknown as CopyGroup;
 
-it('a mail by way of a cloud may have a third less than the cloud takes', async () => {
+it("the size limit for a message routed through a cloud is a third below the cloud's own", async () => {
   const bounded = withCloudSizeLimit(protector, { in: {}, out: 'contoso' });
   assert.equal(await bounded(mailOf(80), group, []), done);
   const refused = await bounded(mailOf(83), group, []);

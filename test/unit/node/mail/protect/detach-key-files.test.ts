@@ -1,4 +1,4 @@
-/** Which key files leave a mail: none that holds anything else, since that would be lost with it. */
+/** A key file is detached only if it contains nothing else, which would otherwise be lost. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -18,7 +18,7 @@ const { der } = make({
 }).certificate;
 const pem = `-----BEGIN CERTIFICATE-----\r\n${Buffer.from(der).toString('base64')}\r\n-----END CERTIFICATE-----\r\n`;
 
-/** Everything that is asked about is in the store. */
+/** Every queried certificate is in the store. */
 const ask = (async () => true) as unknown as Ask;
 
 async function isTaken(file: Uint8Array | string): Promise<boolean> {
@@ -32,11 +32,11 @@ async function isTaken(file: Uint8Array | string): Promise<boolean> {
   return (await detachKeyFiles(version, from, ask)).takenOut !== undefined;
 }
 
-it('a certificate alone is taken out, as DER or PEM', async () => {
+it('a file with only a certificate is detached, as DER or PEM', async () => {
   assert.deepEqual([await isTaken(der), await isTaken(pem), await isTaken(pem + pem)], [true, true, true]);
 });
 
-it('what somebody wrote beside it, or put behind it, stays with it', async () => {
+it('a file with additional text or trailing data stays attached', async () => {
   assert.equal(await isTaken(`Call me to compare: 0123 456\r\n${pem}`), false);
   assert.equal(await isTaken(`${pem}The contract is signed.`), false);
   assert.equal(

@@ -1,4 +1,4 @@
-/** What of a mail is queued, returned and held, and in which order. */
+/** Which parts of a message are queued, bounced and quarantined, and in which order. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -78,8 +78,8 @@ function mail(ends: { leave?: string[]; hold?: [string, string][]; back?: string
   return whole as unknown as ProtectedMail;
 }
 
-describe('a copy beside the mail', () => {
-  it('asks later servers for no report: its sender knows nothing of it', async () => {
+describe('an additional copy', () => {
+  it('requests no delivery reports, because the sender does not know about it', async () => {
     const { ports } = gateway();
     const headers: QueueHeader[] = [];
     const queue = { write: async (copies: QueueCopy[]) => headers.push(...copies.map((c) => c.header)) };
@@ -125,8 +125,8 @@ describe('recipients who share a queue entry', () => {
   });
 });
 
-describe('a mail that is held for some', () => {
-  it('does not leave for the others when it cannot be held: each new try would send it again', async () => {
+describe('a message that is quarantined for some recipients', () => {
+  it('is not sent to the others if quarantining fails, because each retry would send it again', async () => {
     const { folder, ports } = gateway();
     mkdirSync(dirname(folder.layout.spoolHold), { recursive: true });
     writeFileSync(folder.layout.spoolHold, 'in the way');
@@ -134,7 +134,7 @@ describe('a mail that is held for some', () => {
     assert.deepEqual(folder.queued(), []);
   });
 
-  it('lies there once for all who wait for the same', async () => {
+  it('is stored once for all recipients with the same reason', async () => {
     const { folder, ports } = gateway();
     const hold: [string, string][] = [
       ['b', 'no key'],
@@ -153,8 +153,8 @@ describe('a mail that is held for some', () => {
   });
 });
 
-describe('a mail that is tried again', () => {
-  it('leaves no hold behind for whom it can go out now, and touches no other', async () => {
+describe('a retried message', () => {
+  it('clears the quarantine entries of recipients it can now be sent to, and no others', async () => {
     const { folder, ports } = gateway();
     const { spoolHold } = folder.layout;
     const holds = (): number => readdirSync(spoolHold).filter((name) => name.endsWith('.sgf')).length;
@@ -175,8 +175,8 @@ describe('a mail that is tried again', () => {
   });
 });
 
-describe('a mail that goes back', () => {
-  it('for more recipients in its second run is told of all of them', async () => {
+describe('a bounced message', () => {
+  it('is reported for all recipients if its second run bounces more of them', async () => {
     const { folder, ports } = gateway();
     await enqueueMail(mail({ back: ['b'] }), false, ports);
     await enqueueMail(mail({ back: ['b'] }), false, ports);
@@ -186,7 +186,7 @@ describe('a mail that goes back', () => {
   });
 });
 
-describe('a mail whose files go by webmail', () => {
+describe('a message whose attachments go to webmail', () => {
   const split = (): ProtectedMail => {
     const whole = mail({ leave: ['mia', 'mia'] });
     const [text, letter] = whole.outgoing as [OutgoingMail, OutgoingMail];
@@ -210,7 +210,7 @@ describe('a mail whose files go by webmail', () => {
     return written;
   };
 
-  it('waits behind them', async () => {
+  it('is queued behind them', async () => {
     const [letter, ...others] = await run(() => []);
     assert.equal(others.length, 0);
     assert.equal(letter?.header.webmail?.server, 'dmz');

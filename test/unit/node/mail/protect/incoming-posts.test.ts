@@ -1,4 +1,4 @@
-/** What came from webmail and cannot be taken: put aside when nothing can be made of it, kept when it is the machine that fails. */
+/** Webmail submissions that cannot be processed are set aside if they are invalid, and kept if the fault is the machine's. */
 import { deepEqual } from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spoo
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
-it('mails codes to sign in with while the log takes no changes', async () => {
+it('sends sign-in codes while the log accepts no changes', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));
   const { privateKey, publicKey } = newBoxKey();
   const about = { mailbox: '0'.repeat(32), atMs: 1 };
@@ -54,10 +54,10 @@ it('mails codes to sign in with while the log takes no changes', async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('puts aside only what itself is wrong', async () => {
+it('sets aside only submissions that are themselves invalid', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));
   const nameOf = (id: string): string => `a.${id.repeat(26)}.${'0'.repeat(32)}.sgf`;
-  mkdirSync(join(folder, nameOf('1'))); // Reading it fails as on a bad disk.
+  mkdirSync(join(folder, nameOf('1'))); // Reading it fails as it would on a bad disk.
   writeFileSync(join(folder, nameOf('2')), 'no sealed file');
   const log = pino({ level: 'silent' });
   const stop = startPostImport({ layout: { webmailPosts: folder }, log } as unknown as PostPorts);

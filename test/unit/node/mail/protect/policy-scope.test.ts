@@ -1,4 +1,4 @@
-/** Whose rules decide, where a hospital and a town hall share the gateway. */
+/** Whose rules apply when a hospital and a town hall share the gateway. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { plainClaim } from '#domain/mail/author.ts';
@@ -49,7 +49,7 @@ function rulingFor(question: Partial<FactsRequest>, boundTo: string | null = nul
 }
 
 describe('the owners of mail domains', () => {
-  it('go to a worker once, and again when a domain changes', async () => {
+  it('are sent to a worker once, and again when a domain changes', async () => {
     const models = new ReadModels();
     const events = recorded(...HISTORY, ...domain('library.example', 'town'));
     for (const event of events.slice(0, HISTORY.length)) models.apply(event);
@@ -77,21 +77,21 @@ describe('the owners of mail domains', () => {
   });
 });
 
-describe('the rule book that decides', () => {
-  it('is that of the author for mail from inside, for each recipient', () => {
+describe('the applicable rule set', () => {
+  it("is the author's for mail from inside, for every recipient", () => {
     const recipients = ['x@partner.example', 'nurse@hospital.example', 'clerk@town.example'];
     const ruling = rulingFor({ sender: 'mayor@town.example', recipients });
     for (const recipient of recipients)
       assert.deepEqual(ruling.of(recipient), { organisation: 'town', position: TOWN });
     assert.deepEqual(recipients.map(ruling.isOurs), [false, false, true]);
   });
-  it('is that of each recipient for mail from outside', () => {
+  it("is each recipient's for mail from outside", () => {
     const recipients = ['nurse@hospital.example', 'clerk@town.example', 'pupil@school.example'];
     const ruling = rulingFor({ sender: 'mayor@town.example', zone: 'outside', recipients });
     assert.deepEqual(recipients.map(ruling.of), [
       { organisation: 'first', position: COMMON },
       { organisation: 'town', position: TOWN },
-      { organisation: 'school', position: COMMON }, // It has none of its own.
+      { organisation: 'school', position: COMMON }, // This organisation has no rule set of its own.
     ]);
     assert.deepEqual(recipients.map(ruling.isOther), [true, false, true]);
     assert.deepEqual(
@@ -107,7 +107,7 @@ describe('the rule book that decides', () => {
       [COMMON],
     );
   });
-  it('is found by whatever a mail from inside says of itself', () => {
+  it('is found from any sender information in a message from inside', () => {
     const of = (question: Partial<FactsRequest>): string => rulingFor(question).ruleBook.organisation;
     assert.equal(of({ sender: 'invoice-17@bounces.town.example' }), 'town');
     assert.equal(of({ claim: plainClaim('postmaster@town.example') }), 'town');
@@ -117,9 +117,9 @@ describe('the rule book that decides', () => {
       passedOn: true,
       addressedTo: ['a@school.example'],
     };
-    assert.equal(of({ sender: 'x@partner.example', claim: passedOn }), 'school'); // From is what a stranger wrote.
+    assert.equal(of({ sender: 'x@partner.example', claim: passedOn }), 'school'); // The From address is external.
   });
-  it('is that of the organisation whose mail server the listener is for, whoever the mail says it is by', () => {
+  it("is that of the listener's organisation, whoever the message claims to be from", () => {
     const ruling = rulingFor({ sender: 'mayor@town.example', recipients: ['clerk@town.example'] }, 'first');
     assert.equal(ruling.ruleBook.organisation, 'first');
     assert.equal(ruling.isOurs('mayor@town.example'), false);

@@ -1,11 +1,11 @@
-/** What became of a mail for each recipient. */
+/** The outcome of a message for each recipient. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { OutgoingMail } from '#domain/mail/stages.ts';
 import { recipientResults } from '#node/mail/protect/pipeline/contracts/report.ts';
 
-describe('the fate of a recipient', () => {
-  it('is the first hold or return, and each copy once, in order', () => {
+describe("a recipient's outcome", () => {
+  it('is the first quarantine or bounce, and each copy once, in order', () => {
     const copies = [['a', 'b', 'a'], ['b'], ['a']];
     const outgoing = copies.map((plannedFor, index) => ({ index, plannedFor }) as unknown as OutgoingMail);
     const held = ['first', 'second'].map((reason) => ({ recipient: { address: 'c' }, reason, waitsFor: [] }));

@@ -1,4 +1,4 @@
-/** The header as a mail leaves. */
+/** The header of a message as it is sent. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -33,14 +33,14 @@ async function stamped(
 
 describe('a subject command', () => {
   for (const zone of ['inside', 'outside'] as const) {
-    it(`is taken out of a mail from ${zone}`, async () => {
+    it(`is removed from a message from ${zone}`, async () => {
       const mail = 'From: a@x.example\r\nSubject: {Secure} offer {1}\r\n\r\nhello\r\n';
       assert.equal(await stamped(zone, mail), mail.replace('{Secure} ', ''));
       assert.equal(await stamped(zone, mail, true), mail.replace('{Secure} ', ''));
     });
   }
 
-  it('is taken out wherever it stands, and however it is written', async () => {
+  it('is removed in any position and spelling', async () => {
     const of = async (subject: string): Promise<string> =>
       (await stamped('inside', `From: a@x.example\r\n${subject}\r\n\r\nhello\r\n`)).split('\r\n')[1] ?? '';
     for (const subject of [
@@ -54,7 +54,7 @@ describe('a subject command', () => {
     assert.equal(await of('Thread-Topic: {secure} offer'), 'Thread-Topic: offer');
   });
 
-  it('stays in a mail to a colleague that a rule leaves as it is, so that it holds for his partner, too', async () => {
+  it('stays in an internal message that a rule leaves unchanged, so that it still applies if the colleague forwards it', async () => {
     const mail = 'From: a@x.example\r\nSubject: {secure} offer\r\n\r\nhello\r\n';
     assert.equal(await stamped('inside', mail, true, true), mail);
     assert.equal(await stamped('outside', mail, true, true), mail.replace('{secure} ', ''));
@@ -90,7 +90,7 @@ describe("the gateway's own subject tags", () => {
 });
 
 describe('Bcc', () => {
-  it('of a mail from inside is seen by nobody, also of an untouched one', async () => {
+  it('is removed from mail from inside, even if the message is otherwise unchanged', async () => {
     const mail = 'From: a@x.example\r\nBcc: b@x.example\r\n\r\nhello\r\n';
     assert.equal(await stamped('inside', mail, true), mail.replace('Bcc: b@x.example\r\n', ''));
   });

@@ -1,4 +1,4 @@
-/** Keys of spooled mails: one question for the mails of one second, and a changed box stays closed. */
+/** The keys of spooled messages: one call unseals all that were sealed in the same second, and a modified box is rejected. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -33,8 +33,8 @@ function asked(keptMs?: number) {
   return { open, questions: () => questions };
 }
 
-describe('keys of spooled mails', () => {
-  it('are opened with one question for all that were sealed together', async () => {
+describe('the keys of spooled messages', () => {
+  it('are unsealed with one call for all that were sealed together', async () => {
     const { open, questions } = asked();
     const keys = Array.from({ length: 20 }, () => randomBytes(32));
     const boxes = keys.map((key) => sealToPublicKey(pair.publicKey, key));
@@ -42,7 +42,7 @@ describe('keys of spooled mails', () => {
     assert.equal(questions(), 1);
   });
 
-  it('stay closed when the box was changed or is for somebody else', async () => {
+  it('stay sealed if the box was modified or is for another recipient', async () => {
     const { open } = asked();
     const box = sealToPublicKey(pair.publicKey, randomBytes(32));
     await open(box);
@@ -53,7 +53,7 @@ describe('keys of spooled mails', () => {
     await assert.rejects(open(box.subarray(0, 20)));
   });
 
-  it('of a damaged mail does not count for those that were sealed with it', async () => {
+  it('are not affected by a damaged message that was sealed with them', async () => {
     const open = spoolKeyCache({
       async sealedKeySecret({ box }) {
         try {
@@ -79,13 +79,13 @@ describe('keys of spooled mails', () => {
     );
   });
 
-  it('are right for each of many that are asked for at once', async () => {
+  it('are correct for each of many concurrent requests', async () => {
     const vault = { series: async () => [], existing: async () => Buffer.from(pair.privateKey) };
     const keys = new SealingKeys(vault as never, 'spool');
     await keys.refresh(FIRST_SERIES);
     const other = newBoxKey().publicKey;
     const boxes = Array.from({ length: 80 }, (_, n) => {
-      sealToPublicKey(other, Buffer.alloc(1)); // The next one begins a new agreement.
+      sealToPublicKey(other, Buffer.alloc(1)); // The next one starts a new key agreement.
       return sealToPublicKey(pair.publicKey, Buffer.from([n]));
     });
     const secrets = await Promise.all(boxes.map((box) => keys.secretOf(box)));
@@ -95,7 +95,7 @@ describe('keys of spooled mails', () => {
     );
   });
 
-  it('are asked for again when the answer is forgotten', async () => {
+  it('are requested again after the cached result is evicted', async () => {
     const { open, questions } = asked(1);
     const key = randomBytes(32);
     const box = sealToPublicKey(pair.publicKey, key);

@@ -1,4 +1,4 @@
-/** A letter for a mailbox that another gateway has brought there before it was lost: its reader is told of it, once. */
+/** If a lost gateway had already delivered a message to a webmail mailbox, its recipient is still notified, once. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
@@ -13,14 +13,14 @@ const idsOf = (...left: string[]): string[] =>
     ({ header, followedBy = [] }) => header.queueId + followedBy.map((next) => `+${next.header.queueId}`),
   );
 
-describe('what is still to leave of a mail', () => {
-  it('is all of a mail of our own', () => {
+describe('what remains to be sent of a message', () => {
+  it("is everything for one of the gateway's own messages", () => {
     assert.deepEqual(idsOf(), ['one+told', 'two+told', 'notice']);
   });
-  it('is the announcement alone when the letter has arrived', () => {
+  it('is only the notification if the message is already in the mailbox', () => {
     assert.deepEqual(idsOf('one', 'two', 'notice'), ['told']);
   });
-  it('is no second announcement', () => {
+  it('is never a second notification', () => {
     assert.deepEqual(idsOf('one', 'told'), ['two', 'notice']);
   });
 });

@@ -1,4 +1,4 @@
-/** Which of the OpenPGP keys that come with mail are kept for an operator. */
+/** Which OpenPGP keys received by email are stored for an operator to review. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import pino from 'pino';
@@ -53,28 +53,28 @@ function keptOfAll(keys: readonly SentKey[], ...history: Happening[]): string[] 
   return kept;
 }
 
-describe('a key that came with a mail', () => {
-  it('is kept, and the log says with which mail', () => {
+describe('a key received in a message', () => {
+  it('is stored, and the log names the message', () => {
     assert.deepEqual(keptOf(sent()), ['b0b came with the mail s']);
     assert.deepEqual(keptOf(sent({ signed: true })), ['b0b came with the signed mail s']);
   });
 
-  it('unsigned is left where another key is known; signed it waits beside that', () => {
+  it('is ignored if it is unsigned and another key is known, and stored next to that key if it is signed', () => {
     assert.deepEqual(keptOf(sent(), known('01d')), []);
     assert.equal(keptOf(sent({ signed: true }), known('01d')).length, 1);
   });
 
-  it('is left when an old mail brings it again', () => {
+  it('is ignored if an old message brings it again', () => {
     assert.deepEqual(keptOf(sent({ signed: true, sentAtMs: 500 }), known('01d')), []);
   });
 
-  it('is left when it is of no use', () => {
+  it('is ignored if it is unusable', () => {
     for (const change of [{ revoked: true }, { facts: { ...facts(), usages: [] } }])
       assert.deepEqual(keptOf(sent({ signed: true, ...change })), []);
     assert.deepEqual(keptOf(sent({ facts: { ...facts(), usages: ['sign'] } })), []);
   });
 
-  it('in a newer copy is recorded once a day when it is trusted, and never before; a revocation always', () => {
+  it('is updated at most once a day and only if trusted, but a revocation is always recorded', () => {
     const copy = (publicKey: string): SentKey => sent({ facts: { ...facts(), publicKey } });
     const trusted: Happening = { openpgp: 'b0b', atMs: 1000, event: { type: 'PartnerKeyTrusted', at: 1000 } };
     assert.deepEqual(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b')), []);
@@ -82,7 +82,7 @@ describe('a key that came with a mail', () => {
     assert.equal(keptOf({ ...copy('AAAB'), revoked: true }, known('b0b')).length, 1);
   });
 
-  it('unsigned cannot take the room of signed ones', () => {
+  it('cannot crowd out signed keys if it is unsigned', () => {
     const flood = Array.from({ length: 100 }, (_, i) => known(`f${i}`, `x${i}@evil.example`));
     assert.deepEqual(keptOf(sent(), ...flood), []);
     assert.equal(keptOf(sent({ signed: true }), ...flood).length, 1);

@@ -1,4 +1,4 @@
-/** What a worker does not ask again: verdicts on signers, announcements of partners. */
+/** What a worker caches: signer validation results and partners' announcements. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -20,7 +20,7 @@ const question = (certificate: string, atMs = 1000) => ({
   atMs,
 });
 
-test('a verdict counts for the position of the log that it was made at', async () => {
+test('a validation result is valid only for the log position at which it was computed', async () => {
   const { ask, count } = counting([
     { problem: null, identity: IDENTITY },
     { problem: 'revoked', identity: IDENTITY },
@@ -30,24 +30,24 @@ test('a verdict counts for the position of the log that it was made at', async (
   assert.equal(await verdict('17'), null);
   assert.equal(await verdict('17'), null);
   assert.equal(count(), 1);
-  assert.equal(await verdict('18'), 'revoked'); // The next event of the log: asked anew.
+  assert.equal(await verdict('18'), 'revoked'); // After the next event in the log, it is computed again.
   assert.equal(await verdict(null), 'revoked');
   assert.equal(await verdict(null), 'revoked');
   assert.equal(count(), 4);
 });
 
-test('another certificate, other material and another time are other questions', async () => {
+test('a different certificate, different supporting material or a different time is a cache miss', async () => {
   const { ask, count } = counting([{ problem: null, identity: IDENTITY }]);
   await validateSigner(ask, question('two'), '20');
   await validateSigner(ask, question('three'), '20');
   await validateSigner(ask, { ...question('two'), others: [] }, '20');
-  // The same octets, cut at another place.
+  // The same bytes, split at a different place.
   await validateSigner(ask, { ...question('twois'), others: [Buffer.from('suer')] }, '20');
   await validateSigner(ask, question('two', 3_600_000), '20');
   assert.equal(count(), 5);
 });
 
-test('an announcement is told again only when it says something new', async () => {
+test('an announcement is reported again only if it contains something new', async () => {
   const { ask, count } = counting([null]);
   const announced = {
     address: 'bob@partner.example',
@@ -64,7 +64,7 @@ test('an announcement is told again only when it says something new', async () =
   await announce(ask, { ...announced, certificate: 'cd', capabilities: [] });
   await announce(ask, { ...announced, address: 'eve@partner.example' });
   assert.equal(count(), 4);
-  // Another certificate for answers is news; another mail that brings the same one is not.
+  // A different encryption certificate is new; another message with the same one is not.
   const eve = {
     ...announced,
     address: 'eve@partner.example',

@@ -1,4 +1,4 @@
-/** The reader of message octets against a plain reference, in every cut. */
+/** Compares the message body reader with a simple reference, for any chunking. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -11,7 +11,7 @@ interface Read {
   readonly bare: boolean;
 }
 
-/** RFC 5321 §4.5.2 said with regular expressions; `text` is all of it. */
+/** RFC 5321 §4.5.2 expressed with regular expressions. `text` is the complete input. */
 function reference(text: string): Read {
   const end = /(?:^|\r\n)\.\r\n/.exec(text);
   const message = end ? text.slice(0, end.index + end[0].length - 3) : text;
@@ -41,8 +41,8 @@ const text = fc
   })
   .map((parts) => parts.join(''));
 
-describe('the reader of message octets', () => {
-  it('agrees with the reference on any text in any cut (property)', () => {
+describe('the message body reader', () => {
+  it('agrees with the reference for any text and chunking (property)', () => {
     fc.assert(
       fc.property(text, fc.array(fc.nat(40), { maxLength: 6 }), (whole, cuts) => {
         const points = [
@@ -53,17 +53,17 @@ describe('the reader of message octets', () => {
         const found = read(points.slice(1).map((end, i) => whole.slice(points[i], end)));
         const wanted = reference(whole);
         assert.equal(found.ended, wanted.ended);
-        // Whether a CR at the very end is bare is not known before the next octet.
+        // Whether a final CR is bare is not known until the next byte.
         if (wanted.ended || !whole.endsWith('\r')) assert.equal(found.bare, wanted.bare);
         assert.equal(found.rest, wanted.rest);
-        // A message that is refused may have lost a CR behind a dot; one that did not end is dropped anyway.
+        // A rejected message may have lost a CR after a dot, and an unterminated one is dropped anyway.
         if (wanted.ended && !wanted.bare) assert.equal(found.mail, wanted.mail);
       }),
       { numRuns: 5000, seed: 20261123 },
     );
   });
 
-  it('without dots (BDAT) changes nothing and sees every bare line end (property)', () => {
+  it('without dot-stuffing (BDAT) changes nothing and detects every bare line ending (property)', () => {
     fc.assert(
       fc.property(text, fc.nat(30), (whole, cut) => {
         const reader = new BodyReader(false);

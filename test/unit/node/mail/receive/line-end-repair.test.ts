@@ -1,4 +1,4 @@
-/** Bare CR and LF become CRLF, wherever the input is cut. */
+/** Bare CR and LF become CRLF, however the input is chunked. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -42,8 +42,8 @@ const HEADER = 'Subject: x\r\n\r\n';
 const bodies = fc.string({ unit: fc.constantFrom('\r', '\n', '\r\n', '.', 'a'), maxLength: 30 });
 const sizes = fc.integer({ min: 1, max: 50 });
 
-describe('the repair of line ends', () => {
-  it('changes nothing but line ends (property)', () => {
+describe('the repair of line endings', () => {
+  it('changes nothing but line endings (property)', () => {
     fc.assert(
       fc.property(bodies, sizes, (body, size) => {
         const wanted = body.replace(/\r*\n|\r+$|\r/g, '\r\n');
@@ -53,7 +53,7 @@ describe('the repair of line ends', () => {
     );
   });
 
-  it('gives the same DATA message in any cut (property)', () => {
+  it('gives the same DATA message for any chunking (property)', () => {
     fc.assert(
       fc.property(bodies, sizes, (body, size) => {
         const whole = `${HEADER}${body}\r\n.\r\n`;

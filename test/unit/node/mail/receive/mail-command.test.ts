@@ -13,7 +13,7 @@ function statusOf(text: string, kind: 'MAIL' | 'RCPT' = 'MAIL'): string {
 }
 
 describe('MAIL FROM', () => {
-  it('is read with all its parameters', () => {
+  it('is parsed with all its parameters', () => {
     const parsed = parseMail(
       ' from: <"a b"@Example.ORG>  size=12 BODY=8bitmime RET=full ENVID=QQ+3D1 SMTPUTF8',
       CLEAR,
@@ -30,7 +30,7 @@ describe('MAIL FROM', () => {
     assert.equal(empty.ok && empty.value.sender, null);
   });
 
-  it('is refused with the code of what is wrong', () => {
+  it('is rejected with the matching reply code', () => {
     const wrong: Record<string, string[]> = {
       '501 5.1.7': [
         '',
@@ -77,13 +77,13 @@ describe('a sender as servers write it', () => {
     'backup@file_server.b.example': 'backup@file_server.b.example',
     'a@b.example.': 'a@b.example',
   })) {
-    it(`is taken: ${path}`, () => {
+    it(`is accepted: ${path}`, () => {
       const parsed = parseMail(` FROM:<${path}>`, CLEAR);
       assert.equal(parsed.ok && parsed.value.sender, address);
     });
   }
 
-  it('stays strict for recipients, whose keys and rules are chosen by the address', () => {
+  it('is parsed more leniently than a recipient, whose address selects keys and rules', () => {
     for (const path of ['a%x.example@b.example', 'x.example!a@b.example', 'a..b@c.example'])
       assert.equal(statusOf(` TO:<${path}>`, 'RCPT'), '501 5.1.3', path);
     const routed = parseRecipient(' TO:<@relay.example:a@b.example>', false, HOST);
@@ -92,7 +92,7 @@ describe('a sender as servers write it', () => {
 });
 
 describe('RCPT TO', () => {
-  it('is read with its DSN parameters, postmaster without a domain too', () => {
+  it('is parsed with its DSN parameters, including postmaster without a domain', () => {
     const parsed = parseRecipient(
       ' TO:<b@example.org> NOTIFY=delay,FAILURE ORCPT=RFC822;b+2Bc@x.example',
       false,
@@ -107,7 +107,7 @@ describe('RCPT TO', () => {
     assert.equal(postmaster.ok && postmaster.value.address, `PostMaster@${HOST}`);
   });
 
-  it('is refused with the code of what is wrong', () => {
+  it('is rejected with the matching reply code', () => {
     for (const text of [' TO:<>', ' TO:<b>', ' FROM:<b@x.example>', ' TO:<b@x.example>NOTIFY=NEVER']) {
       assert.equal(statusOf(text, 'RCPT'), '501 5.1.3', text);
     }
@@ -124,7 +124,7 @@ describe('RCPT TO', () => {
     assert.equal(statusOf(' TO:<ä@x.example>', 'RCPT'), '553 5.6.7');
   });
 
-  it('never throws and never lets a control character through, whatever is said (property)', () => {
+  it('never throws and never lets a control character through, for any input (property)', () => {
     const part = fc.constantFrom(
       ' ',
       ' TO:',

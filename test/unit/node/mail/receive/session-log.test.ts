@@ -1,4 +1,4 @@
-/** Log messages about sessions: what was said, but never a password. */
+/** Session logging records the dialogue, but never a password. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import pino from 'pino';
@@ -25,7 +25,7 @@ describe('the log of a session', () => {
     'MAIL FROM:<a@x.example>',
   ];
 
-  it('has commands and replies without what a client signs in with', () => {
+  it("has commands and replies, without the client's credentials", () => {
     const text = logged('commands', said);
     assert.match(
       text,
@@ -35,7 +35,7 @@ describe('the log of a session', () => {
     assert.doesNotMatch(text, /AGFs/);
   });
 
-  it('has one line of a session where no more is wanted', () => {
+  it('has one line per session if no more detail is configured', () => {
     const lines = logged('sessions', said).trimEnd().split('\n');
     assert.equal(lines.length, 1);
     assert.match(lines[0] ?? '', /"peer":"192\.0\.2\.1".*"mails":1,"refused":1/);

@@ -1,4 +1,4 @@
-/** Which waiting mails are due, and that a look costs nothing for those that are not. */
+/** Which queued messages are due. Those that are not due cost nothing to poll. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Destination } from '#node/mail/send/destinations/destination.ts';
@@ -28,7 +28,7 @@ function queueOf(mails: Record<string, Partial<DeferredMessage>>) {
   const destinations = { known: () => place as Destination };
   const calendar = dueMessages({ journal: { waiting }, destinations, longestWaitMs: HOUR });
   const due = (afterMs: number): string[] => [...calendar.due(NOW + afterMs)];
-  /** How many mails the ticks of ten seconds look at. */
+  /** The number of messages examined in ten seconds of ticks. */
   const looksFrom = (afterMs: number): number => {
     waiting.looks = 0;
     for (let ms = afterMs; ms < afterMs + 10_000; ms += TICK) assert.deepEqual(due(ms), []);
@@ -40,8 +40,8 @@ function queueOf(mails: Record<string, Partial<DeferredMessage>>) {
 const many = (given: Partial<DeferredMessage>) =>
   Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`m${n}`, given]));
 
-describe('a waiting mail', () => {
-  it('is due from its millisecond on, until it has left or has a new time', () => {
+describe('a queued message', () => {
+  it('is due from its exact time until it is delivered or rescheduled', () => {
     const { waiting, due } = queueOf({ a: { nextAtMs: NOW + 2500 }, b: { nextAtMs: NOW + 9000 } });
     assert.deepEqual([0, 2499, 2500, 3000, 20_000].map(due), [[], [], ['a'], ['a'], ['a', 'b']]);
     waiting.delete('a');
@@ -49,7 +49,7 @@ describe('a waiting mail', () => {
     assert.deepEqual([21_000, 30_000].map(due), [[], ['b']]);
   });
 
-  it('is due earlier when that is noted, and so is a new one', () => {
+  it('is due earlier if it is rescheduled, as is a new one', () => {
     const { waiting, calendar, due } = queueOf({ a: { nextAtMs: NOW + HOUR } });
     due(0);
     waiting.set('a', mailOf({})).set('b', mailOf({ nextAtMs: NOW + 5000 }));
@@ -57,12 +57,12 @@ describe('a waiting mail', () => {
     assert.deepEqual([TICK, 5000].map(due), [['a'], ['a', 'b']]);
   });
 
-  it('is due when the clock is set far ahead, or far back', () => {
+  it('is due if the clock jumps far forwards or backwards', () => {
     for (const jump of [2 * HOUR, -5 * HOUR])
       assert.deepEqual([0, jump].map(queueOf({ a: { nextAtMs: NOW + HOUR } }).due), [[], ['a']]);
   });
 
-  it('is never due while it is held, and expires where that has an end', () => {
+  it('is never due while it is on hold, and expires if the hold has a limit', () => {
     const { calendar, due } = queueOf({
       kept: { held: true },
       report: { held: true, heldUntilMs: NOW + 5000 },
@@ -72,13 +72,13 @@ describe('a waiting mail', () => {
     assert.deepEqual(due(5000), []);
   });
 
-  it('is not looked at before its time', () => {
+  it('is not examined before it is due', () => {
     const { due, looksFrom } = queueOf(many({ nextAtMs: NOW + HOUR }));
     due(0);
     assert.equal(looksFrom(TICK), 0);
   });
 
-  it('is not looked at while its destination is left alone, and is due afterwards', () => {
+  it('is not examined while its destination is backed off, and is due afterwards', () => {
     const { place, due, looksFrom } = queueOf(many({ unreachable: 'there' }));
     place.suspendedUntilMs = NOW + 30_000;
     assert.deepEqual([due(0), looksFrom(TICK)], [[], 0]);
@@ -86,7 +86,7 @@ describe('a waiting mail', () => {
     assert.equal(due(30_000).length, 200);
   });
 
-  it('is not looked at while its destination has enough to do, unless a notice or its end is due', () => {
+  it('is not examined while its destination is busy, unless a notice or its expiry is due', () => {
     const ending = { unreachable: 'there', lookAtMs: NOW + 20_000 };
     const { place, due, looksFrom } = queueOf({ ...many({ unreachable: 'there' }), ending });
     place.isFull = true;

@@ -1,4 +1,4 @@
-/** Look-ups that take their time, and the limits that hold for all domains of a provider. */
+/** Slow DNS lookups, and limits shared by all domains of a provider. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createRouter } from '#node/mail/routing/mailer-table.ts';
@@ -6,7 +6,7 @@ import { providersBy } from '#node/mail/send/destinations/throttle.ts';
 import { hostAddresses } from '#node/mail/smtp-client/dial-host.ts';
 
 describe('the addresses of a host in the mailer table', () => {
-  it('are asked for once by all connections, and known from before while DNS is silent', async () => {
+  it('are looked up once for all connections, and served from the cache while DNS does not respond', async () => {
     let questions = 0;
     let isSilent = false;
     const addressesOf = hostAddresses(() => {
@@ -23,7 +23,7 @@ describe('the addresses of a host in the mailer table', () => {
 });
 
 describe('a provider', () => {
-  it('has one limit for all domains whose mail its servers take', async () => {
+  it('has one limit for all domains that its servers host', async () => {
     const resolve = async (domain: string) => [
       { exchange: domain === 'own.example' ? 'mx.own.example' : 'aspmx.l.google.com', priority: 1 },
     ];

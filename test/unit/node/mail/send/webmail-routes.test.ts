@@ -1,4 +1,4 @@
-/** Where a mail for a mailbox goes while servers are not known yet, away, or none any more: to a webmail server, and nowhere else. */
+/** A message for a mailbox goes only to a webmail server, even while the servers are unknown, down or removed. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ const headerFor = (server: string): QueueHeader =>
     webmail: { server, delivery: { item: { expiresAtMs: END_MS } }, headerBytes: 0, beside: ['mail.two'] },
   }) as unknown as QueueHeader;
 
-describe('the way of a mail for a mailbox', () => {
+describe('the route of a message for a mailbox', () => {
   const { privateKey, publicKey } = newBoxKey();
   const others: RouteOf = () => assert.fail('it never goes by the mailer table');
   let folder: string;
@@ -55,14 +55,14 @@ describe('the way of a mail for a mailbox', () => {
     }
   });
 
-  it('leads to its server from the first moment, and to another one when that was removed', async () => {
+  it('leads to its server immediately, and to another if that one is removed', async () => {
     assert.match((await wayTo('two', ['one', 'two'])).key, /^webmail\/two\//);
     assert.match((await wayTo('gone', ['one', 'two'])).key, /^webmail\/one\//);
   });
 });
 
-describe('what follows a mail for a mailbox', () => {
-  it('has its whole time to leave, however long the mail has waited', async () => {
+describe('a message that follows one for a mailbox', () => {
+  it('gets its full queue lifetime, however long the first has waited', async () => {
     const queued: QueueHeader[] = [];
     const ports = {
       follow: async (mails: readonly FollowingMail[]) =>
@@ -81,12 +81,12 @@ describe('what follows a mail for a mailbox', () => {
   });
 });
 
-describe('the delay of a mail for a mailbox', () => {
-  it('is told to its sender as long as no server has it', () => {
+describe('the delay of a message for a mailbox', () => {
+  it('is reported to the sender as long as no server has the message', () => {
     assert.equal(asRedundantCopy(headerFor('one'), null, () => false).kind, 'mail');
   });
 
-  it('is for operators once another server has it, also after a restart, until the mail is of no use', () => {
+  it('is reported to operators once another server has it, also after a restart, until the message is obsolete', () => {
     const taken = asRedundantCopy(headerFor('one'), null, (id) => id === 'mail.two');
     assert.deepEqual([taken.kind, taken.expiresAtMs], ['copy', END_MS]);
     assert.equal(asRedundantCopy(headerFor('one'), { expiresAtMs: END_MS }, () => false).kind, 'copy');

@@ -5,7 +5,7 @@ import { SessionError } from '#node/mail/smtp-client/session-error.ts';
 
 const credentials = { user: 'tim', password: 'tanstaaftanstaaf' };
 
-/** Gives these replies, one after the other; what was sent comes back. */
+/** Plays these replies in order, and returns what the client sent. */
 async function linesFor(offered: string, replies: readonly string[]): Promise<string[]> {
   const lines: string[] = [];
   const ask = async (line: string): Promise<string> => replies[lines.push(line) - 1] ?? '503 5.5.1 what?';
@@ -13,15 +13,15 @@ async function linesFor(offered: string, replies: readonly string[]): Promise<st
   return lines;
 }
 
-describe('signing in at a next server', () => {
-  it('takes PLAIN where it is offered, or nothing that is known', async () => {
+describe('authenticating to a next hop', () => {
+  it('uses PLAIN if it is offered, or if no known mechanism is', async () => {
     const plain = [`AUTH PLAIN ${Buffer.from('\0tim\0tanstaaftanstaaf').toString('base64')}`];
     for (const offered of ['LOGIN PLAIN', 'GSSAPI NTLM', '']) {
       assert.deepEqual(await linesFor(offered, ['235 2.7.0 ok']), plain, offered);
     }
   });
 
-  it('answers the two questions of LOGIN', async () => {
+  it('answers the two LOGIN prompts', async () => {
     const lines = await linesFor('LOGIN', ['334 VXNlcm5hbWU6', '334 UGFzc3dvcmQ6', '235 ok']);
     assert.deepEqual(lines, ['AUTH LOGIN', 'dGlt', 'dGFuc3RhYWZ0YW5zdGFhZg==']);
   });
@@ -32,7 +32,7 @@ describe('signing in at a next server', () => {
     assert.deepEqual(lines, ['AUTH CRAM-MD5', 'dGltIGI5MTNhNjAyYzdlZGE3YTQ5NWI0ZTZlNzMzNGQzODkw']);
   });
 
-  it('that is refused says why', async () => {
+  it('reports the reason for a rejection', async () => {
     for (const offered of ['PLAIN', 'LOGIN', 'CRAM-MD5']) {
       await assert.rejects(linesFor(offered, ['535 5.7.8 no']), (error: unknown) => {
         return error instanceof SessionError && error.reply === '535 5.7.8 no';

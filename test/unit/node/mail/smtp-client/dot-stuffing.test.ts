@@ -8,7 +8,7 @@ function onTheWire(pieces: readonly string[]): string {
   return Buffer.concat([...octets, stuffing.end()]).toString('latin1');
 }
 
-describe('a mail on the wire', () => {
+describe('a message on the wire', () => {
   const cases: [string, string][] = [
     ['a\r\n', 'a\r\n.\r\n'],
     ['a', 'a\r\n.\r\n'],
@@ -19,7 +19,7 @@ describe('a mail on the wire', () => {
     ['\xe4\xff\0\r\n', '\xe4\xff\0\r\n.\r\n'],
   ];
   for (const [mail, wire] of cases) {
-    it(`has its dots doubled and its lines ended, however it is cut: ${JSON.stringify(mail)}`, () => {
+    it(`is dot-stuffed and has terminated lines, however it is chunked: ${JSON.stringify(mail)}`, () => {
       assert.equal(onTheWire([mail]), wire);
       assert.equal(onTheWire([...mail]), wire);
       for (let at = 0; at <= mail.length; at++)

@@ -1,4 +1,4 @@
-/** What one next hop can take: raw umlauts in the header are no reason to return a mail, an address may be. */
+/** Adapting to a next hop. Raw UTF-8 in the header is no reason to bounce a message, but a non-ASCII address may be. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
@@ -26,15 +26,15 @@ function sent(to: string, header: Partial<ContentFacts>, offer = OLD_SERVER) {
   return transmissionFor(envelope as unknown as Envelope, [{ address: to }], content, offer);
 }
 
-describe('a mail with raw UTF-8 in its header', () => {
-  it('leaves encoded to a server without SMTPUTF8, and as it is to one that has it', () => {
+describe('a message with raw UTF-8 in its header', () => {
+  it('is encoded for a server without SMTPUTF8, and sent unchanged to one with it', () => {
     const old = sent('dora@bücher.example', {});
     assert.ok('addresses' in old && old.asciiHeader, JSON.stringify(old));
     assert.deepEqual(old.addresses, ['dora@xn--bcher-kva.example']);
     const able = sent('dora@plain.example', {}, { ...OLD_SERVER, smtpUtf8: true });
     assert.ok('addresses' in able && !able.asciiHeader && able.parameters.mail.includes(' SMTPUTF8'));
   });
-  it('is returned only when an address has no other form', () => {
+  it('is bounced only if an address has no ASCII form', () => {
     assert.deepEqual(
       (sent('dora@plain.example', { needsUtf8Header: () => true }) as { status: string }).status,
       '5.6.7',

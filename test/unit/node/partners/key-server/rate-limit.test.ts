@@ -1,4 +1,4 @@
-/** Who may ask how often, and that an answer without a key tells nothing, by a clock of the test's own. */
+/** Rate limits of the key server, and that a response without a key reveals nothing. Uses a fake clock. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Lookup, rateLimitedLookup } from '#node/partners/key-server/lookup/rate-limit.ts';
@@ -6,7 +6,7 @@ import { type Lookup, rateLimitedLookup } from '#node/partners/key-server/lookup
 const found = async (): Promise<string> => 'key';
 const none = async (): Promise<null> => null;
 
-/** `tookMs`: what a question takes inside. */
+/** `tookMs` is the duration of the internal lookup. */
 function asked(): { lookUp: Lookup; clock: { ms: number }; waited: number[] } {
   const clock = { ms: 0 };
   const waited: number[] = [];
@@ -28,14 +28,14 @@ async function kinds(
   return counted;
 }
 
-describe('a question for a key', () => {
-  it('is answered for a partner who writes to many', async () => {
+describe('a key request', () => {
+  it('is served for a partner who writes to many users', async () => {
     const { lookUp } = asked();
     assert.deepEqual(await kinds(lookUp, 90, found), { found: 90 });
     assert.deepEqual(await kinds(lookUp, 90, found), { found: 90 });
   });
 
-  it('is refused to who guesses, whether there would be a key or not', async () => {
+  it('is rejected for a client that guesses addresses, whether or not the key exists', async () => {
     const { lookUp, clock } = asked();
     assert.deepEqual(await kinds(lookUp, 300, none), { nothing: 100, 'too-many': 200 });
     assert.deepEqual(await lookUp('192.0.2.1', found), { kind: 'too-many', waitMs: 60_000 });
@@ -44,7 +44,7 @@ describe('a question for a key', () => {
     assert.deepEqual(await kinds(lookUp, 2, none), { nothing: 1, 'too-many': 1 });
   });
 
-  it('for what somebody of ours does not have costs no guess, and tells as little', async () => {
+  it('for a kind of key that a user lacks does not count as a guess, and reveals nothing either', async () => {
     const { lookUp, waited } = asked();
     const person = async () => ({ openPgp: null });
     for (let i = 0; i < 200; i++) {
@@ -55,13 +55,13 @@ describe('a question for a key', () => {
     assert.deepEqual(await kinds(lookUp, 1, none), { nothing: 1 });
   });
 
-  it('counts for a whole network of IPv6, which one asker has', async () => {
+  it('is counted per IPv6 network, because one client has a whole network', async () => {
     const { lookUp } = asked();
     assert.deepEqual(await kinds(lookUp, 100, none, '2001:db8:1:2::1'), { nothing: 100 });
     assert.deepEqual(await kinds(lookUp, 1, none, '2001:db8:1:2::2'), { 'too-many': 1 });
   });
 
-  it('is refused when all together ask too much, until the next moment', async () => {
+  it('is rejected briefly when the global limit is exceeded', async () => {
     const { lookUp, clock } = asked();
     for (let client = 0; client < 20; client++) await kinds(lookUp, 50, found, `192.0.2.${client}`);
     assert.deepEqual(await lookUp('198.51.100.1', found), { kind: 'too-many', waitMs: 10 });
@@ -69,7 +69,7 @@ describe('a question for a key', () => {
     assert.deepEqual(await lookUp('198.51.100.1', found), { kind: 'found', value: 'key' });
   });
 
-  it('without an answer ends at the same moment, whatever it took', async () => {
+  it('without a result takes the same time, however long the lookup took', async () => {
     const { lookUp, clock, waited } = asked();
     for (const tookMs of [0, 3, 49, 50, 72]) {
       await lookUp('192.0.2.1', async () => {
@@ -80,7 +80,7 @@ describe('a question for a key', () => {
     assert.deepEqual(waited, [50, 47, 1, 50, 28]);
   });
 
-  it('that the inside does not answer is told as that, and costs no guess', async () => {
+  it('that the back end does not answer is reported as such, and does not count as a guess', async () => {
     const { lookUp } = asked();
     const away = async (): Promise<null> => Promise.reject(new Error('away'));
     assert.deepEqual(await kinds(lookUp, 100, away), { unavailable: 100 });

@@ -37,8 +37,8 @@ function mailOf(changes: Partial<MessageHead>, message: string, files: readonly 
   return { octets, entity: parsed.kind === 'continue' ? parsed.mail : assert.fail() };
 }
 
-describe('the mail of an answer', () => {
-  it('has the text and each file as it was, whatever the pieces', () => {
+describe('the message built for a reply', () => {
+  it('contains the text and each file unchanged, however they are chunked', () => {
     const photo = Buffer.from(Array.from({ length: 1000 }, (_, i) => (i * 7) % 256));
     const pieces = [photo.subarray(0, 1), photo.subarray(1, 100), photo.subarray(100)];
     const { octets, entity } = mailOf({}, 'Grüße\nund Dank', [
@@ -60,7 +60,7 @@ describe('the mail of an answer', () => {
     );
   });
 
-  it('neither a subject nor a name nor a type brings a field of its own', () => {
+  it('allows no header injection through a subject, a name or a type', () => {
     const evil = 'x\r\nBcc: eve@evil.example\u2028';
     const { entity } = mailOf({ subject: evil, inReplyTo: '<a\r\nBcc: eve@evil.example>' }, 'text', [
       { name: `${evil}.txt`, type: 'text/html\r\nX-Evil: 1', pieces: [Buffer.from('x')] },
@@ -72,7 +72,7 @@ describe('the mail of an answer', () => {
     assert.equal(firstValue(entity.children[1]!.header, 'x-evil'), null);
   });
 
-  it('a name is a name, never a path, and never turns its direction', () => {
+  it('strips paths and direction overrides from file names', () => {
     const names = ['../../etc/passwd', 'C:\\Users\\a\\b.txt', '..', '', 'a\u202egpj.exe'];
     const { entity } = mailOf(
       {},

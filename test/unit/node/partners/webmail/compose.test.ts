@@ -1,5 +1,6 @@
 /**
- * To whom a partner writes, what is quoted, and what becomes of the same form or draft in two places.
+ * Composing in webmail: the allowed recipients, quoting, and the same form or draft submitted from two places.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -39,8 +40,8 @@ const header: MessageHeader = {
   messageId: '<1@example.org>',
 };
 
-describe('whom a partner writes to', () => {
-  it('are those of the organisation who have written to her, by name, each once', () => {
+describe('the recipients available to an external user', () => {
+  it("are the organisation's users who have written to them, by name, each once", () => {
     const headers = [
       { ...header, from: 'alice@example.org' },
       header,
@@ -53,7 +54,7 @@ describe('whom a partner writes to', () => {
     ]);
   });
 
-  it('are, in an answer to all, the other readers of the organisation', () => {
+  it("are, for reply all, the organisation's other recipients", () => {
     assert.deepEqual(otherRecipients(header, own), ['bob@example.org', 'Dora@law.example']);
     const form = initialForm('all', 'm.1', header, own);
     assert.deepEqual([form.to, form.cc], [['alice@example.org'], ['bob@example.org', 'Dora@law.example']]);
@@ -61,14 +62,14 @@ describe('whom a partner writes to', () => {
     assert.deepEqual(initialForm('forward', 'm.1', header, own).to, []);
   });
 
-  it('are those whom Reply-To names, of the organisation only', () => {
+  it('are those in Reply-To, if they belong to the organisation', () => {
     const office = ['Bob@example.org', 'eve@elsewhere.example'];
     const all = initialForm('all', 'm.1', header, own, office);
     assert.deepEqual([all.to, all.cc], [['Bob@example.org'], ['Dora@law.example']]);
     assert.deepEqual(initialForm('answer', 'm.1', header, own, office.slice(1)).to, ['alice@example.org']);
   });
 
-  it('are read from the form, and from a draft of it', () => {
+  it('are read from the form, and from its draft', () => {
     const fields = new URLSearchParams([
       ['kind', 'answer'],
       ['about', 'm.1'],
@@ -87,10 +88,10 @@ describe('whom a partner writes to', () => {
 
 describe('quoted text', () => {
   const letter = { from: 'Alice', to: 'Mia', subject: 'S', date: '3 May', text: 'One\r\n\r\n> old\r\n' };
-  it('stands below an answer as mail programs write it', () => {
+  it('appears below a reply, as mail clients format it', () => {
     assert.equal(quotedText('en', false, letter), '\n\nOn 3 May, Alice wrote:\n> One\n>\n>> old\n');
   });
-  it('stands whole in a mail that passes it on', () => {
+  it('is included in full in a forwarded message', () => {
     assert.match(
       quotedText('de', true, letter),
       /Weitergeleitete Nachricht[\s\S]*Von: Alice\nAn: Mia[\s\S]*One\n\n> old\n$/,
@@ -98,7 +99,7 @@ describe('quoted text', () => {
   });
 });
 
-describe('HTML as the text of a quote', () => {
+describe('HTML quoted as text', () => {
   it('has the lines that Outlook shows, without its markup', () => {
     const html = `<html xmlns:v="urn:v"><head><title>x</title><!--[if mso]><xml>y</xml><![endif]-->
       <style><!-- p.MsoNormal {margin:0cm} --></style></head><body><div class=WordSection1>
@@ -124,12 +125,12 @@ describe('HTML as the text of a quote', () => {
   });
 });
 
-describe('a certificate or key of the partner', () => {
+describe("an external user's certificate or key", () => {
   const pem = (label: string, der: Uint8Array): Buffer =>
     Buffer.from(`-----BEGIN ${label}-----\n${Buffer.from(der).toString('base64')}\n-----END ${label}-----\n`);
   const read = (octets: Uint8Array) => ownKeyProblem(octets, own.address, Date.now());
 
-  it('is refused with a private key in the file, however it is saved', async () => {
+  it('is rejected if the file contains a private key, in any format', async () => {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const der = privateKey.export({ type: 'pkcs8', format: 'der' });
     const openPgp = Buffer.from([0xc5, 0x02, 0x04, 0x00]);
@@ -138,13 +139,13 @@ describe('a certificate or key of the partner', () => {
       assert.equal(await read(file), 'private');
   });
 
-  it('is told from any other file', async () => {
+  it('is distinguished from any other file', async () => {
     for (const file of ['', 'a letter', '<html>', pem('CERTIFICATE', Buffer.from('no certificate'))])
       assert.equal(await read(Buffer.from(file)), 'unknown');
   });
 });
 
-describe('what a session has sealed', () => {
+describe('a message sealed by a session', () => {
   const mailbox = 'ab'.repeat(16);
   const id = '01JD8Z3V4YQ6T5N2K7M9P0R1S2';
   let root: string;
@@ -181,7 +182,7 @@ describe('what a session has sealed', () => {
     return upload;
   };
 
-  it('goes once, however often the same form is sent, and waits until a gateway has it', async () => {
+  it('is sent once, however often the form is submitted, and is kept until a gateway has it', async () => {
     const both = [calls.send({ id, upload: uploaded('x') }), calls.send({ id, upload: uploaded('x') })];
     while (posts.list().length === 0) await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(calls.waiting({}), [id]);
@@ -194,7 +195,7 @@ describe('what a session has sealed', () => {
     assert.deepEqual(readdirSync(join(session, 'post', 'ready')), []);
   });
 
-  it('is kept as a draft by the one who knew its last version', async () => {
+  it('is saved as a draft only by a session that knew its last version', async () => {
     const name = `d.${id}`;
     const keep = (base: number): Promise<number | null> =>
       calls.keepDraft({ name, base, upload: uploaded('draft', ['own']) });
@@ -205,7 +206,7 @@ describe('what a session has sealed', () => {
     assert.equal(await keep(2), null, 'sent or removed meanwhile');
   });
 
-  it('is a file of its own folder, and nothing else', async () => {
+  it("must be a file in the session's own folder", async () => {
     const link = '01JD8Z3V4YQ6T5N2K7M9P0RZZZ';
     writeFileSync(join(root, 'foreign'), 'of somebody else');
     for (const to of ['post', 'own'])

@@ -1,4 +1,4 @@
-/** What the process of a session asks of the webmail server, and what the gateways hear of it, also after a fault in between. */
+/** Calls from a session process to the webmail server, and what the gateways learn of them, including after a failure. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { mailboxCalls } from '#node/partners/webmail/mailbox-calls.ts';
@@ -12,7 +12,7 @@ import {
   storeFolder,
 } from '../../../../support/node/partners/webmail/store-folder.ts';
 
-it('a letter is marked as read when its sender will hear of it, not before', async () => {
+it('a message is marked as read only once its sender is sure to be notified', async () => {
   const folder = storeFolder();
   const store = await folder.open();
   const notes: Note[] = [];
@@ -47,7 +47,7 @@ it('a letter is marked as read when its sender will hear of it, not before', asy
   }
 });
 
-it('a password that was chosen is told again at the next sign-in, as the same choice', async () => {
+it('a chosen password is reported again at the next sign-in, as the same choice', async () => {
   const folder = storeFolder();
   const store = await folder.open();
   const notes: Note[] = [];

@@ -1,4 +1,4 @@
-/** Two webmail servers come to the same, in whatever order they hear of changes, and however often. */
+/** Two webmail servers converge, in whatever order and however often they receive changes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -47,7 +47,7 @@ const mailboxes: fc.Arbitrary<MailboxRow> = fc
   .map(({ series, changes, isOver, language, chosen, second }): MailboxRow => {
     const lock = isOver || chosen ? null : lockOf(series);
     const about = { v: 1, mailbox: 'a'.repeat(32), publicKey: 'k'.repeat(43), isClosed: false };
-    // As an account has it: it never falls.
+    // As in a real account, it never decreases.
     const secondRemoved = series === 2 ? 2 : changes > 2 ? 1 : undefined;
     const record = { ...about, series, changes, lock, language, ...(secondRemoved && { secondRemoved }) };
     const factor = second && { ...second, sealed: JSON.stringify(second), publicKey: record.publicKey };
@@ -67,11 +67,11 @@ function convergesWith<Row>(merged: (one: Row, other: Row) => Row, rows: fc.Arbi
   );
 }
 
-describe('rows of two webmail servers', () => {
-  it('of mails, drafts and marks come to the same', () => convergesWith(mergeItemRows, items));
-  it('of mailboxes and passwords come to the same', () => convergesWith(mergeMailboxRows, mailboxes));
+describe('the rows of two webmail servers', () => {
+  it('converge for messages, drafts and flags', () => convergesWith(mergeItemRows, items));
+  it('converge for mailboxes and passwords', () => convergesWith(mergeMailboxRows, mailboxes));
 
-  it('say by identity that nothing has changed, so that nothing is written', () => {
+  it('keep their identity if nothing has changed, so that nothing is written', () => {
     fc.assert(
       fc.property(items, (row) => mergeItemRows(row, { ...row }) === row),
       { seed: 1 },
@@ -82,7 +82,7 @@ describe('rows of two webmail servers', () => {
     );
   });
 
-  it('drop a second step that was set up before its removal, whichever server has heard of that', () => {
+  it('drop 2FA that was set up before its removal, whichever server learnt of the removal', () => {
     fc.assert(
       fc.property(mailboxes, mailboxes, (a, b) => {
         const { owner, record } = mergeMailboxRows(a, b);
@@ -92,7 +92,7 @@ describe('rows of two webmail servers', () => {
     );
   });
 
-  it('keep a chosen password until there is a later one from inside', () => {
+  it('keep a chosen password until the gateway sets a later one', () => {
     fc.assert(
       fc.property(mailboxes, mailboxes, (a, b) => {
         const both = mergeMailboxRows(a, b);

@@ -1,4 +1,4 @@
-/** The store of a webmail server: what it has promised is there after any end, and what is over goes. */
+/** The store of a webmail server: acknowledged data survives any shutdown, and expired data is deleted. */
 import assert from 'node:assert/strict';
 import {
   existsSync,
@@ -44,8 +44,8 @@ const textOf = async (name: string): Promise<string> => {
 };
 const names = async (): Promise<string[]> => (await store.items(MAILBOX)).map(({ name }) => name).sort();
 
-describe('a mail in the store', () => {
-  it('is there after the next start, once, however often it came', async () => {
+describe('a message in the store', () => {
+  it('is present exactly once after a restart, however often it was delivered', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sea', 'led'));
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('another try'));
     const { id, last } = store;
@@ -57,7 +57,7 @@ describe('a mail in the store', () => {
     assert.deepEqual(store.counts, { mailboxes: 1, items: 1, itemsBytes: 6 });
   });
 
-  it('leaves nothing when its line breaks off', async () => {
+  it('leaves nothing behind if its connection breaks', async () => {
     const broken = async function* (): AsyncGenerator<Uint8Array> {
       yield Buffer.from('half');
       throw new Error('aborted');
@@ -67,14 +67,14 @@ describe('a mail in the store', () => {
     assert.deepEqual(readdirSync(join(place.folder, 'incoming')), []);
   });
 
-  it('is written by many at once', async () => {
+  it('can be written concurrently', async () => {
     const all = Array.from({ length: 100 }, (_, i) => `m.${i}`);
     await Promise.all(all.map((name) => store.putItem(MAILBOX, mailNamed(name), octets(name))));
     assert.deepEqual(await names(), all.sort());
     assert.equal(store.counts.items, 100);
   });
 
-  it('goes with its file when its owner removes it, and does not come back', async () => {
+  it('is deleted with its file when its owner removes it, and does not come back', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     const row = (await store.item(MAILBOX, 'm.1')) ?? assert.fail();
     await store.mergeItem(MAILBOX, { ...row, goneAtMs: 5 });
@@ -83,7 +83,7 @@ describe('a mail in the store', () => {
     assert.ok(!existsSync(store.fileOf(MAILBOX, row)));
   });
 
-  it('goes when its time is over, and its row when no server can have it any more', async () => {
+  it('is deleted when it expires, and its row when no server can still have it', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1', { expiresAtMs: 5000 }), octets('sealed'));
     await store.putItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), octets('sealed'));
     await removeDue(store, DAY_MS);
@@ -97,7 +97,7 @@ describe('a mail in the store', () => {
 });
 
 describe('a draft in the store', () => {
-  it('is the last one that was written, in one file', async () => {
+  it('is the last version written, in one file', async () => {
     for (const version of [1, 2, 3])
       await store.putItem(MAILBOX, mailNamed('d.1', { version }), octets(`text ${version}`));
     await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('late'));
@@ -106,8 +106,8 @@ describe('a draft in the store', () => {
   });
 });
 
-describe('a mailbox with another key', () => {
-  it('loses what nobody can read any more, and nothing else', async () => {
+describe('a mailbox with a new key', () => {
+  it('loses only what can no longer be decrypted', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('to the old key'));
     await store.choose(MAILBOX, chosenLock, 7);
     await store.putMailbox(recordOf(MAILBOX, { publicKey: 'n'.repeat(43), series: 9, changes: 9 }));
@@ -118,7 +118,7 @@ describe('a mailbox with another key', () => {
 });
 
 describe('a damaged disk', () => {
-  it('is told at the start when rows are missing', async () => {
+  it('is reported at start-up if rows are missing', async () => {
     for (const name of ['m.1', 'm.2', 'm.3']) await store.putItem(MAILBOX, mailNamed(name), octets('sealed'));
     await store.close();
     const rows = join(place.folder, 'rows');
@@ -127,7 +127,7 @@ describe('a damaged disk', () => {
     await assert.rejects(place.open(), RowsDamaged);
   });
 
-  it('costs no mail when the rows are made anew: each file gets its own again', async () => {
+  it('loses no message when the rows are rebuilt from the files', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     const file = store.fileOf(MAILBOX, { name: 'm.1', version: 1 });
     await store.close();
@@ -140,7 +140,7 @@ describe('a damaged disk', () => {
     assert.deepEqual(await names(), ['m.1']);
   });
 
-  it('names mails whose files are gone, and takes them again', async () => {
+  it('causes messages with missing files to be reported and accepted again', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     rmSync(store.fileOf(MAILBOX, { name: 'm.1', version: 1 }));
     const [lost] = await compareFiles(store, Date.now(), DAY_MS);
@@ -149,7 +149,7 @@ describe('a damaged disk', () => {
     assert.equal(await textOf('m.1'), 'sealed');
   });
 
-  it('removes files that a crash has left behind', async () => {
+  it('is cleared of files that a crash left behind', async () => {
     await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('new'));
     const left = store.fileOf(MAILBOX, { name: 'd.1', version: 1 });
     writeFileSync(left, 'old');
@@ -160,8 +160,8 @@ describe('a damaged disk', () => {
   });
 });
 
-describe('a store that is closed', () => {
-  it('refuses the write of a request that was still under way, and does not end the process', async () => {
+describe('a closed store', () => {
+  it('rejects a write from a request that was still in flight, without crashing the process', async () => {
     await store.close();
     await assert.rejects(store.putMailbox(recordOf('b'.repeat(32))), /closed/);
   });

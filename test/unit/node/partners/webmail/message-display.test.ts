@@ -1,4 +1,4 @@
-/** How letters are found, how files are named, how days are said. */
+/** Message search, download names and date formatting. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { textLines } from '#domain/kernel/text/text-lines.ts';
@@ -22,15 +22,15 @@ const header: MessageHeader = {
 
 describe('a search', () => {
   const finds = (words: string): boolean | undefined => messageFilter(words)?.(header);
-  it('finds words in any order, without case and accents', () => {
+  it('finds words in any order, ignoring case and accents', () => {
     for (const words of ['muller', 'MÜLLER vertrag', 'hafenstrasse jorg', 'grundriss.pdf', 'mia@client'])
       assert.equal(finds(words), true, words);
   });
-  it('wants all of them', () => assert.equal(finds('müller rechnung'), false));
-  it('is none without words', () => assert.equal(messageFilter('  '), null));
+  it('requires all words', () => assert.equal(finds('müller rechnung'), false));
+  it('is empty without words', () => assert.equal(messageFilter('  '), null));
 });
 
-describe('a file from a letter', () => {
+describe('an attachment', () => {
   const of = (name: string, type: string, isLookedAt = false) => fileHeaders({ name, type }, isLookedAt);
   it('has its name for old and new browsers (RFC 6266)', () => {
     assert.equal(
@@ -38,25 +38,25 @@ describe('a file from a letter', () => {
       `attachment; filename="Ubersicht _1_.pdf"; filename*=UTF-8''%C3%9Cbersicht%20%221%22.pdf`,
     );
   });
-  it('is never a page of ours', () => {
+  it('is never served as a page of the site', () => {
     for (const type of ['text/html', 'image/svg+xml', 'application/xhtml+xml', 'text/xml']) {
       const told = of('a.html', type, true);
       assert.match(told['content-disposition'] ?? '', /^attachment/);
       assert.match(told['content-security-policy'] ?? '', /sandbox/);
     }
   });
-  it('can be looked at when it is a picture or a PDF', () => {
+  it('can be viewed inline if it is an image or a PDF', () => {
     assert.match(of('a.jpg', 'image/jpg', true)['content-disposition'] ?? '', /^inline/);
     assert.equal(of('a.pdf', 'application/octet-stream', true)['content-type'], 'application/pdf');
   });
-  it('has no type that breaks the answer', () =>
+  it('never has a type that would break the response', () =>
     assert.equal(of('a', 'x/y\r\nset-cookie: a')['content-type'], 'application/octet-stream'));
 });
 
-describe('a day', () => {
+describe('a date', () => {
   const now = Date.UTC(2026, 11, 20, 12);
   const said = (atMs: number): string => formatRelativeDay('en', atMs, now);
-  it('is said as people do', () => {
+  it('is formatted naturally', () => {
     assert.equal(said(Date.UTC(2026, 11, 20, 9, 5)), '09:05');
     assert.equal(said(Date.UTC(2026, 11, 19, 23)), 'yesterday');
     assert.equal(said(Date.UTC(2026, 11, 17)), 'Thursday');
@@ -65,7 +65,7 @@ describe('a day', () => {
   });
 });
 
-describe('a plain text', () => {
+describe('plain text', () => {
   const htmlOf = (text: string): string => textHtml(textLines(text, false, false)).text;
   it('stays text, with quotations and links', () => {
     const html = htmlOf('<b>See https://example.org/a?b=1&c=2.\n\n> earlier\n>> first');

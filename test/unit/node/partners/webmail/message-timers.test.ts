@@ -1,4 +1,4 @@
-/** Letters whose time has come, on a real store: announced together, told of before they go, gone; and taken back. */
+/** Timed work on a real store: combined notifications, expiry reminders, deletion and recalls. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ import { recordOf } from '../../../../support/node/partners/webmail/store-folder
 const DAY_MS = 86_400_000;
 const MAILBOX = 'a'.repeat(32);
 
-describe('the clock of letters', () => {
+describe('the message timers', () => {
   let folder = '';
   let store: MailboxStore;
   let clock: MessageTimers;
@@ -52,7 +52,7 @@ describe('the clock of letters', () => {
     return notes.map((note) => ('item' in note ? `${note.note} ${note.item}` : note.note));
   };
 
-  it('announces what is still unread, together and once', async () => {
+  it('notify of unread messages together and once', async () => {
     await keep('m.one', { announceAtMs: 60, atMs: 1 });
     await keep('m.two', { announceAtMs: 60, atMs: 2 });
     await keep('m.read', { announceAtMs: 60, atMs: 3, readAtMs: 4 });
@@ -64,7 +64,7 @@ describe('the clock of letters', () => {
     assert.deepEqual(await said(62), [], 'after a restart');
   });
 
-  it('tells of unread letters before they go, those of some days in one', async () => {
+  it('warn about unread messages before they expire, combining several days in one warning', async () => {
     await keep('m.one');
     await keep('m.next', { expiresAtMs: 92 * DAY_MS });
     await keep('m.later', { expiresAtMs: 120 * DAY_MS });
@@ -74,7 +74,7 @@ describe('the clock of letters', () => {
     assert.deepEqual(await said(85 * DAY_MS), []);
   });
 
-  it('removes what is over, and says what was never read', async () => {
+  it('delete expired messages, and report those that were never read', async () => {
     await keep('m.one', { expiresAtMs: 100 });
     await keep('m.read', { expiresAtMs: 100, readAtMs: 5 });
     await keep('s.sent', { expiresAtMs: 100 });
@@ -86,7 +86,7 @@ describe('the clock of letters', () => {
     assert.deepEqual(await said(101), []);
   });
 
-  it('says what came into a mailbox that its owner had closed, and what a new account cannot open', async () => {
+  it('report messages that arrived in a closed mailbox, or that a new account cannot decrypt', async () => {
     const closed = { ...NO_OWNER_ROW, closedSeries: 1 };
     await store.putMailbox(recordOf());
     await keep('m.before');
@@ -106,7 +106,7 @@ describe('the clock of letters', () => {
     assert.deepEqual(await said(2_000_001), []);
   });
 
-  it('shows nobody a letter that was taken back, and removes it a day later', async () => {
+  it('hide a recalled message, and delete it a day later', async () => {
     await keep('m.one');
     await takeBack(MAILBOX, { name: 'm.one', server: 'dmz' });
     assert.equal(notes[0]?.note === 'recalled' && notes[0].found, 'unread');
@@ -115,7 +115,7 @@ describe('the clock of letters', () => {
     assert.ok(!existsSync(store.fileOf(MAILBOX, { name: 'm.one', version: 1 })));
   });
 
-  it('leaves a letter that was read, here or on another server', async () => {
+  it('do not recall a message that was read, on this or another server', async () => {
     await keep('m.one', { readAtMs: 5 });
     await takeBack(MAILBOX, { name: 'm.one', server: 'dmz' });
     assert.equal(notes[0]?.note === 'recalled' && notes[0].found, 'read');
@@ -126,7 +126,7 @@ describe('the clock of letters', () => {
     assert.deepEqual((await store.items(MAILBOX)).map(({ name }) => name).sort(), ['m.one', 'm.two']);
   });
 
-  it('keeps nothing of a letter that was taken back on its way', async () => {
+  it('keep nothing of a message that was recalled in transit', async () => {
     await takeBack(MAILBOX, { name: 'm.one', server: 'dmz' });
     await keep('m.one');
     assert.deepEqual(await store.items(MAILBOX), []);

@@ -1,4 +1,4 @@
-/** Who may come to a webmail server: the gateways that a token has let in, of one owner. */
+/** A webmail server admits only gateways that were paired with a token, all from one owner. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +23,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const secretOf = (forNewOwner = false): string =>
   parsePairingToken(newToken(folder, place, { nowMs, forNewOwner }))?.secret ?? assert.fail();
 
-it('a token opens once, and within a day', () => {
+it('a token works once, and expires after a day', () => {
   const secret = secretOf();
   assert.equal(pairing.pair('one', 'another', 'us'), 'no-token');
   assert.equal(pairing.pair('one', secret, 'us'), 'paired');
@@ -34,14 +34,14 @@ it('a token opens once, and within a day', () => {
   assert.equal(pairing.pair('two', late, 'us'), 'no-token');
 });
 
-it('a new token works while the server runs, and the certificate before opens nothing any more', () => {
+it('a new token works without a restart, and invalidates the previous certificate', () => {
   pairing.pair('old', secretOf(), 'us');
   assert.equal(pairing.pair('new', secretOf(), 'us'), 'paired');
   assert.deepEqual([pairing.isKnown('old'), pairing.isKnown('new')], [false, true]);
   assert.ok(openPairing(folder, () => nowMs).isKnown('new'));
 });
 
-it('another cluster is let in only with a token that was made for it', () => {
+it('another cluster is admitted only with a token created for that purpose', () => {
   pairing.pair('ours', secretOf(), 'us');
   assert.equal(pairing.pair('theirs', secretOf(), 'them'), 'other-owner');
   assert.ok(pairing.isKnown('ours'));

@@ -1,4 +1,4 @@
-/** HTML of mails, as it reaches the frame of a letter: nothing that acts, nothing that asks for something, all words. */
+/** Sanitising a message's HTML for display: no active content, no remote requests and no lost text. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Parser } from 'htmlparser2';
@@ -53,11 +53,11 @@ function checked(html: string): void {
   parser.end(html);
 }
 
-describe('the HTML of a mail', () => {
+describe('the HTML of a message', () => {
   for (const sample of HOSTILE)
     it(`is harmless: ${sample.slice(0, 60).replace(/\s/g, ' ')}`, () => checked(textOf(clean(sample))));
 
-  it('stays harmless however such things are mixed and cut', () => {
+  it('stays harmless however the samples are combined and truncated', () => {
     let seed = 20_261_220;
     const random = (below: number): number => {
       seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
@@ -72,12 +72,12 @@ describe('the HTML of a mail', () => {
     }
   });
 
-  it('keeps words, tables and looks', () => {
+  it('keeps text, tables and styling', () => {
     const html = textOf(clean('<style>p{color:red}</style><table><tr><td style="color:red">Clause <b>seven'));
     assert.match(html, /p\{color:red\}.*<td style="color:red">Clause <b>seven<\/b><\/td>/);
   });
 
-  it('shows pictures of the mail, and those of the Internet only when asked', () => {
+  it('shows embedded images, and remote images only on request', () => {
     const html = '<img src="cid:logo" alt="Logo"><img src="http://example.com/a.png" alt="Harbour">';
     const held = clean(html);
     assert.match(textOf(held), /<img src="PICTURE" alt="Logo"><i>\[<bdi>Harbour<\/bdi>\]<\/i>/);
@@ -87,13 +87,13 @@ describe('the HTML of a mail', () => {
     assert.ok(!shown.blocksImages);
   });
 
-  it('never shows pixels that count readers', () => {
+  it('never shows tracking pixels', () => {
     const pixel = clean('<img src="https://count.example/1.gif" width="1" height="1">', true);
     assert.equal(textOf(pixel), '');
     assert.ok(!pixel.blocksImages);
   });
 
-  it('says where a link leads, unless its words do', () => {
+  it("shows a link's target, unless its text already does", () => {
     const noted = (href: string, words: string): boolean =>
       textOf(clean(`<a href="${href}">${words}</a>`)).includes('<bdi>');
     assert.ok(noted('https://evil.example/', 'https://bank.example'));
@@ -104,7 +104,7 @@ describe('the HTML of a mail', () => {
     assert.ok(!noted('mailto:anna@example.org', 'anna@example.org'));
   });
 
-  it('ends where a page is too long, and says so', () => {
+  it('is truncated with a note if it is too long', () => {
     const long = clean(`<p>${'a '.repeat(400_000)}</p>`);
     assert.ok(long.isCut && textOf(long).length < 700_000);
     assert.ok(clean('<b>'.repeat(50_000)).pieces.length < 1_000);

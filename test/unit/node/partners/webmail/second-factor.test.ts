@@ -1,4 +1,4 @@
-/** Codes of authenticator apps against the vectors of RFC 6238, and passkeys against an authenticator of our own. */
+/** Tests authenticator app codes against the vectors of RFC 6238, and passkeys against a test authenticator. */
 import assert from 'node:assert/strict';
 import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -7,14 +7,14 @@ import { totpCode, totpStepOf } from '#node/platform/auth/totp.ts';
 
 const SECRET = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ'; // `12345678901234567890`, as in RFC 6238, appendix B.
 
-describe('codes of an authenticator app', () => {
-  it('are those of RFC 6238, appendix B, in six digits', () => {
+describe('authenticator app codes', () => {
+  it('match RFC 6238, appendix B, in six digits', () => {
     const vectors = { 59: '287082', 1111111109: '081804', 1234567890: '005924', 20000000000: '353130' };
     for (const [seconds, code] of Object.entries(vectors))
       assert.equal(totpCode(SECRET, Math.floor(Number(seconds) / 30)), code);
   });
 
-  it('work once, and half a minute before and after', () => {
+  it('work once, with a tolerance of half a minute either way', () => {
     const step = totpStepOf(SECRET, '287 082', 0, 59_000);
     assert.equal(step, 1);
     assert.equal(totpStepOf(SECRET, '287082', 1, 59_000), null);
@@ -45,7 +45,7 @@ describe('a passkey', () => {
     return JSON.stringify({ id: 'abc', client: said, data: text(data), signature });
   };
 
-  it('signs in where it was made, for the question that was asked', () => {
+  it('signs in only on the site where it was created, and for the issued challenge', () => {
     const passkey = newPasskey(made(client('webauthn.create', 'q1')), 'q1', place, 5) ?? assert.fail();
     assert.equal(signingPasskey(used(client('webauthn.get', 'q2')), [passkey], 'q2', place), passkey);
     assert.equal(signingPasskey(used(client('webauthn.get', 'q2')), [passkey], 'q3', place), null);

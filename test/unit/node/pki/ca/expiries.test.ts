@@ -1,4 +1,4 @@
-/** What ends when, and which of it needs an operator. */
+/** What expires when, and which expiries need an operator. */
 import assert from 'node:assert/strict';
 import { X509Certificate as NodeCertificate } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,14 +28,14 @@ function endings(...happenings: Happening[]) {
   );
 }
 
-describe('what ends soon', () => {
-  it('takes a revocation list for routine until its renewal is overdue', () => {
+describe('the list of upcoming expiries', () => {
+  it('treats a CRL as routine until its renewal is overdue', () => {
     assert.equal(isRoutine({ what: 'own-list', endsAtMs: NOW + 5 * DAY }, NOW), true);
     assert.equal(isRoutine({ what: 'own-list', endsAtMs: NOW + DAY }, NOW), false);
     assert.equal(isRoutine({ what: 'server-file', endsAtMs: NOW + 20 * DAY }, NOW), false);
   });
 
-  it('leaves out a certificate that another one follows', () => {
+  it('omits a certificate that has a successor', () => {
     const rows = endings(
       certificateArrives('aa', until(5)),
       certificateArrives('bb', until(400)),
@@ -51,7 +51,7 @@ describe('what ends soon', () => {
     );
   });
 
-  it('asks an operator for an authority that is trusted, not for a partner', () => {
+  it('needs an operator for a trusted CA, but not for a partner', () => {
     const anchor = { type: 'TrustAnchorAdded', sha256: 'ca', der: 'MAA', subject: 'CN=CA', at: 1 } as const;
     const rows = endings(certificateArrives('aa', until(2)), {
       anchor: 'ca',
@@ -65,7 +65,7 @@ describe('what ends soon', () => {
     assert.equal(expiringSoon(rows, NOW - 30 * DAY), null);
   });
 
-  it('knows the TLS certificates that this gateway makes for itself', (test) => {
+  it('includes the TLS certificates that this gateway generates for itself', (test) => {
     const root = mkdtempSync(join(tmpdir(), 'sealgate-endings-'));
     test.after(() => rmSync(root, { recursive: true, force: true }));
     const layout = layoutOf(root);

@@ -1,4 +1,4 @@
-/** What is remembered of key servers: who knew nothing, who is silent, what came too late, what a mail has had already. */
+/** What is cached about key servers: negative results, outages, late responses and the results that a message has already used. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -19,7 +19,7 @@ const has = (text: string): ExchangeResult => ({
   bytes: Buffer.from(text),
 });
 
-/** One server, which says what `answer` says, and a clock that stands. */
+/** One server that responds with `answer`, and a frozen clock. */
 function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks') {
   const stage = {
     nowMs: 1_000_000,
@@ -54,7 +54,7 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks') {
 const methods = ['openpgp'] as const;
 
 describe('a key server', () => {
-  it('that knew nobody is asked again after an hour, also for an address with a tag', async () => {
+  it('without a result is queried again after an hour, also for an address with a tag', async () => {
     const { stage, found } = searched();
     assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
     await found.ask('Server', 'bob+news@partner.example', 1000);
@@ -64,7 +64,7 @@ describe('a key server', () => {
     assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
   });
 
-  it('is asked once when many mails to the same person leave at the same time', async () => {
+  it('is queried once for many concurrent messages to the same person', async () => {
     const { stage, found } = searched();
     stage.answer = async () => has('key');
     const answers = await Promise.all([1, 2, 3].map(() => found.ask('Server', bob, 1000)));
@@ -87,7 +87,7 @@ describe('a key server', () => {
     assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
   });
 
-  it('that limits the rate is asked again as Retry-After says, within an hour', async () => {
+  it('that limits the rate is queried again as Retry-After says, within an hour', async () => {
     for (const [afterMs, pauseMs] of [
       [5000, 5000],
       [600_000, 600_000],
@@ -120,14 +120,14 @@ describe('a key server', () => {
     assert.equal(stage.asked, 2);
   });
 
-  it('with an internal error for one address is still asked for others', async () => {
+  it('with an internal error for one address is still queried for others', async () => {
     const { stage, found } = searched();
     stage.answer = async () => (stage.url.includes('bob') ? { ...nothing, status: 500 } : has('key'));
     assert.equal((await found.ask('Server', bob, 1000)).kind, 'silent');
     assert.equal((await found.ask('Server', 'ann@other.example', 1000)).kind, 'answered');
   });
 
-  it('of one partner that is silent says nothing about those of others', async () => {
+  it('of one partner being down does not affect those of others', async () => {
     const { stage, found } = searched('wkd');
     stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
     await found.ask('Server', bob, 1000);
@@ -136,7 +136,7 @@ describe('a key server', () => {
     assert.equal((await found.ask('Server', 'ann@other.example', 1000)).kind, 'answered');
   });
 
-  it('has answered until the key is recorded, however often the mail has to try', async () => {
+  it('has its result cached until the key is recorded, however often the message is retried', async () => {
     const { stage, found } = searched();
     stage.answer = async () => has('key');
     for (const attempt of [1, 2]) {
@@ -148,7 +148,7 @@ describe('a key server', () => {
     assert.equal(stage.asked, 1);
   });
 
-  it('that answers too late for one mail has answered for the next one', async () => {
+  it('that responds too late for one message has its result used for the next', async () => {
     const { stage, found } = searched();
     let answer: (end: ExchangeResult) => void = () => {};
     stage.answer = () =>
@@ -256,14 +256,14 @@ describe('a key in use', () => {
 });
 
 describe('a mail that waits for a key', () => {
-  it('hears of a key that was published meanwhile, and not of the same again', async () => {
+  it('is notified of a newly published key, and not of the same key again', async () => {
     const { stage, found } = searched();
     await found.ask('Server', bob, 1000);
     stage.answer = async () => has('key');
     assert.equal(await found.hasNewKeys(bob, methods), false, 'within the hour nobody is asked');
     stage.nowMs += HOUR;
     assert.equal(await found.hasNewKeys(bob, methods), true);
-    await found.ask('Server', bob, 1000); // The mail is tried, and the key does not serve.
+    await found.ask('Server', bob, 1000); // The message is retried, and the key turns out to be unusable.
     found.used('Server', bob);
     stage.nowMs += HOUR;
     assert.equal(await found.hasNewKeys(bob, methods), false);

@@ -1,6 +1,7 @@
 /**
- * Which question goes where, by protocol. The network is a list of answers here: a Web Key Directory is asked at port 443 of
- * names that a test cannot have. The other protocols are also tried with real servers (test/system/gateway/key-search.test.ts).
+ * Which request goes where, by protocol. The network is stubbed, because a Web Key Directory is queried on port 443 of
+ * host names that a test cannot own. The other protocols are also tested against real servers
+ * (test/system/gateway/key-search.test.ts).
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -16,7 +17,7 @@ function source(fields: object): KeySource {
   return keySourceSchema.parse({ name: 'test', ...fields });
 }
 
-/** `answers`: by the beginning of the address; anything else is 404. */
+/** `answers` is keyed by URL prefix. Any other URL gets a 404. */
 async function ask(
   one: KeySource,
   answers: Readonly<Record<string, ExchangeResult | Buffer>>,
@@ -38,27 +39,27 @@ describe('a Web Key Directory', () => {
   const wkd = source({ kind: 'wkd' });
   const name = 'iy9q119eutrkn8s1mk4r39qejnbu3n5q?l=Joe.Doe';
 
-  it('is asked at the name that belongs to it, and nowhere else when that exists', async () => {
+  it('is queried at its subdomain, and nowhere else if that exists', async () => {
     const { asked, answer } = await ask(wkd, {}, 'Joe.Doe@example.org');
     assert.deepEqual(asked, [`https://openpgpkey.example.org/.well-known/openpgpkey/example.org/hu/${name}`]);
     assert.deepEqual(answer, { kind: 'answered', found: { certificates: [], openPgp: [] } });
   });
 
-  it('is asked at the domain itself when there is no such name', async () => {
+  it('is queried at the domain itself if the subdomain does not exist', async () => {
     const answers = { 'https://openpgpkey.': noName, 'https://example.org/': key };
     const { asked, answer } = await ask(wkd, answers, 'Joe.Doe@example.org');
     assert.equal(asked[1], `https://example.org/.well-known/openpgpkey/hu/${name}`);
     assert.deepEqual(answer, { kind: 'answered', found: { certificates: [], openPgp: [key] } });
   });
 
-  it('is no fault where a domain has none', async () => {
+  it('that does not exist is not a failure', async () => {
     const { answer } = await ask(wkd, { 'https://': noName }, 'joe@example.org');
     assert.equal(answer.kind, 'answered');
   });
 });
 
 describe('a key server', () => {
-  it('is asked by HKP at the port of its scheme, for exactly the address', async () => {
+  it("is queried by HKP on its scheme's port, for the exact address", async () => {
     const query = '/pks/lookup?op=get&options=mr&exact=on&search=a%26b%40example.org';
     for (const [server, base] of [
       ['hkp://keys.example', 'http://keys.example:11371'],
@@ -71,7 +72,7 @@ describe('a key server', () => {
     }
   });
 
-  it('that fails is not taken for one that knows none', async () => {
+  it('that fails is not mistaken for one without a key', async () => {
     const busy: ExchangeResult = { kind: 'ok', status: 503, headers: {}, bytes: Buffer.alloc(0) };
     const vks = source({ kind: 'vks', server: 'https://keys.example' });
     const { asked, answer } = await ask(vks, { 'https://': busy }, 'a@example.org');
@@ -81,7 +82,7 @@ describe('a key server', () => {
 });
 
 describe('a directory', () => {
-  it('gets the address as a value, whatever stands in it, and signs in with the password in clear', async () => {
+  it('gets the address as an escaped value, and binds with the plaintext password', async () => {
     const searches: DirectorySearch[] = [];
     const fetch = {
       searchDirectory: async (search: DirectorySearch) => {

@@ -1,4 +1,4 @@
-/** Which certificate of a partner a mail is encrypted to, when somebody vouches for one that its CA has revoked. */
+/** Choosing a partner's encryption certificate when an operator trusts one that its CA has revoked. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -35,7 +35,7 @@ const modelsWith = (certificates: readonly KnownCertificate[]): ReadModels =>
     partners: new PartnersProjection(),
   }) as unknown as ReadModels;
 
-it('encrypts to no certificate that is revoked, whoever trusts it', async () => {
+it('never encrypts to a revoked certificate, whoever trusts it', async () => {
   const [imported, other] = [known('imported', 'trusted'), known('other', 'by-path')];
   const revoked = new Set<string>();
   const judge = {
@@ -51,7 +51,7 @@ it('encrypts to no certificate that is revoked, whoever trusts it', async () => 
   assert.equal(await chosen(), 'other');
 });
 
-it('says that one is revoked by its CA, not that it is not trusted', async () => {
+it('reports it as revoked by its CA, not as untrusted', async () => {
   const judge = { isRevoked: async () => true, mayEncrypt: async () => false };
   const { why } = await certificateFor(modelsWith([known('one', 'by-path')]), bob, judge, nowMs);
   assert.deepEqual(why, { code: 'unusable.revoked', params: { id: 'one' } });

@@ -1,4 +1,4 @@
-/** Which certificates go along with one of ours. */
+/** The chain that is sent with one of the gateway's certificates. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -8,7 +8,7 @@ import { ReadModels } from '#projections/read-models.ts';
 import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
 
-it('takes the issuer that signed, not another one of its name', () => {
+it('includes the issuer that signed it, not another with the same name', () => {
   const root = make({ name: 'Root', ca: true });
   const imposter = make({ name: 'Issuing', ca: true });
   const issuing = make({ name: 'Issuing', ca: true, issuer: root });

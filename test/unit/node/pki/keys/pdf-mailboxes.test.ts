@@ -1,4 +1,4 @@
-/** The mailbox of a PDF's password: the same on each gateway, another one for each password, opened by that password alone. */
+/** The mailbox for a PDF password is the same on every gateway, differs per password, and opens only with that password. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
@@ -24,7 +24,7 @@ describe('the mailbox of a PDF password', () => {
     assert.equal(await openWithPassword('12342', one.lock), null);
   });
 
-  it('is another one for the next password, and for a partner that was erased and came back', async () => {
+  it('differs for the next password, and for an external user who was erased and has returned', async () => {
     const first = await gateway().mailbox(STREAM, 1);
     const next = await gateway().mailbox(STREAM, 2);
     assert.notEqual(next.name, first.name);

@@ -5,7 +5,7 @@ import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { KeyCache } from '#node/pki/keys/process/key-cache.ts';
 import type { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
 
-it('an OpenPGP key is not called malformed while the code that reads it is away', async () => {
+it('an OpenPGP key is not reported as malformed while its parser cannot be loaded', async () => {
   const keys = new KeyCache({ readStream: async () => [] }, {} as VaultKeys);
   const place = { stream: keyStream('new'), version: 1, kind: 'KeyImported' };
   const seal = (): Promise<unknown> => keys.seal('openpgp', new Uint8Array(8), 'person/a@example.org', place);

@@ -1,4 +1,4 @@
-/** A copy of a token that says the same of itself as the token, as one of SoftHSM's folder does. */
+/** A copy of a token that reports the same identity as the original, such as a copy of a SoftHSM folder. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import pino from 'pino';
@@ -21,7 +21,7 @@ const hsm: OwnTokenPorts['hsm'] = {
   isTrusted: async () => false,
 };
 
-it('a gateway with such a copy says which trust is missing while it lacks the cluster key', async () => {
+it('a gateway with such a copy reports which trust is missing while it lacks the cluster key', async () => {
   const ledger = memoryLedger();
   const gateways = ['original', 'copy'];
   const missing = async () =>
@@ -44,7 +44,7 @@ it('a gateway with such a copy says which trust is missing while it lacks the cl
     { node: 'original', missing: 'trust', of: 'copy' },
     { node: 'copy', missing: 'trust', of: 'original' },
   ]);
-  // Devices of a group copy it by themselves, a moment later.
+  // Devices in a group replicate the key automatically, shortly afterwards.
   hasKey = true;
   for (let look = 0; look < 2; look++) await chore.poll();
   assert.deepEqual(await missing(), []);

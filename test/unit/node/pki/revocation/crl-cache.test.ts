@@ -1,4 +1,4 @@
-/** Revocation lists of others: kept on disk, and only so many of them. */
+/** The size-limited disk cache for other CAs' CRLs. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,18 +34,18 @@ function server(): { asked: string[]; away: boolean; get(request: { url: string 
   };
 }
 
-it('a list serves after a restart, and while its server is away', async () => {
+it('a CRL is still available after a restart, and while its server is down', async () => {
   const path = join(place, 'restart');
   const folder = crlStore(path, fail);
   const web = server();
   let nowMs = Date.now();
   await crlCache(web, folder, () => nowMs).refresh([ONE]);
-  await folder.write('http://lists.example/other.crl', octets); // Behind the first.
+  await folder.write('http://lists.example/other.crl', octets); // Queued behind the first.
 
   const restarted = crlCache(web, folder, () => nowMs);
   await restarted.refresh([ONE]);
   assert.equal(restarted.at([ONE]).length, 1);
-  assert.deepEqual(web.asked, [ONE]); // It is of this hour.
+  assert.deepEqual(web.asked, [ONE]); // It was fetched within the last hour.
 
   nowMs += 2 * 3_600_000;
   web.away = true;
@@ -60,7 +60,7 @@ it('a list serves after a restart, and while its server is away', async () => {
   assert.equal(damaged.at([ONE]).length, 0);
 });
 
-it('what was used last stays in memory, the others come back from the disk', async () => {
+it('the most recently used CRLs stay in memory, and the others are reloaded from disk', async () => {
   const web = server();
   const urls = [1, 2, 3].map((n) => `http://lists.example/${n}.crl`);
   const folder = crlStore(join(place, 'memory'), fail);
@@ -70,13 +70,13 @@ it('what was used last stays in memory, the others come back from the disk', asy
     lists.at(urls).map(({ url }) => url),
     urls.slice(1),
   );
-  await folder.write(ONE, octets); // Behind all others.
+  await folder.write(ONE, octets); // Queued behind all the others.
   await lists.refresh(urls.slice(0, 1));
   assert.equal(lists.at(urls.slice(0, 1)).length, 1);
   assert.equal(web.asked.length, 3);
 });
 
-it('the folder does not grow over its limit', async () => {
+it('the folder does not grow beyond its limit', async () => {
   const path = join(place, 'small');
   const folder = crlStore(path, fail, 250);
   for (const [i, url] of ['a', 'b', 'c'].entries()) {
@@ -134,7 +134,7 @@ it('a slow download continues in the background, and is started once', async () 
   assert.deepEqual([lists.at([ONE]).length, lists.problems([ONE]), requests], [1, [], 1]);
 });
 
-it('a rate-limited CRL server is asked again as Retry-After says', async () => {
+it('a rate-limited CRL server is queried again as Retry-After says', async () => {
   let nowMs = Date.now();
   const retryAtMs = nowMs + 600_000;
   const get = async (): Promise<FetchResult> =>

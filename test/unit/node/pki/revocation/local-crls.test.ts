@@ -1,5 +1,6 @@
 /**
- * Revocation lists as files: whose word counts, and what happens when one is replaced or damaged.
+ * CRLs stored as local files: which ones apply, and what happens when one is replaced or damaged.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -46,19 +47,19 @@ async function status(): Promise<string> {
 const put = (octets: Uint8Array | string): void => writeFileSync(join(folder, 'ca.crl'), octets);
 const list = (shape: CrlShape, by = ca): Uint8Array => makeCrl(by, shape);
 
-describe('a revocation list in the folder', () => {
-  it('says good and revoked, in DER and PEM', async () => {
+describe('a CRL in the folder', () => {
+  it('reports good and revoked, in DER and PEM', async () => {
     assert.equal(await status(), 'unknown');
     put(list({}));
     assert.equal(await status(), 'good');
     put(pem(list({ number: 2, revoked: [certificate] }), 'X509 CRL'));
     assert.equal(await status(), 'revoked');
   });
-  it('stays in force while its file is damaged', async () => {
+  it('stays in effect while its file is damaged', async () => {
     put('half a li');
     assert.equal(await status(), 'revoked');
   });
-  it('says nothing when it is somebody else’s, or has ended', async () => {
+  it('is ignored if it is from another issuer or has expired', async () => {
     put(list({}, root()));
     assert.equal(await status(), 'unknown');
     put(list({ number: 3, thisUpdateMs: NOW - 9 * DAY }));

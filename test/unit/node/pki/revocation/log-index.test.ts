@@ -1,4 +1,4 @@
-/** What is kept of the log says the same after it was written down and read again. */
+/** The index of the log gives the same results after it is saved and reloaded. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deserialize, serialize } from 'node:v8';
@@ -61,9 +61,9 @@ function restored(knowledge: LogIndex): LogIndex {
   return again;
 }
 
-describe('what is known of the log', () => {
+describe('the index of the log', () => {
   for (const [how, knowledge] of Object.entries({ followed: ofHistory(), restored: restored(ofHistory()) })) {
-    it(`says which certificates of ours are revoked: ${how}`, () => {
+    it(`reports which of the gateway's certificates are revoked: ${how}`, () => {
       const status = (one: typeof ann) => knowledge.authorities.statusOf(one, ca.certificate, NOW);
       assert.equal(status(ann)?.kind, 'good');
       assert.deepEqual(status(ben), { kind: 'revoked', atMs: NOW, reason: 'superseded' });
@@ -77,7 +77,7 @@ describe('what is known of the log', () => {
       assert.deepEqual([...knowledge.certificates.find('ffffff')], []);
     });
   }
-  it('keeps only the newest list of an authority', () => {
+  it("keeps only a CA's newest CRL", () => {
     assert.equal(ofHistory().save().events.length, 3);
   });
 });

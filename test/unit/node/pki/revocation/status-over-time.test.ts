@@ -70,7 +70,7 @@ function setUp(waitMs?: number) {
 }
 
 describe('a revocation by OCSP', () => {
-  it('stands while the responder is down, against an older CRL, and after a restart', async () => {
+  it('persists while the responder is down, against an older CRL, and after a restart', async () => {
     const { ocsp, publish, restart, statusAfter } = setUp();
     publish({ thisUpdateMs: NOW - DAY });
     ocsp.status = REVOKED;
@@ -143,7 +143,7 @@ describe('a CRL', () => {
 });
 
 describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
-  it('from an OCSP responder answers the next question', async () => {
+  it('from an OCSP responder is used for the next query', async () => {
     const { ocsp, statusAfter } = setUp(1);
     const slow = Promise.withResolvers<void>();
     Object.assign(ocsp, { status: GOOD, delay: slow.promise });
@@ -153,7 +153,7 @@ describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
     assert.equal(await statusAfter(0), 'good');
   });
 
-  it('with a CA certificate answers the next question', async () => {
+  it('with a CA certificate is used for the next query', async () => {
     const slow = Promise.withResolvers<FetchResult>();
     const issuersOf = issuerCache({ get: () => slow.promise }, () => NOW, 1);
     await assert.rejects(issuersOf(certificate.der), /no answer within/);

@@ -1,4 +1,4 @@
-/** How soon an operator's word on an authority counts: with the next mail, whatever was remembered of its people. */
+/** An operator's decision about a CA applies from the next message, whatever was cached about its certificates. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -20,7 +20,7 @@ const below = make({ name: 'Issuing', ca: true, issuer: top, ...years });
 const bob = person(below, { mail: ['bob@partner.example'], ...years });
 
 for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
-  it(`nothing is signed by people of an authority below a trusted root after ${type}`, async () => {
+  it(`no signature under an intermediate CA of a trusted root is valid after ${type}`, async () => {
     const { sha256, der, notAfterMs: notAfter } = top.certificate;
     const anchor = { sha256, der: toBase64Url(der), subject: '', notAfter, at };
     const known = factsOfCertificate(below.certificate, null);
@@ -46,7 +46,7 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
   });
 }
 
-it('asks whether a certificate from a directory is revoked, although nobody has imported its authority', async () => {
+it('checks the revocation of a certificate from a directory, although its CA was never imported', async () => {
   const { certificate } = person(below, { mail: ['paula@example.org'], usage: ['keyAgreement'], ...years });
   const facts = factsOfCertificate(certificate, null);
   const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;

@@ -1,4 +1,4 @@
-/** Whether partners' certificates are revoked is asked once for each issuer of whom nobody says it. */
+/** For an issuer without revocation information, the check runs once per issuer rather than once per certificate. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { CertificateStatus } from '#node/pki/revocation/port.ts';
@@ -18,7 +18,7 @@ const issuer = root({ name: 'Company', ...years });
 const partner = (name: string, more: object = {}): Made =>
   person(issuer, { mail: [`${name}@partner.example`], ...years, ...more });
 
-it('an issuer that publishes no list is asked about once a minute', async () => {
+it('an issuer that publishes no CRL is checked once a minute', async () => {
   let nowMs = at;
   let asked = 0;
   const validate = validationHere(() => nowMs);

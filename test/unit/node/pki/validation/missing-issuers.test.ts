@@ -1,11 +1,11 @@
-/** What a stranger's authorities can cost: all mails wait for the thread that looks through them. */
+/** Bounds the cost of untrusted CA certificates, because all messages wait for the thread that searches them. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { topOfChain } from '#node/pki/validation/missing-issuers.ts';
 
-it('a hundred authorities of one name, each signed by the next, are not all tried', () => {
+it('a hundred CAs with the same name, each signed by the next, are not all tried', () => {
   let verified = 0;
   const name = { key: 'CN=Same' };
   const all = Array.from({ length: 100 }, (_, place) => ({

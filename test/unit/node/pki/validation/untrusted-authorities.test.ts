@@ -1,4 +1,4 @@
-/** What strangers can write into the list of authorities that nobody has decided on. */
+/** What outside senders can add to the list of CAs awaiting a trust decision. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,7 +15,7 @@ import {
 
 const DAY_MS = 86_400_000;
 
-/** Only what the list looks at. */
+/** Has only the fields that the list reads. */
 const certificate = (sha256: string, isAuthority = true, sizeBytes = 900): X509Certificate =>
   ({
     sha256,
@@ -33,7 +33,7 @@ const signedBy = (fingerprint: string, change: Partial<Verdict> = {}): Verdict =
 
 type Mails = (watch: AuthorityWatch, later: (ms: number) => void) => void;
 
-/** What is in the file after these mails and a restart. */
+/** The file's content after these messages and a restart. */
 function seenAfter(...runs: readonly Mails[]): SeenAuthority[] {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-seen-'));
   const layout = { seenAuthorities: join(folder, 'authorities.json') };
@@ -57,8 +57,8 @@ const mailOf = (watch: AuthorityWatch, signer: string, authority: X509Certificat
   watch.mail(signedBy(signer));
 };
 
-describe('the list of authorities that nobody has decided on', () => {
-  it('has one entry for an authority, also after a restart', () => {
+describe('the list of CAs awaiting a trust decision', () => {
+  it('has one entry per CA, also after a restart', () => {
     const mails: Mails = (watch) => {
       for (const signer of ['ann', 'bob', 'ann']) mailOf(watch, signer, certificate('a'));
     };
@@ -66,7 +66,7 @@ describe('the list of authorities that nobody has decided on', () => {
     assert.deepEqual([one?.mails, one?.addresses, others], [6, ['ann@x.example', 'bob@x.example'], []]);
   });
 
-  it('keeps what partners use while a stranger makes an authority for each mail', () => {
+  it('keeps the CAs that partners use while an attacker creates a new CA for each message', () => {
     const seen = seenAfter((watch) => {
       for (const _ of [1, 2]) mailOf(watch, 'ann', certificate('real'));
       for (let i = 0; i < 500; i++) mailOf(watch, `s${i}`, certificate(`made-${i}`));
@@ -79,7 +79,7 @@ describe('the list of authorities that nobody has decided on', () => {
     );
   });
 
-  it('drops what nobody uses any more', () => {
+  it('drops CAs that are no longer used', () => {
     const seen = seenAfter((watch, later) => {
       mailOf(watch, 'ann', certificate('old'));
       later(91 * DAY_MS);
@@ -91,7 +91,7 @@ describe('the list of authorities that nobody has decided on', () => {
     );
   });
 
-  it('takes nothing from a mail that was changed, a self-signed certificate, or one of a huge size', () => {
+  it('ignores a modified message, a self-signed certificate and an oversized certificate', () => {
     const seen = seenAfter((watch) => {
       watch.untrusted(certificate('ann', false), certificate('a'));
       watch.mail(signedBy('ann', { problem: 'bytes-altered' }));
@@ -104,7 +104,7 @@ describe('the list of authorities that nobody has decided on', () => {
     assert.deepEqual(seen, []);
   });
 
-  it('does without its file where none can be written, as on a full disk', () => {
+  it('works without its file if that cannot be written, as on a full disk', () => {
     const watch = watchAuthorities(
       { seenAuthorities: '/dev/null/authorities.json' },
       () => 1_000_000_000_000,

@@ -1,4 +1,4 @@
-/** Chosen passwords that are long enough and soon guessed all the same. */
+/** Chosen passwords that are long enough but still easy to guess. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
@@ -6,7 +6,7 @@ import { isGuessable } from '#node/platform/auth/guessable.ts';
 const people = ['alice.miller@example.org', 'bo@blumenhaus.example'];
 
 describe('a chosen password', () => {
-  it('is refused when it is common, a pattern, a date, or made of the addresses', async () => {
+  it('is rejected if it is common, a pattern, a date or derived from the addresses', async () => {
     const common = [
       'passwort1234',
       '123456789012',
@@ -29,7 +29,7 @@ describe('a chosen password', () => {
       assert.equal(await isGuessable(password, people), true, password);
     }
   });
-  it('is taken when it would last, in any language and however long it is', async () => {
+  it('is accepted if it is strong, in any language and at any length', async () => {
     const good = [
       'Seven green boats 42',
       'Über-den-Wölken-7',

@@ -1,4 +1,4 @@
-/** Whose failures are counted together, and what is forgotten. */
+/** Which failures are counted together, and when they are forgotten. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createLockout } from '#node/platform/auth/lockout.ts';
@@ -8,8 +8,8 @@ function failuresUntilWait(attempt: (n: number) => number): number {
   return 100;
 }
 
-describe('the lock-out', () => {
-  it('counts an account from all addresses, and an address for all accounts', () => {
+describe('the lockout', () => {
+  it('counts per account across all addresses, and per address across all accounts', () => {
     const byAccount = createLockout();
     assert.equal(
       failuresUntilWait((n) => byAccount.attempt('Anna', `192.0.2.${n}`, 0)),
@@ -23,7 +23,7 @@ describe('the lock-out', () => {
     );
   });
 
-  it('takes a /64 of IPv6 for one address, and an IPv4 address for itself however it is written', () => {
+  it('treats an IPv6 /64 as one address, and an IPv4 address as itself in any notation', () => {
     const guard = createLockout();
     assert.equal(
       failuresUntilWait((n) => guard.attempt(`n${n}`, `2001:db8:0:1::${n}`, 0)),
@@ -36,7 +36,7 @@ describe('the lock-out', () => {
     assert.ok(mapped.attempt('y', '192.0.2.9', 0) > 0);
   });
 
-  it('doubles the wait up to a limit, and forgets after a day', () => {
+  it('doubles the delay up to a limit, and forgets after a day', () => {
     const guard = createLockout();
     let now = 0;
     let last = 0;
@@ -56,7 +56,7 @@ describe('the lock-out', () => {
     );
   });
 
-  it('ends after its time also where the clock was a year ahead', () => {
+  it('expires on time even if the clock was a year ahead', () => {
     const guard = createLockout();
     const yearMs = 365 * 24 * 3_600_000;
     failuresUntilWait(() => guard.attempt('anna', '192.0.2.1', yearMs));

@@ -101,7 +101,7 @@ describe('numbers in sealgate.yaml', () => {
 });
 
 describe('changing sealgate.yaml', () => {
-  it('changes, adds and takes away entries, and leaves comments and all else as they are', () => {
+  it('changes, adds and removes entries, and preserves comments and everything else', () => {
     const { settings, text } = given(`${WRITTEN}node: gw-1\n`);
     const changes = [entry('hostname', 'new.example.org'), entry('web.port', 81), entry('node', undefined)];
     writeSettings(draftSettings(settings, [...changes, entry('portal.port', undefined)]));
@@ -118,20 +118,20 @@ describe('changing sealgate.yaml', () => {
     assert.match(after, /# All others.\n +- domain: "\*"\n +host: relay.example.org # the provider/);
   });
 
-  it('refuses what a start would refuse or pass over, and names the entry', () => {
+  it('rejects what start-up would reject or ignore, and names the entry', () => {
     const { settings } = given(WRITTEN);
     assert.throws(() => draftSettings(settings, [entry('web.port', 'x')]), /sealgate.yaml:\d+: web.port: /);
     assert.throws(() => draftSettings(settings, [entry('fetch.allowPrivate', ['x'])]), /not an IP address/);
   });
 
-  it('does not change other entries by way of an anchor', () => {
+  it('does not change other entries through an anchor', () => {
     const { settings } = given('web:\n  trustedProxies: &own [10.0.0.0/8]\nfetch:\n  allowPrivate: *own\n');
     const wider = ['0.0.0.0/1'];
     const draft = draftSettings(settings, [entry('web.trustedProxies', wider)]);
     assert.deepEqual(draft.settings.fetch.allowPrivate, ['10.0.0.0/8']);
   });
 
-  it('keeps the version before, the rights of the file, and a link as a link', () => {
+  it("keeps the previous version, the file's permissions and a symbolic link", () => {
     const { file, text } = given(WRITTEN);
     chmodSync(file, 0o640);
     const link = join(root, 'link.yaml');
@@ -144,14 +144,14 @@ describe('changing sealgate.yaml', () => {
     assert.deepEqual([statSync(file).mode & 0o777, lstatSync(link).isSymbolicLink()], [0o640, true]);
   });
 
-  it('does not write over what somebody has changed in the meantime', () => {
+  it('does not overwrite a concurrent change', () => {
     const { file, settings } = given(WRITTEN);
     const draft = draftSettings(settings, [entry('node', 'b')]);
     writeFileSync(file, 'node: c\n');
     assert.throws(() => writeSettings(draft), /changed in the meantime/);
   });
 
-  it('makes the first file of a try-out, which stays one and keeps its data folder', (t) => {
+  it('creates the first file in demo mode, and keeps that mode and the data folder', (t) => {
     const from = process.cwd();
     t.after(() => process.chdir(from));
     process.chdir(mkdtempSync(join(root, 'new-')));

@@ -27,7 +27,7 @@ const messageOf = (text: string | Uint8Array): string => {
 };
 
 describe('sealgate.yaml', () => {
-  it('gives every key that is left out its default, and the data folder its place beside the file', () => {
+  it('applies defaults for omitted keys, and puts the data folder next to the file', () => {
     const settings = load('node: gw-1\n');
     assert.equal(settings.node, 'gw-1');
     assert.equal(settings.receive.listeners.length, 2);
@@ -35,7 +35,7 @@ describe('sealgate.yaml', () => {
     assert.equal(settings.data, join(folder, 'data'));
   });
 
-  it('takes no address for inside from which strangers can seem to come, behind a port mapping', (test) => {
+  it('does not treat as inside an address that outsiders may appear to have behind a port mapping', (test) => {
     const listener = (more: string): string =>
       `receive:\n  listeners:\n    - {name: a, port: 25, address: 0.0.0.0, zone: outside}\n    - {name: b, port: 2525, ${more}}\n`;
     const inside = (peers: string): string => listener(`address: 0.0.0.0, zone: inside, peers: [${peers}]`);
@@ -52,7 +52,7 @@ describe('sealgate.yaml', () => {
     load(listener('address: 127.0.0.1, zone: inside'));
   });
 
-  it('makes a webmail server where its file says so, and beside a try-out, for this machine only', () => {
+  it('enables a webmail server if configured, and a local-only one in demo mode', () => {
     assert.equal(withDemoWebmail(load('node: gw-1\n')).webmail, undefined);
     const { file: _, ...withoutFile } = load('tryOut: true\n');
     assert.equal(withoutFile.webmail, undefined);
@@ -65,30 +65,30 @@ describe('sealgate.yaml', () => {
     assert.match(message, /sealgate\.yaml:4: .*unknown key 'sizeByteMax'/);
   });
 
-  it('names the line of a wrong value', () => {
+  it('names the line of an invalid value', () => {
     assert.match(messageOf('node: gw-1\nweb:\n  port: 99999\n'), /sealgate\.yaml:3: web\.port:/);
     assert.match(messageOf('node: GW\n'), /sealgate\.yaml:1: node: lower-case/);
   });
 
-  it('wants the certificate and its key together', () => {
+  it('requires the certificate and its key together', () => {
     const alone = 'receive:\n  tlsCertificate: tls.pem\n';
     assert.match(messageOf(alone), /sealgate\.yaml:2: receive\.tlsCertificate: tlsCertificate and tlsKey/);
     assert.match(messageOf('web:\n  tlsKey: tls.key\n'), /web\.tlsCertificate: tlsCertificate and tlsKey/);
   });
 
-  it('says which key of a security module is missing, and which is too much', () => {
+  it('reports which HSM key is missing and which is superfluous', () => {
     assert.match(messageOf('hsm:\n  module: /m.so\n'), /hsm\.token: is missing/);
     const both = 'hsm:\n  module: m.so\n  token: t\n  pin: {file: a, credential: b}\n';
     assert.match(messageOf(both), /sealgate\.yaml:4: hsm\.pin: needs one of credential and file/);
     assert.match(messageOf(both.replace('pin', 'pim')), /sealgate\.yaml:4: .*unknown key 'pim'/);
   });
 
-  it('names the line of broken YAML and of a key that stands twice', () => {
+  it('names the line of broken YAML and of a duplicate key', () => {
     assert.match(messageOf('node: gw-1\nweb: {port: 1\n'), /sealgate\.yaml:\d+: /);
     assert.match(messageOf('node: a\nnode: b\n'), /sealgate\.yaml:2: .*unique/);
   });
 
-  it('names the slip, not the rule of the grammar', () => {
+  it('describes the mistake, not the grammar rule', () => {
     const route = (domain: string): string =>
       `send:\n  routes:\n    - domain: ${domain}\n      host: relay.example\n`;
     for (const [text, line, cause] of [
@@ -119,7 +119,7 @@ describe('sealgate.yaml', () => {
     assert.equal(load('node: a\rweb:\r  port: 1\r').web.port, 1);
   });
 
-  it('reads domains of routes and ranges of addresses as people write them', () => {
+  it('parses route domains and address ranges in the usual notations', () => {
     const rows = ['@Example.org', '"*.example.net, bücher.example"', 'Jo@b.example, mail-*.b.example', '"*"'];
     const routes = rows.map(
       (domain) => `    - {domain: '${domain.replaceAll('"', '')}', host: relay.example}`,
@@ -138,7 +138,7 @@ describe('sealgate.yaml', () => {
     ]);
   });
 
-  it('takes what has a clear meaning: a host with its port, in brackets, as an address of the web', () => {
+  it('accepts unambiguous variants: a host with its port, in brackets or as a URL', () => {
     for (const [host, port, read] of [
       ['relay.example:2525', '', 'relay.example 2525'],
       ['relay.example:2525', ', port: 2525', 'relay.example 2525'],
@@ -158,7 +158,7 @@ describe('sealgate.yaml', () => {
     }
   });
 
-  it('starts with entries that have no effect, and tells each with its line', () => {
+  it('starts despite entries that have no effect, and reports each with its line', () => {
     const toldOf = (text: string | Uint8Array): string =>
       (load(text).ignored ?? []).map(({ place, problem }) => `${place}: ${problem}`).join('\n');
     const route = (fields: string): string => toldOf(`send:\n  routes:\n    - {${fields}}\n`);
@@ -189,7 +189,7 @@ describe('sealgate.yaml', () => {
     assert.match(toldOf('fetch: {allowPrivate: 10.0.0/8}\n'), /yaml:1: fetch\.allowPrivate: '10\.0\.0\/8'/);
   });
 
-  it('leaves out what is no host among several, and tells it', () => {
+  it('skips an invalid host in a list, and reports it', () => {
     const { send, ignored } = load(
       "send:\n  routes:\n    - domain: '*'\n      host: a.example\n      otherHosts: ['b.example:26', 'x y', '[2001:db8::1]']\n",
     );
@@ -197,7 +197,7 @@ describe('sealgate.yaml', () => {
     assert.match(ignored?.[0]?.problem ?? '', /'x y' is not a host name/);
   });
 
-  it('goes on as it was meant to beside them: other entries count, and no mail takes another way', () => {
+  it('behaves as intended despite them: other entries apply, and no mail is routed differently', () => {
     const { send, web, portal, fetch } = load(`
 send:
   routes:
@@ -233,7 +233,7 @@ fetch: {allowPrivate: [intranet, 10.0.0.0/8]}
     assert.deepEqual(load(Buffer.from('# für Müller\nnode: gw-1\n', 'latin1')).ignored, []);
   });
 
-  it('is where every relative path in it begins', () => {
+  it('is the base of every relative path in it', () => {
     const settings = load(`
 data: data
 receive: {tlsCertificate: a.pem, tlsKey: sub/a.key}
@@ -259,14 +259,14 @@ cluster:
     const { ca, clientCertificate, key } = cluster.external!;
     assert.deepEqual([ca, clientCertificate, key], [beside('e.pem'), beside('f.pem'), beside('f.key')]);
     assert.equal(settings.render?.program, beside('chromium/chrome'));
-    assert.equal(cluster.etcd.binary, 'etcd'); // A name for the search path.
+    assert.equal(cluster.etcd.binary, 'etcd'); // A bare name is looked up in the search path.
   });
 
-  it('without a name for the data folder has it beside itself', () => {
+  it('has the data folder next to it by default', () => {
     assert.equal(load("data: ''\n").data, folder);
   });
 
-  it('must be there when it was named', () => {
+  it('must exist if it was specified', () => {
     assert.throws(() => loadSettings(join(folder, 'absent.yaml'), undefined), /no such file/);
   });
 });

@@ -16,7 +16,7 @@ function passwordIn(content: string | Uint8Array): string {
 }
 
 describe('a password file', () => {
-  it('loses its mark and one line end, nothing else', () => {
+  it('loses its byte-order mark and one line ending, and nothing else', () => {
     const password = ' Jäger und Söhne ';
     for (const end of ['', '\n', '\r\n', '\r']) {
       for (const mark of ['', '\ufeff']) {
@@ -27,7 +27,7 @@ describe('a password file', () => {
     assert.equal(passwordIn('two lines\n\n'), 'two lines\n');
   });
 
-  it('in a code page is refused, not read with wrong letters', () => {
+  it('in a legacy code page is rejected instead of being misread', () => {
     assert.throws(
       () => passwordIn(Buffer.from('Jäger\n', 'latin1')),
       (error) => error instanceof TextFileError && /password\.txt:1: .*save it as UTF-8/.test(error.message),

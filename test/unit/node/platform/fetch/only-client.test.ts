@@ -1,4 +1,7 @@
-/** Nothing but `node/platform/fetch/http-client.ts` sends HTTP to the outside: a second client would miss the guard and the proxy. */
+/**
+ * Only `node/platform/fetch/http-client.ts` sends HTTP to the outside, because a second client would bypass the guard
+ * and the proxy.
+ */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';

@@ -1,4 +1,4 @@
-/** The primary group of accounts of Unix; that of Active Directory is tried with Samba. */
+/** The primary group of Unix accounts. Active Directory's is tested with Samba. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { withPrimaryGroups } from '#node/platform/fetch/primary-groups.ts';
@@ -8,7 +8,7 @@ const entry = (name: string, number: number) => ({
   attributes: { uid: [Buffer.from(name)], gidnumber: [Buffer.from(String(number))] },
 });
 
-it('an account of Unix is in the group of its gidNumber, unless that only has its name', async () => {
+it("a Unix account is in the group of its gidNumber, unless that group merely has the account's name", async () => {
   const groups = [entry('staff', 500), entry('jo', 1001)];
   for (const others of [0, 100, 2000]) {
     const more = Array.from({ length: others }, (_, n) => entry(`p${n}`, 2000 + n));
@@ -31,7 +31,7 @@ it('an account of Unix is in the group of its gidNumber, unless that only has it
   }
 });
 
-it('people are read by a user who sees no groups, but not while the directory is silent about them', async () => {
+it('users are read by an account that sees no groups, but not while the group query gets no response', async () => {
   const entries = [entry('ann', 500)];
   const hidden = await withPrimaryGroups(entries, async () => ({ kind: 'failed', detail: '', code: '32' }));
   assert.deepEqual(hidden, { kind: 'ok', entries });

@@ -1,4 +1,4 @@
-/** A folder that lies still is not read again, and no change of it is missed. */
+/** An unchanged folder is not read again, and no change is missed. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ function watched(t: TestContext) {
   );
   return {
     counts,
-    /** Until the file system's clock has made a step. */
+    /** Repeats until the file system's clock has ticked. */
     put(text: string): void {
       const changed = (): bigint => statSync(folder, { bigint: true }).ctimeNs;
       for (const before = changed(); changed() === before; ) {
@@ -35,8 +35,8 @@ function watched(t: TestContext) {
   };
 }
 
-describe('what was read of a folder', () => {
-  it('is kept once the folder has lain still for longer than a step of its clock, until a file is replaced', (t) => {
+describe('the cached content of a folder', () => {
+  it('is kept once the folder has been unchanged for longer than one clock tick, until a file is replaced', (t) => {
     const { counts, put, lookAfter } = watched(t);
     put('first');
     for (const ms of [0, 1000, 1000, 1000, 1000, 1000]) assert.deepEqual(lookAfter(ms), ['first']);
@@ -45,7 +45,7 @@ describe('what was read of a folder', () => {
     assert.deepEqual(lookAfter(0), ['second']);
   });
 
-  it('is not kept when something could not be read', (t) => {
+  it('is not kept if something could not be read', (t) => {
     const { counts, put, lookAfter } = watched(t);
     put('torn');
     for (const ms of [0, 5000, 5000]) lookAfter(ms);

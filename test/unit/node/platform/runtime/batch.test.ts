@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { batchPerTick, endOfTick } from '#node/platform/runtime/batch.ts';
 
-test('what is given in one turn is taken together and in order, what is given meanwhile in the next', async () => {
+test('items added in one turn are processed together and in order, and those added meanwhile in the next batch', async () => {
   const taken: number[][] = [];
   const give = batchPerTick<number>((items) => {
     taken.push(items);
@@ -16,7 +16,7 @@ test('what is given in one turn is taken together and in order, what is given me
   assert.deepEqual(taken, [[1, 2], [3]]);
 });
 
-test('those who wait for the end of a turn take each step together', async () => {
+test('callers that wait for the end of a turn take each step together', async () => {
   const steps: string[] = [];
   const walk = async (name: string): Promise<void> => {
     await endOfTick();

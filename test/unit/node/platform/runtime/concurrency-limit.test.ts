@@ -1,10 +1,10 @@
-/** Two at once, whoever comes: what a lock with Argon2 asks of the memory of `keys`. */
+/** At most two at once, across all callers. This bounds the memory that Argon2 needs in `keys`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 
-describe('work that takes turns', () => {
-  it('never runs more often at once, begins in order, and goes on after a failure', async () => {
+describe('a concurrency limit', () => {
+  it('is never exceeded, starts work in order, and continues after a failure', async () => {
     const inTurn = concurrencyLimit(2);
     const begun: number[] = [];
     let running = 0;

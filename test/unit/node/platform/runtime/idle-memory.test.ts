@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
 
-/** A thread that holds 20 MB and needs `needsMb`; `pass` lets seconds go by, and tells in which of them it gave back. */
+/**
+ * A thread that holds 20 MB and needs `needsMb`. `pass` advances the clock, and returns the seconds in which memory was
+ * released.
+ */
 function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10) {
   mock.timers.enable({ apis: ['setTimeout'] });
   let [second, usedMs, heldMb] = [0, 0, needsMb + 10];
@@ -26,13 +29,13 @@ function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10
   };
 }
 
-describe('a thread gives back memory', () => {
-  it('soon after its start, and then not while nothing happens', (t) => {
+describe('a thread releases memory', () => {
+  it('soon after it starts, and then not while it is idle', (t) => {
     const pass = watched(t, AFTER_START_MS);
     assert.deepEqual(pass(1000, { busyMs: 7 }), [2]);
   });
 
-  it('after the chores of its start', (t) => {
+  it('after its start-up jobs', (t) => {
     const pass = watched(t, AFTER_START_MS);
     assert.deepEqual([...pass(1, { busyMs: 200 }), ...pass(9)], [4]);
   });
@@ -44,7 +47,7 @@ describe('a thread gives back memory', () => {
     assert.deepEqual(pass(100), [150]);
   });
 
-  it('only every few minutes while mails trickle', (t) => {
+  it('only every few minutes under a trickle of mail', (t) => {
     const pass = watched(t, []);
     assert.deepEqual(pass(700, { busyMs: 5, growsMb: 1 }), [30, 360, 690]);
   });

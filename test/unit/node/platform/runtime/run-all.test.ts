@@ -1,9 +1,9 @@
-/** What is done in turn: one that fails holds up nobody behind it. */
+/** Tasks that run in sequence: one failure does not block the rest. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 
-it('goes on behind one that fails, unless the others would fail as well, and tells of the first', async () => {
+it('continues after a failure, unless the rest would fail too, and reports the first error', async () => {
   const done: number[] = [];
   const acts = [1, 2, 3, 4].map((n) => async () => {
     if (n % 2 === 0) throw new Error(`no ${n}`);

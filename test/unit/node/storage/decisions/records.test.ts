@@ -53,8 +53,8 @@ async function all(): Promise<string[]> {
   return (await Promise.all(files)).flat();
 }
 
-describe('records of decisions', () => {
-  it('are read back in order by whoever holds the key, and by nobody else', async () => {
+describe('decision records', () => {
+  it('are read back in order with the key, and cannot be read without it', async () => {
     await written('first: Grüße', 'second');
     await written('third');
     assert.deepEqual((await all()).sort(), ['first: Grüße', 'second', 'third']);
@@ -65,7 +65,7 @@ describe('records of decisions', () => {
     assert.deepEqual(errors, []);
   });
 
-  it('are read up to what a crash has cut off, and not at all when somebody changed them', async () => {
+  it('are read up to a truncation by a crash, and not at all if they were modified', async () => {
     await written('whole');
     const [file] = recordFilesIn(folder);
     appendFileSync(file!.path, Buffer.from([0, 0, 1, 0, 7, 7]));
@@ -73,7 +73,7 @@ describe('records of decisions', () => {
     const octets = readFileSync(file!.path);
     writeFileSync(file!.path, Buffer.concat([octets.subarray(0, -6), Buffer.alloc(64)]));
     assert.deepEqual(await all(), ['whole']);
-    octets[octets.length - 1]! ^= 1; // Behind the last piece.
+    octets[octets.length - 1]! ^= 1; // After the last chunk.
     writeFileSync(file!.path, octets);
     assert.deepEqual(await all(), ['whole']);
     octets[octets.length - 24]! ^= 1;
@@ -81,7 +81,7 @@ describe('records of decisions', () => {
     await assert.rejects(all());
   });
 
-  it('are gone when they have reached the age that is set', async () => {
+  it('are deleted at the configured age', async () => {
     await written('old');
     nowMs += DAY_MS;
     await written('young');
@@ -93,7 +93,7 @@ describe('records of decisions', () => {
     assert.deepEqual(await all(), ['young']);
   });
 
-  it('are gone, the oldest first, when there are too many', async () => {
+  it('are deleted oldest first when there are too many', async () => {
     const long = Array.from({ length: 2000 }, (_, i) => String(Math.sin(i))).join('');
     for (const name of ['one', 'two', 'three']) {
       await written(`${name} ${long}`);
@@ -107,7 +107,7 @@ describe('records of decisions', () => {
     );
   });
 
-  it('never stop who writes them: without a key they are dropped, and told once', async () => {
+  it('never block their writer: without a key they are dropped, which is reported once', async () => {
     const records = writer({ publicKey: join(root, 'none.pub') });
     records.write('lost');
     await records.close();

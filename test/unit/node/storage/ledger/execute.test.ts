@@ -1,5 +1,6 @@
 /**
- * Executing a command over the real log: conflicts, repetitions, refusals.
+ * Executing a command on the real log: conflicts, retries and rejections.
+ *
  * @story
  */
 import assert from 'node:assert/strict';
@@ -44,14 +45,14 @@ describe('a command', () => {
       ['MailDomainAdded', 'operator/ada', 'because', 5, 1],
     );
   });
-  it('that is refused records nothing, and the refusal is a value', async () => {
+  it('records nothing if it is rejected, and returns the rejection as a value', async () => {
     assert.deepEqual(await run('a.example', add('a.example'), 'r2'), {
       kind: 'refused',
       refusal: 'already-ours',
     });
     assert.equal((await ledger.readStream('mail-domain/a.example')).length, 1);
   });
-  it('repeated with its request id is done, not refused, and recorded once', async () => {
+  it('succeeds and is recorded once if it is repeated with its request ID', async () => {
     const again = await run('a.example', add('a.example'), 'r1');
     assert.deepEqual(again.kind === 'done' && [again.events.length, again.version], [0, 1]);
   });
@@ -78,7 +79,7 @@ describe('a command', () => {
     await assert.rejects(run('c.example', add('c.example'), 'r5', contested), { code: 'version-conflict' });
     assert.equal(appends, RETRIES_MAX + 1);
   });
-  it('whose answer got lost is asked for again', async () => {
+  it('is retried if its response is lost', async () => {
     let lost = true;
     const forgetful = {
       readStream: ledger.readStream,

@@ -1,4 +1,4 @@
-/** Long texts outside the memory: what is put comes back, also after a restart, and while the disk takes nothing. */
+/** Long texts stored outside memory. They can be read back, also after a restart and while the disk is full. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,17 +31,17 @@ function assertHas(file: TextStore, texts: readonly { text: string; place: numbe
 
 describe('a file of long texts', () => {
   for (const keeps of [true, false])
-    it(`gives back what was put, of any size, in any order, ${keeps ? 'kept' : 'without a name'}`, () => {
+    it(`returns what was stored, at any size and in any order, ${keeps ? 'persistent' : 'unlinked'}`, () => {
       const file = textFile(path, { keeps });
       assertHas(file, putAll(file));
       assert.deepEqual(readdirSync(folder), keeps ? ['texts'] : []);
     });
 
-  it('goes on where the last process saved it, and others read it meanwhile', () => {
+  it('resumes where the last process saved it, while others read it', () => {
     const first = textFile(path, { keeps: true });
     const texts = putAll(first);
     const saved = first.save();
-    putAll(first); // Is not in the snapshot.
+    putAll(first); // Not included in the snapshot.
     const [next, reader] = [textFile(path, { keeps: true }), textFile(path, { keeps: false })];
     for (const file of [reader, next]) {
       file.restore(saved);
@@ -53,7 +53,7 @@ describe('a file of long texts', () => {
     assertHas(last, texts);
   });
 
-  it('is refused when it is not what was saved, and starts anew', () => {
+  it('is rejected if it does not match what was saved, and starts afresh', () => {
     const first = textFile(path, { keeps: true });
     const texts = putAll(first);
     const saved = first.save();
@@ -64,14 +64,14 @@ describe('a file of long texts', () => {
     assert.throws(() => next.restore(saved), /are missing/);
     next.restore(null);
     assertHas(next, putAll(next));
-    assertHas(first, texts.slice(-2)); // Has its own file still.
+    assertHas(first, texts.slice(-2)); // It still has its own file open.
     rmSync(path);
     assert.throws(() => textFile(path, { keeps: false }).restore(saved), { code: 'ENOENT' });
     assert.ok(!existsSync(path));
   });
 
-  it('keeps them in memory when nothing can be written', { skip: process.platform !== 'linux' }, () => {
-    const full = (): number => openSync('/dev/full', 'r+'); // Each write says that the disk is full.
+  it('keeps texts in memory if nothing can be written', { skip: process.platform !== 'linux' }, () => {
+    const full = (): number => openSync('/dev/full', 'r+'); // Every write fails with a full disk.
     const file = textsIn({ create: full, openExisting: full, keeps: true });
     const texts = Array.from({ length: 200 }, () => text(1500)).map((one) => ({
       text: one,
@@ -83,7 +83,7 @@ describe('a file of long texts', () => {
   });
 });
 
-it('texts that a full disk did not take are written and saved when there is room again', () => {
+it('texts that did not fit on a full disk are written and saved once there is space', () => {
   let isFull = true;
   const made = (): number => {
     if (isFull) throw new Error('no space left');
@@ -100,7 +100,7 @@ it('texts that a full disk did not take are written and saved when there is room
 });
 
 describe('read models with such a file', () => {
-  it('show the same as without, and after a restart', () => {
+  it('give the same results as without it, also after a restart', () => {
     const der = text(900);
     const events = recorded(certificateArrives('aa', { der }), certificateArrives('bb', { der: text(900) }));
     const [there, here] = [new ReadModels(textFile(path, { keeps: true })), new ReadModels()];

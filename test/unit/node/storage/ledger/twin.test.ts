@@ -1,4 +1,4 @@
-/** What gateways learn about each other: that two machines run with one identity, and which version each one runs. */
+/** What gateways learn about each other: that two machines share one identity, and which version each runs. */
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { afterEach, beforeEach, describe, it } from 'node:test';
@@ -44,7 +44,7 @@ afterEach(async () => {
 });
 
 describe('two machines that run as one gateway', () => {
-  it('are told to all, and when the copy is gone the other one is still there', async () => {
+  it('are reported to all, and the original remains when the copy is gone', async () => {
     const original = await runs('gw-1');
     const other = await runs('gw-2');
     const copy = await runs('gw-1');
@@ -57,7 +57,7 @@ describe('two machines that run as one gateway', () => {
       assert.deepEqual((await seenBy(cluster)).twinHosts, [hostname(), hostname()]);
       assert.deepEqual((await seenBy(cluster, 'gw-2')).twinHosts, []);
     }
-    await copy.close(); // Its lease runs out.
+    await copy.close(); // Its lease expires.
     await until(
       async () => (await seenBy(other)).twinHosts.length === 0 && (await seenBy(other)).alive,
       WITHIN_MS,

@@ -28,8 +28,8 @@ async function contentOf(queueId: string): Promise<string> {
   return content.toString();
 }
 
-describe('a mail in the queue', () => {
-  it('can be opened by the sender alone, and lies nowhere in clear', async () => {
+describe('a queued message', () => {
+  it('can be decrypted only by the sending process, and is never stored unencrypted', async () => {
     const queueId = await folder.queue({ raw: 'Subject: canary-7391\r\n\r\ncanary-7391\r\n' });
     assert.match(await contentOf(queueId), /canary-7391/);
     for (const name of readdirSync(folder.root, { recursive: true, withFileTypes: true })) {
@@ -42,7 +42,7 @@ describe('a mail in the queue', () => {
     stranger.remove();
   });
 
-  it('is queued once, whoever asks how often', async () => {
+  it('is queued once, however often it is submitted', async () => {
     const first = newCopy({ raw: 'first\r\n' }, 0);
     const again = { header: first.header, pieces: [Buffer.from('second\r\n')] };
     await folder.writer.write([first]);
@@ -62,7 +62,7 @@ describe('a mail in the queue', () => {
     for (const copy of copies) assert.equal(await contentOf(copy.header.queueId), copy.pieces[0]?.toString());
   });
 
-  it('of several megabytes comes out as it went in', async () => {
+  it('of several megabytes round-trips', async () => {
     const { header } = newCopy({}, 0);
     const pieces = Array.from({ length: 400 }, (_, i) => Buffer.alloc(9000 + i, i));
     await folder.writer.write([{ header, pieces }]);
@@ -74,7 +74,7 @@ describe('a mail in the queue', () => {
     assert.ok(Buffer.concat(got).equals(Buffer.concat(pieces)));
   });
 
-  it('that fails half-way leaves nothing behind, and the error is the caller’s', async () => {
+  it('that fails halfway leaves nothing behind, and the caller gets the error', async () => {
     const { header } = newCopy({}, 0);
     function* failing(): Generator<Uint8Array> {
       yield Buffer.alloc(2_000_000);
@@ -85,7 +85,7 @@ describe('a mail in the queue', () => {
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
 
-  it('does not begin to leave when another copy of it fails, or it would leave again at each try', async () => {
+  it('is not sent if another of its copies fails, because each retry would send it again', async () => {
     const good = newCopy({ raw: 'good\r\n', recipients: ['a@o.example'] }, 0);
     const { header } = newCopy({ recipients: ['b@o.example'] }, 1);
     const pieces = (function* (): Generator<Uint8Array> {
@@ -97,7 +97,7 @@ describe('a mail in the queue', () => {
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
 
-  it('of a hundred copies has few of them under way at once, and none in the queue before the last is written', async () => {
+  it('with a hundred copies writes few at a time, and queues none until the last is written', async () => {
     const descriptors = (): number => readdirSync('/proc/self/fd').length;
     const before = descriptors();
     let most = 0;
@@ -120,7 +120,7 @@ describe('a mail in the queue', () => {
 });
 
 describe('the name of a copy', () => {
-  it('is the same for the same mail, group and recipients, and another otherwise', () => {
+  it('is the same for the same message, group and recipients, and different otherwise', () => {
     const id = queueIdOf('gateway-1.1.x', 0, ['a@x.example', 'b@x.example']);
     assert.equal(queueIdOf('gateway-1.1.x', 0, ['a@x.example', 'b@x.example']), id);
     assert.notEqual(queueIdOf('gateway-1.1.x', 0, ['a@x.example']), id);
@@ -138,12 +138,12 @@ describe('the name of a copy', () => {
 });
 
 describe('the listing', () => {
-  it('is empty before the sender ever ran', () => {
+  it('is empty before the sending process has ever run', () => {
     rmSync(folder.layout.queueReady, { recursive: true });
     assert.deepEqual(listQueue(folder.layout), { deferred: [], fresh: [], described: [], undescribed: [] });
   });
 
-  it('names mails not tried yet by their id, and leaves out what has left and damaged lines', async () => {
+  it('lists untried messages by ID, and omits delivered messages and damaged lines', async () => {
     const [one, two] = [await folder.queue(), await folder.queue()];
     const path = journalPath(folder.layout);
     rmSync(folder.layout.queueState, { recursive: true, force: true });

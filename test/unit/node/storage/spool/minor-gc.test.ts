@@ -1,4 +1,4 @@
-/** Pieces of large mails do not heap up. */
+/** Chunks of large messages do not accumulate in memory. */
 import assert from 'node:assert/strict';
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
@@ -6,9 +6,9 @@ import { noteGarbage } from '#node/storage/spool/minor-gc.ts';
 
 const PIECE_BYTES = 64 * 1024;
 const PIECES = 3200; // 200 MB.
-const PEAK_BYTES_MAX = 32 * 1024 * 1024; // Without the collections: 64 MB and more.
+const PEAK_BYTES_MAX = 32 * 1024 * 1024; // Without the collections, 64 MB or more.
 
-/** Largest sum of buffers outside the heap while so many sealed pieces are made and dropped. */
+/** The peak size of off-heap buffers while the sealed chunks are created and dropped. */
 function peakOf(after: () => void): number {
   const before = process.memoryUsage().arrayBuffers;
   const plain = randomBytes(PIECE_BYTES);
@@ -21,7 +21,7 @@ function peakOf(after: () => void): number {
   return peak;
 }
 
-test('what the steps of a large mail leave behind is collected while it is little', () => {
+test('the garbage from processing a large message is collected while it is still small', () => {
   const peak = peakOf(() => noteGarbage(PIECE_BYTES));
   assert.ok(peak < PEAK_BYTES_MAX, `${peak} octets`);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
 
-it('random octets are others each time, as many as were asked for, and stay as they are', () => {
+it('random bytes differ each time, have the requested length, and are not overwritten later', () => {
   const sizes = [4, 16, 32, 100];
   const all = Array.from({ length: 2000 }, (_, i) => pooledRandomBytes(sizes[i % sizes.length] as number));
   const texts = all.map((octets) => octets.toString('hex'));
@@ -11,5 +11,5 @@ it('random octets are others each time, as many as were asked for, and stay as t
   assert.equal(new Set(salts).size, salts.length);
   const counts = new Array<number>(256).fill(0);
   for (const octet of Buffer.concat(all)) counts[octet] = (counts[octet] as number) + 1;
-  assert.ok(Math.min(...counts) > 150 && Math.max(...counts) < 450, `of 76,000 octets: ${counts}`); // 297 each: eight deviations.
+  assert.ok(Math.min(...counts) > 150 && Math.max(...counts) < 450, `of 76,000 octets: ${counts}`); // 297 are expected of each; the margin is eight standard deviations.
 });

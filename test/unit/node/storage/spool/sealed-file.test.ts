@@ -1,4 +1,4 @@
-/** Sealed files: what lies in the spool is readable by the key holder only, and any change is found. */
+/** Sealed files: only the key holder can read the spool, and any modification is detected. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -65,7 +65,7 @@ function sealedWhole(header: object, pieces: readonly Uint8Array[]): Buffer {
 }
 
 describe('a sealed box', () => {
-  it('opens with its key only, unchanged only', () => {
+  it('opens only with its key, and only if it is unmodified', () => {
     const box = sealToPublicKey(key.publicKey, Buffer.from('secret'));
     assert.equal(openWithPrivateKey(privateKey, box).toString(), 'secret');
     const other = boxPrivateKey(newBoxKey().privateKey);
@@ -80,7 +80,7 @@ describe('a sealed box', () => {
     }
   });
 
-  it('is another one each time, also when many are made at once', () => {
+  it('differs each time, even if many are created at once', () => {
     const seal = (): Buffer => sealToPublicKey(key.publicKey, Buffer.from('secret'));
     const boxes = Array.from({ length: 600 }, seal);
     assert.equal(new Set(boxes.map((box) => box.subarray(48).toString('hex'))).size, 600);
@@ -88,7 +88,7 @@ describe('a sealed box', () => {
     assert.ok(ephemeral.size >= 3, 'an ephemeral key serves a bounded number of boxes');
     for (const box of boxes) assert.equal(openWithPrivateKey(privateKey, box).toString(), 'secret');
     const makers = Array.from({ length: 100 }, () => {
-      sealToPublicKey(newBoxKey().publicKey, Buffer.alloc(1)); // Another recipient in between: a new agreement.
+      sealToPublicKey(newBoxKey().publicKey, Buffer.alloc(1)); // Another recipient in between forces a new key agreement.
       return seal();
     });
     for (const box of [...makers, ...makers]) {
@@ -96,7 +96,7 @@ describe('a sealed box', () => {
     }
   });
 
-  it('is for its recipient also when recipients take turns', () => {
+  it('is sealed to the right recipient when recipients alternate', () => {
     const other = newBoxKey();
     const boxes = [key, other, key, other].map((k) => sealToPublicKey(k.publicKey, Buffer.from('secret')));
     assert.equal(new Set(boxes.map((box) => box.toString('hex'))).size, 4);
@@ -106,7 +106,7 @@ describe('a sealed box', () => {
 });
 
 describe('a sealed file', () => {
-  it('gives back any range, for any cut of the input and any size (property)', async () => {
+  it('returns any range, for any size and chunking of the input (property)', async () => {
     const sizes = fc.oneof(
       fc.nat(300),
       fc.integer({ min: CHUNK_BYTES - 40, max: CHUNK_BYTES + 40 }),
@@ -142,7 +142,7 @@ describe('a sealed file', () => {
     await fc.assert(property, { numRuns: 60, seed: 20261123 });
   });
 
-  it('refuses ranges outside', async () => {
+  it('rejects out-of-bounds ranges', async () => {
     const file = await opened(sealed({}, [Buffer.from('mail')]));
     for (const [start, end] of [
       [-1, 2],
@@ -154,7 +154,7 @@ describe('a sealed file', () => {
     file.close();
   });
 
-  it('takes a late header of several chunks, and none that is too long', async () => {
+  it('accepts a late header of several chunks, but not one that is too long', async () => {
     const header = { recipients: Array.from({ length: 5000 }, (_, i) => `recipient-${i}@example.org`) };
     const headerBytes = JSON.stringify(header).length;
     const mail = randomBytes(200_000);
@@ -165,7 +165,7 @@ describe('a sealed file', () => {
     assert.throws(() => sealedLate(header, 1000, [mail]), RangeError);
   });
 
-  it('is found damaged after any change, cut, extension or exchange of its chunks', async () => {
+  it('is detected as damaged after any modification, truncation, extension or swap of its chunks', async () => {
     const whole = sealed({ v: 1 }, [randomBytes(3 * CHUNK_BYTES + 100)]);
     const stride = CHUNK_BYTES + 16;
     const front = 102;
@@ -199,7 +199,7 @@ describe('a sealed file', () => {
     await assert.rejects(readAll(whole.subarray(0, whole.length - 100)), SealedFileError);
   });
 
-  it('shows nothing of header or mail', () => {
+  it('reveals nothing of the header or the message', () => {
     const bytes = sealed({ sender: 'canary-header@example.org' }, [
       Buffer.from('canary-body '.repeat(10_000)),
     ]);

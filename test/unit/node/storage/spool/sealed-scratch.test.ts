@@ -1,4 +1,4 @@
-/** The scratch for plaintext: random access, nothing with a name, nothing readable. */
+/** Scratch storage for plaintext: random access, no named file and nothing readable on disk. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
@@ -17,7 +17,7 @@ before(() => {
 });
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Open files of this process that lie in the folder, unlinked or not. */
+/** This process's open files in the folder, unlinked or not. */
 function openFiles(): string[] {
   return readdirSync('/proc/self/fd').filter((fd) => {
     try {
@@ -28,8 +28,8 @@ function openFiles(): string[] {
   });
 }
 
-describe('a sealed scratch', () => {
-  it('gives back any range, small or large (property)', () => {
+describe('a sealed scratch file', () => {
+  it('returns any range, small or large (property)', () => {
     fc.assert(
       fc.property(
         fc.oneof(fc.nat(200), fc.integer({ min: MIB - 5, max: MIB + 200_000 })),
@@ -41,7 +41,7 @@ describe('a sealed scratch', () => {
           for (let at = 0; at < sizeBytes; at += pieceBytes) {
             const piece = Buffer.from(content.subarray(at, at + pieceBytes));
             scratch.write(piece);
-            piece.fill(0); // The writer may use its buffer again.
+            piece.fill(0); // The writer may reuse its buffer.
           }
           const octets = scratch.octets();
           assert.equal(octets.sizeBytes, sizeBytes);
@@ -62,7 +62,7 @@ describe('a sealed scratch', () => {
     assert.deepEqual(openFiles(), []);
   });
 
-  it('has no name on disk, and its file shows nothing', () => {
+  it('has no name on disk, and its file reveals nothing', () => {
     const scratch = sealedScratch(folder);
     scratch.write(Buffer.from('canary '.repeat(300_000)));
     assert.deepEqual(readdirSync(folder), []);
@@ -74,7 +74,7 @@ describe('a sealed scratch', () => {
     assert.deepEqual(openFiles(), []);
   });
 
-  it('is closed with the last that holds it, also when it was given up, and never under a reader', async () => {
+  it('is closed with its last reference, even if it was abandoned, and never while it is being read', async () => {
     setFlagsFromString('--expose_gc');
     const collect = runInNewContext('gc') as () => void;
     const half = (): Iterator<Uint8Array> => {
@@ -84,7 +84,7 @@ describe('a sealed scratch', () => {
     };
     let reader: Iterator<Uint8Array> | null = half();
     reader.next();
-    sealedScratch(folder).write(Buffer.alloc(2 * MIB)); // Given up half-way, as by an exception.
+    sealedScratch(folder).write(Buffer.alloc(2 * MIB)); // Abandoned halfway, as after an exception.
     const untilOpen = async (count: number): Promise<void> => {
       for (let i = 0; i < 100 && openFiles().length > count; i++) {
         collect();

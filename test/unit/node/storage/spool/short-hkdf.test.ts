@@ -6,7 +6,7 @@ import { shortHkdf } from '#node/storage/spool/short-hkdf.ts';
 const octets = (seed: string, count: number): Buffer =>
   createHash('shake256', { outputLength: count }).update(seed).digest();
 
-test('gives what OpenSSL gives, for every length of salt, secret, info and result', () => {
+test('matches OpenSSL for every length of salt, secret, info and result', () => {
   for (let n = 0; n < 400; n++) {
     const [secret, salt] = [octets(`secret ${n}`, 1 + (n % 128)), octets(`salt ${n}`, n % 131)];
     const [info, sizeBytes] = ['i'.repeat(n % 96), 1 + (n % 101)];
@@ -15,7 +15,7 @@ test('gives what OpenSSL gives, for every length of salt, secret, info and resul
   }
 });
 
-test('refuses what is too long for it, and never cuts it', () => {
+test('rejects input that is too long instead of truncating it', () => {
   assert.throws(() => shortHkdf(octets('a', 129), octets('b', 16), '', 32), RangeError);
   assert.throws(() => shortHkdf(octets('a', 32), octets('b', 16), 'i'.repeat(96), 44), RangeError);
 });

@@ -1,4 +1,7 @@
-/** Spare files: taken only after a sync that began when they were spares, written over to the octet, bounded. */
+/**
+ * Spare files are reused only after a sync that began once they were spares. They are overwritten exactly, and their
+ * number is bounded.
+ */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import {
@@ -41,7 +44,7 @@ afterEach(async () => {
   rmSync(root, { recursive: true, force: true });
 });
 
-/** A mail that has ended. Returns its inode. */
+/** Creates and finishes a message. Returns its inode. */
 async function ended(name: string, sizeBytes: number): Promise<number> {
   const path = join(ready, name);
   writeFileSync(path, randomBytes(sizeBytes));
@@ -58,7 +61,7 @@ async function written(name: string, octets: Buffer): Promise<number> {
 }
 
 describe('a spare file', () => {
-  it('is written over after a sync of the folder it comes from, not before', async () => {
+  it('is overwritten only after a sync of the folder it came from', async () => {
     const ino = await ended('a', 8192);
     assert.notEqual(await written('b', randomBytes(8192)), ino);
     assert.equal(readdirSync(spare).length, 1);
@@ -67,14 +70,14 @@ describe('a spare file', () => {
     assert.deepEqual(readdirSync(spare), []);
   });
 
-  it('is not written over when it came while the sync ran', async () => {
+  it('is not overwritten if it became a spare during the sync', async () => {
     const makeUsable = spares.beforeSync();
     const ino = await ended('a', 8192);
     makeUsable?.();
     assert.notEqual(await written('b', randomBytes(8192)), ino);
   });
 
-  it('holds the octets of the new mail alone, shorter or longer', async () => {
+  it('holds only the bytes of the new message, whether shorter or longer', async () => {
     await ended('a', 20_000);
     await ended('b', 4096);
     await sync.sync();
@@ -83,14 +86,14 @@ describe('a spare file', () => {
     assert.deepEqual(readdirSync(spare), []);
   });
 
-  it('is the one of the same size, where there is one', async () => {
+  it('of the same size is preferred', async () => {
     const inodes = [await ended('a', 4096), await ended('b', 12_288), await ended('c', 8192)];
     await sync.sync();
     assert.equal(await written('d', randomBytes(12_288)), inodes[1]);
     assert.equal(await written('e', randomBytes(8192)), inodes[2]);
   });
 
-  it('that someone holds by a link of his own stays as it is', async () => {
+  it('is left unchanged if another hard link to it exists', async () => {
     const kept = join(root, 'kept');
     const octets = randomBytes(8192);
     writeFileSync(join(ready, 'a'), octets);
@@ -101,7 +104,7 @@ describe('a spare file', () => {
     assert.ok(readFileSync(kept).equals(octets));
   });
 
-  it('that is gone, or taken by another, is passed over', async () => {
+  it('is skipped if it is gone or already taken', async () => {
     await ended('a', 8192);
     await ended('b', 8192);
     await sync.sync();
@@ -110,15 +113,15 @@ describe('a spare file', () => {
   });
 });
 
-describe('the end of a mail', () => {
-  it('removes a large file, and a second end does nothing', async () => {
+describe('finishing a message', () => {
+  it('removes a large file, and is idempotent', async () => {
     await ended('a', 1_000_000);
     assert.deepEqual(readdirSync(ready), []);
     assert.deepEqual(readdirSync(spare), []);
     await keeper.end(join(ready, 'a'));
   });
 
-  it('keeps a limited number, and none of an earlier run', async () => {
+  it('keeps a limited number of spares, and none from an earlier run', async () => {
     for (let i = 0; i < 1030; i += 1) await ended(`m${i}`, 10);
     assert.deepEqual(readdirSync(ready), []);
     assert.equal(readdirSync(spare).length, 1024);
@@ -127,7 +130,7 @@ describe('the end of a mail', () => {
     assert.deepEqual(readdirSync(spare), []);
   });
 
-  it('is told when the file is still there', async () => {
+  it('reports an error if the file is still there', async () => {
     const folder = join(ready, 'a');
     mkdirSync(folder);
     writeFileSync(join(folder, 'inside'), '');

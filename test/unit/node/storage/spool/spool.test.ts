@@ -1,4 +1,7 @@
-/** The spool's two sides: durable before `commit` resolves, told to the reader, nothing left of what failed. */
+/**
+ * Both sides of the spool: a message is durable before `commit` resolves, the reader is notified, and failures leave
+ * nothing behind.
+ */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -66,7 +69,7 @@ describe('the spool', () => {
     return spoolId;
   }
 
-  it('keeps small and large mails, many at a time', async () => {
+  it('stores small and large messages, many at a time', async () => {
     const sizes = [0, 1, 5000, MEMORY_BYTES_MAX, MEMORY_BYTES_MAX + 1, 3_000_000, 70_000, 1_200_000];
     const wanted = new Map<string, Buffer>();
     await Promise.all(
@@ -84,7 +87,7 @@ describe('the spool', () => {
     assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);
   });
 
-  it('leaves nothing of a mail that is given up', async () => {
+  it('leaves nothing of an aborted message', async () => {
     for (const size of [100, 2_000_000]) {
       const mail = writer.incoming(newSpoolId('n', 1, 0), HEADER_BYTES);
       await mail.push(randomBytes(size));
@@ -94,14 +97,14 @@ describe('the spool', () => {
     assert.deepEqual(readdirSync(folder.layout.spoolReady), []);
   });
 
-  it('removes at the start what a dead run left unfinished', async () => {
+  it('removes unfinished files from a crashed run at start-up', async () => {
     writeFileSync(join(folder.layout.spoolIncoming, 'n.1.X.tmp'), 'half');
     const again = await open();
     assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);
     await again.close();
   });
 
-  it('says when there is too little space, for the mail that was announced too', async () => {
+  it('reports when there is too little space, including for an announced message size', async () => {
     assert.equal(writer.stateFor(0), 'ready');
     assert.equal(writer.stateFor(Number.MAX_SAFE_INTEGER), 'full');
     const greedy = await open(Number.MAX_SAFE_INTEGER);
@@ -109,7 +112,7 @@ describe('the spool', () => {
     await greedy.close();
   });
 
-  it('rejects what cannot be written, and goes on when it can', async () => {
+  it('rejects what cannot be written, and recovers when it can', async () => {
     rmSync(folder.layout.spoolIncoming, { recursive: true });
     for (const size of [10, 2_000_000]) {
       await assert.rejects(put(randomBytes(size), 65_000), (error) => {
@@ -121,7 +124,7 @@ describe('the spool', () => {
     assert.equal((await folder.mails()).length, 1);
   });
 
-  it('keeps the octets of a mail whose connection ends while it is being written', async () => {
+  it('keeps the bytes of a message whose connection closes while it is being written', async () => {
     const spoolId = newSpoolId('n', 1, Date.now());
     const mail = writer.incoming(spoolId, HEADER_BYTES);
     await mail.push(randomBytes(10_000));
@@ -131,8 +134,8 @@ describe('the spool', () => {
     assert.ok(readFileSync(join(folder.layout.spoolReady, `${spoolId}.sgf`)).length > 10_000);
   });
 
-  it('tells the reader what is there, oldest first, and what comes', async ({ mock }) => {
-    mock.timers.enable({ apis: ['setTimeout'] }); // No second scan: what comes is told by the bell.
+  it('gives the reader the existing messages, oldest first, and then new ones', async ({ mock }) => {
+    mock.timers.enable({ apis: ['setTimeout'] }); // There is no second scan: new messages are announced by notification.
     const first = [await put(randomBytes(10), 10), await put(randomBytes(10), 10)];
     writeFileSync(join(folder.layout.spoolReady, 'no-mail.txt'), '');
     const told: SpooledFile[] = [];
@@ -161,14 +164,14 @@ describe('the spool', () => {
   });
 });
 
-describe('the name of a spooled mail', () => {
-  it('is sorted by time and unique at the same time', () => {
+describe('the name of a spooled message', () => {
+  it('sorts by time, and is unique even for the same time', () => {
     const ids = [1, 2, 1_000, 1_795_462_333_700].map((ms) => newSpoolId('gateway-1', 1, ms));
     assert.deepEqual([...ids].sort(), ids);
     assert.equal(new Set(Array.from({ length: 1000 }, () => newSpoolId('n', 1, 5))).size, 1000);
   });
 
-  it('is read from file names strictly', () => {
+  it('is parsed strictly from file names', () => {
     const id = newSpoolId('gateway-1', 1, 0);
     assert.equal(spoolIdOfFile(`${id}.sgf`), id);
     for (const name of [

@@ -8,7 +8,7 @@ import { newLines } from '#node/storage/trace/journal-tail.ts';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-tail-'));
 after(() => rmSync(folder, { recursive: true }));
 
-test('a journal is read in small pieces, and from the checkpoint of each the rest follows exactly', () => {
+test("a journal is read in small chunks, and reading resumes exactly from each chunk's checkpoint", () => {
   const lines = Array.from({ length: 1500 }, (_, n) => `${n} ${'ä'.repeat(n === 700 ? 700_000 : n % 900)}`);
   writeFileSync(join(folder, 'x.jsonl'), `${lines.join('\n')}\ncut off`);
   let taken = 0;

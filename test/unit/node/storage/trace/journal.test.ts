@@ -18,7 +18,7 @@ describe('a trace journal', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('appends a line a record, soon, and goes on after a restart', async () => {
+  it('promptly appends one line per record, and continues after a restart', async () => {
     const first = openJournal(join(folder, 'made'), 'x', { onError: fail });
     first.write({ n: 1 });
     first.write({ n: 2, text: 'two\nlines' });
@@ -39,7 +39,7 @@ describe('a trace journal', () => {
     assert.deepEqual(readFileSync(file, 'utf8').trimEnd().split('\n').slice(3), ['{"n":4,"cut', '{"n":5}']);
   });
 
-  it('keeps a bounded number of files of a bounded size, the newest', () => {
+  it('keeps only the newest files, bounded in number and size', () => {
     for (let n = 0; n < 100; n += 1) {
       const journal = openJournal(folder, 'x', { onError: fail, fileBytesMax: 50, oldFilesMax: 2 });
       journal.write({ n });
@@ -54,12 +54,12 @@ describe('a trace journal', () => {
     assert.ok(kept.length > 10);
   });
 
-  it('tells a failure once and goes on when it can', () => {
+  it('reports a failure once, and resumes when it can', () => {
     const path = join(folder, 'blocked');
     writeFileSync(path, 'a file where the folder should be');
     const errors: Error[] = [];
     const journal = openJournal(path, 'x', { onError: (error) => errors.push(error) });
-    const big = 'x'.repeat(300_000); // Written at once.
+    const big = 'x'.repeat(300_000); // Written immediately.
     journal.write({ big });
     journal.write({ big });
     assert.equal(errors.length, 1);

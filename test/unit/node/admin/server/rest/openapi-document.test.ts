@@ -1,4 +1,4 @@
-/** The OpenAPI document: it has what tokens may call, and its schemas take and refuse what the gateway does. */
+/** The OpenAPI document lists what tokens may call, and its schemas accept and reject the same input as the gateway. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { z } from 'zod';
@@ -10,13 +10,13 @@ import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
 const text = JSON.stringify(describeApi());
 const document = JSON.parse(text);
 
-it('has each procedure that a token may call, with an id of its own', () => {
+it('lists each procedure that a token may call, with a unique ID', () => {
   const open = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => `/${name.replaceAll('.', '/')}`);
   assert.deepEqual(Object.keys(document.paths), open);
   assert.equal(new Set(open.map((path) => document.paths[path].post.operationId)).size, open.length);
 });
 
-it('refers only to what it has, and has patterns that other languages read', () => {
+it('has no dangling references, and only patterns that other languages can parse', () => {
   for (const [, pointer = ''] of text.matchAll(/"\$ref":"#\/([^"]+)"/g))
     assert.ok(
       pointer.split('/').reduce((part, step) => part?.[step], document),
@@ -29,7 +29,7 @@ it('refers only to what it has, and has patterns that other languages read', () 
   });
 });
 
-it('describes an input that contains itself, as conditions of rules do', () => {
+it('describes a recursive input, such as rule conditions', () => {
   const { schemas } = JSON.parse(text.replaceAll('#/components/schemas/', '#/$defs/')).components;
   const input = z.fromJSONSchema({ ...schemas.policySaveDraftInput, $defs: schemas });
   const withCondition = (when: object) => ({

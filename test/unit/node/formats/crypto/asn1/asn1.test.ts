@@ -62,7 +62,7 @@ describe('the DER writer', () => {
     }
   });
 
-  it('counts content of 5 GB without holding it', () => {
+  it('measures 5 GB of content without holding it in memory', () => {
     assert.equal(headerOf(TAG.sequence, 5 * 2 ** 30).toString('hex'), '30850140000000');
   });
 
@@ -125,7 +125,7 @@ describe('the BER reader', () => {
     fields.finish();
   });
 
-  it('reads indefinite lengths and constructed strings, nested too', () => {
+  it('reads indefinite lengths and constructed strings, including nested ones', () => {
     const element = read('2480 0401 61 2480 0402 6263 0000 0401 64 0000'.replaceAll(' ', ''));
     assert.equal(Buffer.from(element.octets()).toString(), 'abcd');
     assert.equal(element.end, element.bytes.length);
@@ -145,7 +145,7 @@ describe('the BER reader', () => {
     }
   });
 
-  it('refuses what reaches beyond its container', () => {
+  it('rejects an element that extends beyond its container', () => {
     assert.throws(() => read('3003020501').children().integer(), fails('truncated'));
     assert.throws(() => read('0485ffffffffff'), fails('truncated'));
     assert.throws(() => read('0489ffffffffffffffffff'), fails('too-large'));
@@ -156,7 +156,7 @@ describe('the BER reader', () => {
     assert.throws(() => read('1f8101'), fails('unsupported'));
   });
 
-  it('refuses nesting bombs without recursion', () => {
+  it('rejects nesting bombs without recursion', () => {
     const indefinite = Buffer.from('3080'.repeat(100_000), 'hex');
     assert.throws(() => readBer(indefinite), fails('too-deep'));
     let definite: Der = octetString();
@@ -164,7 +164,7 @@ describe('the BER reader', () => {
     assert.throws(() => readBer(encodeDer(definite)).octets(), fails('too-deep'));
   });
 
-  it('throws nothing but Asn1Error, whatever the octets', () => {
+  it('throws only Asn1Error, for any bytes', () => {
     const walk = (cursor: BerCursor): void => {
       while (!cursor.atEnd) {
         const element = cursor.next();
@@ -199,19 +199,19 @@ function tolerate(action: () => unknown): void {
 }
 
 describe('object identifiers', () => {
-  it('survive the way there and back', () => {
+  it('round-trip', () => {
     for (const dotted of Object.values(OID)) assert.equal(decodedOid(encodedOid(dotted)), dotted);
     for (const dotted of ['0.39', '1.0', '2.47', '2.999.1', '2.5.29.17']) {
       assert.equal(decodedOid(encodedOid(dotted)), dotted);
     }
   });
 
-  it('have names where we know them', () => {
+  it('have names if they are known', () => {
     assert.equal(oidName('1.2.840.113549.1.1.11'), 'sha256WithRsa');
     assert.equal(oidName('1.2.3'), null);
   });
 
-  it('are refused when the octets are none', () => {
+  it('are rejected if the encoding is invalid', () => {
     for (const wrong of ['', '80', '8001', 'ff']) {
       assert.throws(() => decodedOid(Buffer.from(wrong, 'hex')), fails('malformed'));
     }

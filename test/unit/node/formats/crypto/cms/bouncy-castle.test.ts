@@ -1,4 +1,4 @@
-/** Post-quantum messages, certificates and lists of another program are read (test/support/fixtures/post-quantum). */
+/** Reads post-quantum messages, certificates and CRLs from another implementation (test/support/fixtures/post-quantum). */
 import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ const TEXT = 'Content-Type: text/plain\r\n\r\nno machine will read this\r\n';
 const authority = readCertificate(file('ca.der'));
 
 describe('Bouncy Castle', () => {
-  it('signs with ML-DSA what is verified here', () => {
+  it('its ML-DSA signatures are verified', () => {
     const report = read(file('signed.p7s'), Buffer.from(TEXT));
     assert.equal(report.problem, null);
     assert.deepEqual(report.signers[0]?.algorithms, ['SHA-512', 'ML-DSA-65']);
@@ -24,14 +24,14 @@ describe('Bouncy Castle', () => {
     assert.equal(read(file('signed.p7s'), Buffer.from(`${TEXT} `)).problem, 'bytes-altered');
   });
 
-  it('signs with ML-DSA a list that counts here', () => {
+  it('its ML-DSA CRL is accepted', () => {
     const list = verifiedCrl(readCrl(file('list.crl')), authority) ?? assert.fail('not by the authority');
     const atMs = Date.UTC(2027, 0, 1);
     assert.equal(crlVerdict([list], readCertificate(file('revoked.der')), atMs).kind, 'revoked');
     assert.equal(crlVerdict([list], readCertificate(file('recipient.der')), atMs).kind, 'good');
   });
 
-  it('encrypts with ML-KEM what is opened here', async () => {
+  it('its ML-KEM messages are decrypted', async () => {
     const { pkcs8 } = checkedPrivateKey(file('recipient.p8'));
     const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
     const pieces: Uint8Array[] = [];

@@ -6,7 +6,7 @@ for (const [pieces, walksWanted] of [
   [128, 1],
   [129, 3],
 ] as const) {
-  test(`content of ${pieces} KiB in lent pieces is whole each time, and made ${walksWanted} time(s)`, () => {
+  test(`${pieces} KiB of content in borrowed chunks is complete on every read, and is generated ${walksWanted} time(s)`, () => {
     let walks = 0;
     const content = measuredContent(function* () {
       walks += 1;

@@ -1,4 +1,4 @@
-/** The part of a key that is used: looked for once a minute, and never used past its end. */
+/** The subkey in use is selected once a minute, and never used after it expires. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
@@ -8,7 +8,7 @@ import { oncePerMinute } from '#node/formats/crypto/openpgp/key-cache.ts';
 const key = {} as Key;
 const at = (seconds: number): Date => new Date(seconds * 1000);
 
-/** A key whose first part ends at that second, and is followed by the next. */
+/** A key whose subkeys expire one after another, at the given seconds. */
 function parts(...endsAt: readonly number[]) {
   const all = endsAt.map((end) => ({ end, part: {} as Key }));
   let looks = 0;
@@ -21,8 +21,8 @@ function parts(...endsAt: readonly number[]) {
   return { find: (seconds: number) => find(key, at(seconds)), looks: () => looks, all };
 }
 
-describe('the chosen part of a key', () => {
-  it('is looked for once a minute', async () => {
+describe('the selected subkey', () => {
+  it('is looked up once a minute', async () => {
     const { find, looks } = parts(1000);
     const first = await find(0);
     await settled();
@@ -33,7 +33,7 @@ describe('the chosen part of a key', () => {
     assert.ok(looks() > before);
   });
 
-  it('is not used past its end', async () => {
+  it('is not used after it expires', async () => {
     const { find, all } = parts(30, 1000);
     assert.equal(await find(0), all[0]);
     await settled();
@@ -41,14 +41,14 @@ describe('the chosen part of a key', () => {
     assert.equal(await find(30), all[1]);
   });
 
-  it('is not there any more when the last one has ended', async () => {
+  it('is absent once the last one has expired', async () => {
     const { find } = parts(30);
     await find(0);
     await settled();
     await assert.rejects(find(31));
   });
 
-  it('may have begun later than the time that is asked for', async () => {
+  it('may have been created after the requested time', async () => {
     const { find, looks } = parts(1000);
     await find(100);
     await settled();

@@ -11,8 +11,8 @@ async function newKey(options: { keyExpirationTime?: number } = {}): Promise<Uin
   return publicKey;
 }
 
-describe('the smallest form of a key', () => {
-  it('is that of the key which the address has now, also right after another one', async () => {
+describe('the minimal form of a key', () => {
+  it("is that of the address's current key, even directly after another key", async () => {
     const nowMs = Date.now();
     for (const key of [await newKey(), await newKey()]) {
       const minimal = await minimalKey(key, ADDRESS, nowMs);
@@ -22,7 +22,7 @@ describe('the smallest form of a key', () => {
     }
   });
 
-  it('is none for another address, and none once the key has ended', async () => {
+  it('is absent for another address, and once the key has expired', async () => {
     const nowMs = Date.now();
     const key = await newKey({ keyExpirationTime: 3600 });
     assert.ok(await minimalKey(key, ADDRESS, nowMs));

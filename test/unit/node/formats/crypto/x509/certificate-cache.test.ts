@@ -1,15 +1,15 @@
-/** What was read for a mail to a thousand recipients is still there for the next one. */
+/** The certificates parsed for a message to a thousand recipients are still cached for the next message. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { root } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 describe('the certificates of a thousand recipients', () => {
-  it('are read once for two mails', () => {
+  it('are parsed once for two messages', () => {
     const { der } = root().certificate;
     const all = Array.from({ length: 1000 }, (_, n) => {
       const another = Buffer.from(der);
-      another.writeUInt16BE(n, der.length - 2); // In the signature, which reading does not check.
+      another.writeUInt16BE(n, der.length - 2); // Changes the signature, which parsing does not check.
       return another;
     });
     const first = all.map(cachedCertificate);

@@ -1,4 +1,4 @@
-/** What an operator wants of a held mail stands in its sealed header: the last wish counts. */
+/** An operator's request for a quarantined message is stored in its sealed header, and the last request wins. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +23,7 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-wish-')));
 after(() => rmSync(layout.root, { recursive: true, force: true }));
 
-it('returns a mail, and processes it after all when somebody wants that', async () => {
+it('bounces a message, or processes it after all if that is requested later', async () => {
   const key = boxPrivateKey(newBoxKey().privateKey);
   mkdirSync(dirname(layout.spoolPublicKey), { recursive: true });
   writeFileSync(layout.spoolPublicKey, rawPublicKey(key));

@@ -1,4 +1,4 @@
-/** What waits in the mail line, as `web` reads it. */
+/** The messages waiting in the mail pipeline, as `web` reads them. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { pipelineStateWriter, readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 
-describe('mails that wait in the line', () => {
+describe('messages waiting in the pipeline', () => {
   it('are counted once each, by their last reason', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-line-state-'));
     t.after(() => rmSync(folder, { recursive: true }));

@@ -1,4 +1,4 @@
-/** Reports of strangers: the example of the standard, and what somebody could send to harm. */
+/** Parsing untrusted TLS reports: the example from the standard, and malicious input. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
@@ -36,8 +36,8 @@ const EXAMPLE = {
   ],
 };
 
-describe('a report on TLS that came by mail', () => {
-  it('is read, packed or not', () => {
+describe('a TLS report received by email', () => {
+  it('is parsed, compressed or not', () => {
     const json = Buffer.from(JSON.stringify(EXAMPLE));
     const report = readTlsReport(gzipSync(json));
     assert.deepEqual(report, readTlsReport(json));
@@ -55,13 +55,13 @@ describe('a report on TLS that came by mail', () => {
     assert.equal(report?.organisation, 'Company-X');
   });
 
-  it('is ignored when it is none, or would grow beyond all bounds', () => {
+  it('is ignored if it is invalid or would expand without limit', () => {
     const bomb = gzipSync(Buffer.alloc(20 * 1024 * 1024, ' '));
     for (const file of [Buffer.from('{}'), Buffer.from('x'), Buffer.alloc(0), bomb])
       assert.equal(readTlsReport(file), null);
   });
 
-  it('cannot steer a terminal', () => {
+  it('cannot inject terminal control sequences', () => {
     const evil = { ...EXAMPLE, 'organization-name': '\u001b[2Jevil\nx' };
     assert.equal(readTlsReport(Buffer.from(JSON.stringify(evil)))?.organisation, ' [2Jevil x');
   });

@@ -3,24 +3,24 @@ import { describe, it } from 'node:test';
 import { faultOf, waitReason } from '#node/mail/protect/workers/fault.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 
-describe('an exception of the line', () => {
-  it('is not the mail’s fault when the queue has no space: it waits, whatever it takes', () => {
+describe('an exception in the pipeline', () => {
+  it("is not the message's fault if the queue is full: the message waits indefinitely", () => {
     assert.equal(faultOf(new QueueWriteError('queue-full', '').code), 'elsewhere');
     assert.equal(faultOf(new QueueWriteError('queue-broken', '').code), 'elsewhere');
     assert.equal(faultOf('unavailable'), 'elsewhere');
   });
 
-  it('is not its fault either when another process is still of the version before', () => {
+  it("is not the message's fault if another process still runs the previous version", () => {
     assert.equal(faultOf('no-such-method'), 'elsewhere');
   });
 
-  it('may be its fault when another process stumbles, and is otherwise', () => {
+  it("may be the message's fault if another process fails, and is its fault otherwise", () => {
     assert.equal(faultOf('internal'), 'doubtful');
     assert.equal(faultOf('no-such-key'), 'mail');
     assert.equal(faultOf(undefined), 'mail');
   });
 
-  it('is never its fault that the log takes no changes; operators are told what it waits for', () => {
+  it("is never the message's fault if the log accepts no changes, and operators see what it waits for", () => {
     for (const code of ['no-quorum', 'fenced', 'quota-full', 'log-damaged']) {
       assert.equal(faultOf(code), 'elsewhere');
       assert.match(waitReason(Object.assign(new Error(code), { code })), /has to be recorded first/);

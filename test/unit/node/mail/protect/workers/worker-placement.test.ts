@@ -8,7 +8,7 @@ const slow = (small: number, large = 0) => ({ small, large, quickAtMs: NOW_MS - 
 const placeOf = (isSmall: boolean, ...workers: (ReturnType<typeof quick> | null)[]) =>
   chooseWorker(workers, { isSmall, perWorkerMax: 8, nowMs: NOW_MS });
 
-test('small mails stay together until their quick worker is full', () => {
+test('small messages stay on one fast worker until it is full', () => {
   assert.equal(placeOf(true, null, null), 0);
   assert.equal(placeOf(true, quick(31), null), 0);
   assert.equal(placeOf(true, quick(31), quick(0)), 0);
@@ -16,19 +16,19 @@ test('small mails stay together until their quick worker is full', () => {
   assert.equal(placeOf(true, quick(32), quick(32)), null);
 });
 
-test('small mails count as large ones in a worker that has not been quick lately', () => {
+test('small messages count as large on a worker that has recently been slow', () => {
   assert.equal(placeOf(true, slow(1), null), 1);
   assert.equal(placeOf(true, slow(1), quick(9)), 1);
   assert.equal(placeOf(true, slow(8), slow(8)), null);
   assert.equal(placeOf(true, slow(0), null), 0, 'one that rests is not slow');
 });
 
-test('a small mail does not wait behind a large one while another worker has less to do', () => {
+test('a small message does not wait behind a large one while another worker is less busy', () => {
   assert.equal(placeOf(true, quick(0, 1), null), 1);
   assert.equal(placeOf(true, quick(0, 3), quick(0, 2)), 1);
 });
 
-test('large mails go where there is least to do, eight to a worker at most', () => {
+test('large messages go to the least busy worker, at most eight per worker', () => {
   assert.equal(placeOf(false, quick(1), null), 1);
   assert.equal(placeOf(false, null, slow(0)), 1, 'none is started while one is idle');
   assert.equal(placeOf(false, quick(0, 2), quick(4)), 1);

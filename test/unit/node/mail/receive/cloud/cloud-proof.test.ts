@@ -1,4 +1,4 @@
-/** What proves a customer of a cloud: all of it, once, on a connection from there. */
+/** Authenticating a cloud customer: every proof must be present exactly once, on a connection from that cloud. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { BlockList } from 'node:net';
@@ -45,7 +45,7 @@ describe('a connection from a cloud', () => {
   const kindOf = (session: Parameters<typeof recogniseCloud>[1]): string =>
     recogniseCloud([contoso, school], session).kind;
 
-  it('has the address and, from Exchange Online, the certificate of the cloud', () => {
+  it("must have the cloud's IP address and, for Exchange Online, its certificate", () => {
     assert.equal(kindOf(exchange), 'cloud');
     assert.equal(kindOf({ ...exchange, peerAddress: '198.51.100.1' }), 'none');
     assert.equal(kindOf({ ...exchange, tls: null }), 'doubtful');
@@ -59,7 +59,7 @@ describe('a connection from a cloud', () => {
   });
 });
 
-describe('a mail from a cloud', () => {
+describe('a message from a cloud', () => {
   const proven = (peer: CloudPeer, lines: readonly string[], isUnverified = false) =>
     proveCloudMail(
       Buffer.from([...lines, 'Subject: x', ''].join('\r\n')),
@@ -69,7 +69,7 @@ describe('a mail from a cloud', () => {
   const id = `X-MS-Exchange-CrossTenant-Id: ${TENANT.toUpperCase()}`;
   const internal = 'X-MS-Exchange-CrossTenant-AuthAs: Internal';
 
-  it('is the tenant’s by its id, and by one of its people only where the cloud says so', () => {
+  it('is attributed to the tenant by its ID, and to one of its users only if the cloud says so', () => {
     assert.deepEqual(proven(contoso, [id, internal]).origin, { server: 'contoso', by: 'tenant' });
     assert.equal(proven(contoso, [id]).origin?.by, 'stranger');
     assert.equal(proven(contoso, [id, internal, internal]).origin?.by, 'stranger');
@@ -78,7 +78,7 @@ describe('a mail from a cloud', () => {
     assert.equal(proven(contoso, [id.replace('A', 'B'), internal]).origin, null);
   });
 
-  it('is the customer’s by a secret word that counts, and the word is taken out', () => {
+  it('is attributed to the customer by a valid secret, which is then removed', () => {
     for (const word of ['old', 'new']) {
       const { origin, header } = proven(school, [`X-Sealgate-From-Inside: ${word}`]);
       assert.deepEqual(origin, { server: 'school', by: 'tenant' });
@@ -92,7 +92,7 @@ describe('a mail from a cloud', () => {
     assert.equal(proven(school, both).header.toString(), 'Subject: x\r\n');
   });
 
-  it('is in a loop when it has been here too often', () => {
+  it('is in a loop if it has passed through the gateway too often', () => {
     const received = 'Received: from a.example (a.example)\r\n\tby gate.example with ESMTPS id 1; today';
     assert.equal(proven(contoso, [id, ...Array(3).fill(received)]).isLoop, false);
     assert.equal(proven(contoso, [id, ...Array(7).fill(received)]).isLoop, true);

@@ -1,4 +1,4 @@
-/** Marks of a mail to many servers: each answer is durable when it is told so, and they share the writing. */
+/** Checkpoints for a message to many servers. Each reply is durable by the time it is confirmed, and writes are batched. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -8,8 +8,8 @@ import { localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { newCopy } from '../../../../../support/node/mail/send/running-send.ts';
 
-describe('answers that come while a mark is written', () => {
-  it('share the next one, and wait for it', async () => {
+describe('replies that arrive while a checkpoint is being written', () => {
+  it('share the next checkpoint, and wait for it', async () => {
     const writes: { marked: number; end: () => void }[] = [];
     const put = ({ recipients }: QueuedState): Promise<void> =>
       new Promise((end) =>

@@ -1,4 +1,4 @@
-/** The journal of waiting mails: what was written is promised, whoever writes next and when. */
+/** The queue state journal: an acknowledged write is durable, regardless of later writes. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,8 +10,8 @@ import { layoutOf } from '#node/platform/config/layout.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 
-describe('the journal of waiting mails', () => {
-  it('writes the next line of who has just heard that his last one is written', {
+describe('the queue state journal', () => {
+  it('writes a line that is appended right after the previous write is acknowledged', {
     timeout: 30_000,
   }, async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));
@@ -27,7 +27,7 @@ describe('the journal of waiting mails', () => {
     }
   });
 
-  it('knows what has followed a mail for as long as that waits for a second server', {
+  it('remembers what followed a message for as long as that waits for a second server', {
     timeout: 60_000,
   }, async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));

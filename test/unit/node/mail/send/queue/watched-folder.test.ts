@@ -1,4 +1,4 @@
-/** A folder is listed as a whole at first, and later piece by piece. */
+/** A folder is listed in one go at first, and incrementally later. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { watchedFolder } from '#node/mail/send/queue/watched-folder.ts';
 const FILES = 300;
 
 describe('a long queue', () => {
-  it('is listed again with pauses, and to its end', { timeout: 30_000 }, async (t) => {
+  it('is relisted completely, with pauses', { timeout: 30_000 }, async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-watched-'));
     t.after(() => rmSync(folder, { recursive: true }));
     for (let n = 0; n < FILES; n++) writeFileSync(join(folder, String(n)), '');

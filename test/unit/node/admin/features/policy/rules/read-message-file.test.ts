@@ -1,4 +1,4 @@
-/** Message files as operators have them: what they say, and what is refused in words. */
+/** Parsing the message files that operators upload, and the errors for invalid ones. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMessageFile } from '#node/admin/features/policy/rules/dry-run-message.ts';
@@ -10,7 +10,7 @@ const read = (text: string) => {
 };
 
 describe('a message file', () => {
-  it('is read as a mail program sends it, with the envelope that its header tells', () => {
+  it('is parsed as a mail client would send it, with the envelope derived from its header', () => {
     const { text, sender, recipients } = read(
       'From: Jo <jo@Example.org>\nTo: a@x.example, B <b@x.example>\nCc: a@x.example\nBcc: c@x.example\n\nhello\n',
     );
@@ -19,7 +19,7 @@ describe('a message file', () => {
     assert.deepEqual(recipients, ['a@x.example', 'b@x.example', 'c@x.example']);
   });
 
-  it('knows its sender by what a mail server has written down', () => {
+  it('takes its sender from the field that a mail server has added', () => {
     assert.equal(
       read('Return-Path: <bounce@x.example>\nFrom: jo@example.org\n\nx').sender,
       'bounce@x.example',
@@ -27,12 +27,12 @@ describe('a message file', () => {
     assert.equal(read('Return-Path: <>\nFrom: jo@example.org\n\nx').sender, null);
   });
 
-  it('may begin with the mark that an editor puts before UTF-8', () => {
+  it('may begin with a UTF-8 byte-order mark', () => {
     const file = read('\ufeffFrom: jo@example.org\nTo: a@x.example\n\nx');
     assert.ok(file.text.startsWith('From: ') && file.sender === 'jo@example.org');
   });
 
-  it('may begin with the line of a mailbox file', () => {
+  it('may begin with an mbox separator line', () => {
     const file = read(
       'From jo@example.org Mon Nov 23 10:00:00 2026\nFrom: jo@example.org\nTo: a@x.example\n\nx',
     );
@@ -47,7 +47,7 @@ describe('a message file', () => {
     ['notes', 'Buy: milk\n\nand bread', /not a message file/],
     ['with an endless header', `From: a@x.example\n${'X-A: b\n'.repeat(60_000)}\n`, /too long/],
   ] as const) {
-    it(`is refused with the reason when it is ${name}`, () => {
+    it(`is rejected with the reason if it is ${name}`, () => {
       const refused = readMessageFile(Buffer.from(file));
       assert.ok(typeof refused === 'string');
       assert.match(refused, text);

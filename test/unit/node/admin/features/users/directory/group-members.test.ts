@@ -1,4 +1,4 @@
-/** Members of groups as OpenLDAP and its relatives name them. */
+/** Group members as OpenLDAP and similar servers name them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileOf, tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
@@ -20,7 +20,7 @@ const nobody: KnownNames = { peopleNamed: () => [], isGroup: () => false };
 const peopleOf = (people: DirectoryEntry[], columns: string[] = []) =>
   readRows(tableOf(people, 'people', columns, nobody), columns, nobody).entries;
 
-/** `member group`; the same whether the directory is connected or imported from. */
+/** Returns `member group` pairs, which must be the same for a connected directory and for an import. */
 function membersOf(people: DirectoryEntry[], groups: DirectoryEntry[]): string[] {
   const listed = peopleOf(people);
   const known: KnownNames = {
@@ -35,8 +35,8 @@ function membersOf(people: DirectoryEntry[], groups: DirectoryEntry[]): string[]
   return entries.map(({ name, groups: own }) => `${name} ${own}`);
 }
 
-describe('a member of a group', () => {
-  it('is the account of a memberUid, also where a group or somebody else has that name', () => {
+describe('a group member', () => {
+  it('is the account named by memberUid, even if a group or another user has that name', () => {
     const people = [person('uid=jo', 'jo'), person('uid=max', 'max'), person('uid=m', 'm', { cn: ['Max'] })];
     const groups = [group('jo'), group('HR'), group('staff', { memberuid: ['jo', 'max', 'hr'] })];
     assert.deepEqual(membersOf(people, groups), ['jo@example.org staff', 'max@example.org staff']);
@@ -60,19 +60,19 @@ describe('a member of a group', () => {
     });
   }
 
-  it('is in the group by its new name where that has kept the old one', () => {
+  it('is in a renamed group under its new name if the group has kept the old one', () => {
     const renamed = group('Legal', { cn: ['Recht', 'Legal'], member: ['uid=jo,ou=People,o=x'] });
     assert.deepEqual(membersOf([person('uid=jo', 'jo')], [renamed]), ['jo@example.org Legal']);
   });
 
-  it('has no address that is only the name of its account', () => {
+  it('does not get its account name as an address', () => {
     const [jo] = peopleOf([
       person('uid=1', 'jo', { uid: ['boss@example.org'], cn: ['a=b,cn=c@example.org'] }),
     ]);
     assert.deepEqual(jo?.also, ['uid=1,ou=people,o=x', 'uid=boss\\40example.org']);
   });
 
-  it('has its uid as an attribute where that is asked for', () => {
+  it('has its uid as an attribute on request', () => {
     assert.deepEqual(peopleOf([person('uid=jo', 'jo')], ['uid'])[0]?.attributes, { uid: ['jo'] });
   });
 });

@@ -1,4 +1,4 @@
-/** Lists of people and groups as spreadsheets, csvde and PowerShell write them. */
+/** User and group lists as spreadsheets, csvde and PowerShell write them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
@@ -14,7 +14,7 @@ const peopleIn = (text: string | Buffer) =>
 const jo = { name: 'jo@example.org', department: ['Geschäftsführung'], groups: ['Board', 'Köln'] };
 const ann = { name: 'ann@example.org', department: ['HR'], groups: [] };
 
-describe('a list of people', () => {
+describe('a user list', () => {
   for (const [what, text] of [
     [
       'Excel in English',
@@ -57,20 +57,20 @@ describe('a list of people', () => {
     });
   }
 
-  it('has all addresses of a person, the main one first', () => {
+  it("has all of a user's addresses, the primary one first", () => {
     const text =
       'mail;proxyAddresses\n;"smtp:j.doe@example.org;X400:c=de;a= ;s=Doe;SMTP:Jo@example.org;X400:c=de"\n';
     const [person] = read(text).entries;
     assert.deepEqual([person?.name, person?.also], ['jo@example.org', ['j.doe@example.org']]);
   });
 
-  it('needs no other addresses than those of Exchange', () => {
+  it('needs no addresses other than those from Exchange', () => {
     const file = 'dn: CN=Jo,DC=example,DC=org\nproxyAddresses: SMTP:jo@example.org\n';
     assert.deepEqual([...peopleIn(file)].length, 1);
     assert.equal(read('Name,EmailAddresses\nJo,SMTP:jo@example.org\n').entries[0]?.name, 'jo@example.org');
   });
 
-  it('takes the usual attributes, and others only when they are asked for', () => {
+  it('imports the usual attributes, and others only on request', () => {
     const text = 'Mail,Department,Birthday,Clearance\njo@example.org,HR,1970-01-01,high\n';
     assert.deepEqual(
       [read(text).attributes, read(text).leftOut],
@@ -80,7 +80,7 @@ describe('a list of people', () => {
     assert.deepEqual(entries[0]?.attributes, { department: ['HR'], Clearance: ['high'] });
   });
 
-  it('tells by line what cannot be read, and counts who has no address', () => {
+  it('reports unreadable rows by line, and counts users without an address', () => {
     const text =
       'Mail,Department\njo at example.org,HR\n\nann@example.org,HR,,x\n,Printers\nbob@example.org,IT\n';
     const { problems, withoutAddress, entries } = read(text);
@@ -95,12 +95,12 @@ describe('a list of people', () => {
     );
   });
 
-  it('tells groups of one name in two places of the directory', () => {
+  it('reports groups with the same name in two places in the directory', () => {
     const text = 'mail;memberOf\na@example.org;CN=Board,OU=A,DC=x\nb@example.org;CN=Board,OU=B,DC=x\n';
     assert.match(read(text).problems[0]?.message ?? '', /several groups are named Board/);
   });
 
-  it('is refused where it cannot be meant', () => {
+  it('is rejected if it is clearly the wrong file', () => {
     assert.throws(
       () =>
         read(
@@ -119,11 +119,11 @@ describe('a list of people', () => {
   });
 });
 
-describe('an export of a directory', () => {
+describe('a directory export', () => {
   const person = (uid: string) =>
     `dn: uid=${uid},o=x\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: Mr ${uid}\nmail: ${uid}@example.org\n\n`;
 
-  it('with people and groups is a list of people, each with all groups', () => {
+  it('with users and groups becomes a user list, each user with all their groups', () => {
     const groups = [
       'dn: cn=Board,o=x\nobjectClass: groupOfUniqueNames\nuniqueMember: uid=jo, o=x\nuniqueMember: uid=backup,o=x\n',
       'dn: cn=All,o=x\nobjectClass: groupOfNames\nmail: all@example.org\nmember: cn=Board,o=x\n',
@@ -138,12 +138,12 @@ describe('an export of a directory', () => {
     ]);
   });
 
-  it('keeps people apart where the empty line between them has a space or is missing', () => {
+  it('separates entries even if the empty line between them has a space or is missing', () => {
     for (const between of ['\n \n', '\n'])
       assert.equal(read(`${person('jo').trim()}${between}${person('ann')}`).entries.length, 2);
   });
 
-  it('is refused where ldapsearch says that it is not whole, or where it has changes', () => {
+  it('is rejected if ldapsearch marks it as incomplete, or if it has change records', () => {
     const ending = (result: string) => `${person('jo')}# search result\nsearch: 2\nresult: ${result}\n`;
     assert.equal(read(ending('0 Success')).withoutAddress, 0);
     assert.throws(() => read(ending('4 Size limit exceeded')), /line 9: .*Size limit exceeded/);
@@ -152,13 +152,13 @@ describe('an export of a directory', () => {
   });
 });
 
-describe('a list of groups', () => {
+describe('a group list', () => {
   const membersIn = (text: string, known = nobody) => {
     const { kind, entries, problems } = read(text, { known });
     assert.equal(kind, 'groups');
     return [entries.map(({ name, groups }) => [name, ...groups]), problems.map(({ line }) => line)];
   };
-  it('has a member or several in each line, people and groups', () => {
+  it('has one or more members per line, users or groups', () => {
     assert.deepEqual(
       membersIn(
         'Gruppe;Mitglieder\nBoard;"jo@example.org, ann@example.org"\nManagement;Board; \nManagement;Bob <bob@example.org>\nManagement;Carl\n',
@@ -175,7 +175,7 @@ describe('a list of groups', () => {
     );
     assert.deepEqual(membersIn('Group,Mail\nBoard,jo@example.org\n'), [[['jo@example.org', 'Board']], []]);
   });
-  it('is read as csvde writes it, with the names that a list of people has brought', () => {
+  it('is read as csvde writes it, using the names from a user list', () => {
     const people: Record<string, string[]> = { 'cn=jo doe,ou=staff,dc=x': ['jo@example.org'] };
     const known = { peopleNamed: (key: string) => people[key] ?? [], isGroup: () => false };
     const text =

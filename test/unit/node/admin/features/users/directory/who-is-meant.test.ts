@@ -1,4 +1,4 @@
-/** Whom a list of groups means where names are alike, as rules see it afterwards. */
+/** How ambiguous member names in a group list are resolved, as rules see the result. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { namesIn } from '#domain/users/cell-values.ts';
@@ -25,7 +25,7 @@ const withList = (lists: DirectoryProjection, name: string, entries: readonly Li
 const listOf = (...people: DirectoryEntry[]) =>
   withList(none, 'people', readRows(tableOf(people, 'people', [], none), [], none).entries);
 
-/** `groups`: of a server, or the text of a file. */
+/** `groups` is either the entries from a server or the text of a file. */
 function after(people: DirectoryProjection, groups: DirectoryEntry[] | string) {
   const { entries, problems } =
     typeof groups === 'string'
@@ -39,7 +39,7 @@ function after(people: DirectoryProjection, groups: DirectoryEntry[] | string) {
   };
 }
 
-describe('a name that somebody has chosen', () => {
+describe('a name that a user has chosen', () => {
   const SID = 'S-1-5-21-1-2-3-4';
   const groups = [
     group('A', { member: ['uid=jo,o=x', 'uid=backup,o=x', `CN=${SID},CN=ForeignSecurityPrincipals,DC=x`] }),
@@ -55,13 +55,13 @@ describe('a name that somebody has chosen', () => {
     'x\nuid=jo,o=x',
     SID,
   ]) {
-    it(`neither takes nor gives groups as ${JSON.stringify(name)}`, () => {
+    it(`neither removes nor grants groups as ${JSON.stringify(name)}`, () => {
       const eve = person('eve', { displayname: [name], cn: [name] });
       assert.deepEqual(after(listOf(person('jo'), eve), groups).of('jo', 'eve'), ['A,B', '']);
     });
   }
 
-  it('stands behind accounts and groups in a file', () => {
+  it('has lower priority than accounts and groups in a file', () => {
     const people = listOf(
       person('jo'),
       person('ann', { memberof: ['cn=HR,o=x'] }),
@@ -72,7 +72,7 @@ describe('a name that somebody has chosen', () => {
     assert.match(told, /^HR is both a group and a user/);
   });
 
-  it('finds a person in a file, and is told where several have it', () => {
+  it('identifies a user in a file, and is reported if several have it', () => {
     const people = listOf(
       person('jo', { cn: ['Jo Doe'] }),
       person('eve', { displayname: ['Jo Doe'] }),
@@ -83,14 +83,14 @@ describe('a name that somebody has chosen', () => {
     assert.match(told, /several users are named Jo Doe \(jo@example.org, eve@example.org\)/);
   });
 
-  it('of a group does not take the place of a person', () => {
+  it('for a group does not displace a user', () => {
     const file = 'DN;cn;displayName;member\ncn=A,o=x;A;uid=jo,o=x;\ncn=B,o=x;B;;uid=jo,o=x\n';
     assert.deepEqual(after(listOf(person('jo')), file).of('jo'), ['B']);
   });
 });
 
 describe('a member', () => {
-  it('whose account several people have is all of them, and is told', () => {
+  it('whose account name several users share means all of them, and is reported', () => {
     const { of, told } = after(listOf(person('jo'), person('jo2', { uid: ['jo'] })), [
       group('A', { memberuid: ['jo'] }),
     ]);
@@ -98,7 +98,7 @@ describe('a member', () => {
     assert.match(told, /several users match uid=jo/);
   });
 
-  it('is found in a list that has all names as they were written', () => {
+  it('is found in a list that preserves all names as written', () => {
     const jo = { name: 'jo@example.org', also: ['uid=jo,o=x', 'jo', 'jo doe'], attributes: {}, groups: [] };
     const file = 'Group;Member;memberUid\nA;uid=jo,o=x;\nB;Jo Doe;\nC;;jo\n';
     assert.deepEqual(after(withList(none, 'people', [jo]), file).of('jo'), ['A,B,C']);
@@ -111,7 +111,7 @@ describe('a member', () => {
     'uid=jo,dc=a,ou=Domains,dc=x',
     'uid=jo,o=a@example.org',
   ]) {
-    it(`is found as ${dn}, which is no address`, () => {
+    it(`is found as ${dn}, which is not an address`, () => {
       const people = listOf(person('jo', {}, dn), person('ann', { uid: ['a@b'] }));
       const { of, told, lists } = after(people, [group('A', { memberuid: ['a@b'], member: [dn] })]);
       assert.deepEqual([of('jo', 'ann'), told], [['A', 'A'], '']);
@@ -119,7 +119,7 @@ describe('a member', () => {
     });
   }
 
-  it('stays whole beside others in a cell', () => {
+  it('stays intact next to others in a cell', () => {
     const names = ['HR', 'jo@example.org', 'employeeNumber=7,ou=P,dc=x', 'mail=a@b,ou=P,dc=x'];
     for (const between of [';', ' | ', '\n']) assert.deepEqual(namesIn(names.join(between)), names);
     assert.deepEqual(namesIn(names.slice(2).join()), names.slice(2));
@@ -127,14 +127,14 @@ describe('a member', () => {
 
   const board = listOf(person('jo', { memberof: ['cn=Board,ou=Groups,o=x'] }), person('ann'));
 
-  it('that is only called like a group is not that group', () => {
+  it("that merely has a group's name is not that group", () => {
     const admins = group('Admins', { member: ['cn=Board,ou=Services,o=x'] });
     const { of, told } = after(board, [group('Board', { member: ['uid=jo,o=x'] }), admins]);
     assert.deepEqual(of('jo'), ['Board']);
     assert.match(told, /ou=Services,o=x; the group Board is a different entry/);
   });
 
-  it('may be a group that is not read, which is told', () => {
+  it('may be a group that is not imported, which is reported', () => {
     const { of, told } = after(board, [group('All', { member: ['cn=Board,ou=Groups,o=x'] })]);
     assert.deepEqual(of('jo'), ['All,Board']);
     assert.match(told, /was matched to the group Board by name only/);
@@ -145,14 +145,14 @@ describe('the address of a group', () => {
   const addresses = { mail: ['board@example.org'], proxyaddresses: ['smtp:chiefs@example.org', 'X500:/o=x'] };
   const all = group('All', { member: ['cn=Board,ou=Groups,o=x'] });
 
-  it('is in the group and those above it, from a server and from a file', () => {
+  it('belongs to the group and its parents, from a server and from a file', () => {
     const groups = [group('Board', { ...addresses, member: ['uid=jo,o=x'] }), all];
     assert.deepEqual(after(listOf(person('jo')), groups).of('board', 'chiefs'), ['All,Board', 'All,Board']);
     const file = 'Group,Mail,Member\nBoard,board@example.org,jo@example.org\nAll,,board@example.org\n';
     assert.deepEqual(after(none, file).of('board', 'jo'), ['All,Board', 'All,Board']);
   });
 
-  it('does not hide that nobody is in the group any more', () => {
+  it('does not hide that the group has become empty', () => {
     assert.deepEqual(
       after(listOf(person('jo')), [group('Board', addresses), all])
         .lists.names()
@@ -161,7 +161,7 @@ describe('the address of a group', () => {
     );
   });
 
-  it('does not bring a person who has it, too, into the group', () => {
+  it('does not add a user who shares the address to the group', () => {
     const people = listOf(person('jo', { mail: ['jo@example.org', 'board@example.org'] }));
     assert.deepEqual(after(people, [group('Board', addresses), all]).of('jo', 'board'), ['', 'All,Board']);
   });
