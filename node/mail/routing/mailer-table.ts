@@ -1,7 +1,7 @@
 /**
- * The mailer table: which next hop a recipient's mail goes to.
+ * The mailer table, which selects the next hop for a recipient. Pure.
  *
- * The first row that fits overrides DNS; without one the domain's MX decides. Pure.
+ * The first matching row overrides DNS. If none matches, the domain's MX records are used.
  */
 
 import type { ConnectionOptions } from 'node:tls';
@@ -16,45 +16,45 @@ export type WebmailTls = Pick<WebmailRoute, 'fingerprint' | 'identity'>;
 
 export type RouteRow = Settings['send']['routes'][number];
 
-/** `mx`: the hosts of `domain` are looked up. `isNamed`: an operator chose that domain, as he chooses a host. */
+/** `mx`: use the MX records of `domain`. `isNamed`: an operator configured that domain, so it is trusted like a named host. */
 export type HopTarget =
   | { readonly kind: 'host'; readonly host: string }
   | { readonly kind: 'mx'; readonly domain: string; readonly isNamed?: boolean };
 
-/** How hard the servers behind it may be worked; absent: as the settings for all say. */
+/** Load limits for a next hop. The global settings are the default. */
 export interface HopLimits {
   readonly connectionsMax?: number | undefined;
   readonly mailsPerMinute?: number | undefined;
 }
 
-/** One next hop as the scheduler sees it: mails with the same `key` share connections and limits. */
+/** A next hop as the scheduler sees it. Messages with the same `key` share connections and limits. */
 export interface DestinationSpec {
   readonly key: string;
   readonly way: HopTarget;
   readonly port: number;
-  /** Tried when `way` does not answer or defers, in this order; with `spread` all take turns. */
+  /** Fallback hosts, tried in order if `way` is unreachable or defers. With `spread`, all are used round-robin. */
   readonly others?: readonly { readonly way: HopTarget; readonly port: number }[];
   readonly spread?: boolean;
   readonly tls: TlsLevel;
   readonly user: string | null;
   readonly passwordFile: string | null;
-  /** What the domain demands of TLS is not looked at. */
+  /** Ignore the domain's MTA-STS and DANE policies. */
   readonly ignoresDemands?: true;
-  /** RFC 8689 §4.2.1: its server must offer REQUIRETLS and prove itself, or the mail is returned. */
+  /** The server must be authenticated and offer REQUIRETLS, or the message bounces (RFC 8689 §4.2.1). */
   readonly requiresTls?: true;
   readonly limits?: HopLimits;
-  /** Of a mail server in a cloud: who the gateway is there (node/mail/send/cloud-routes.ts). */
+  /** The gateway's credentials for a cloud mail server (node/mail/send/cloud-routes.ts). */
   readonly tenant?: {
     readonly password: string;
     readonly tlsOptions: ConnectionOptions;
-    /** Stands above the mail. */
+    /** The header field to prepend to the message. */
     readonly front: (header: QueueHeader) => Buffer;
   };
-  /** A listener of this gateway. */
+  /** One of this gateway's own listeners. */
   readonly isOwn?: true;
-  /** A webmail server, which speaks another protocol (node/mail/send/webmail/). */
+  /** A webmail server, which uses HTTPS instead of SMTP (node/mail/send/webmail/). */
   readonly webmail?: WebmailTls;
-  /** Why nothing is dialled: its mails wait until more is known. */
+  /** If set, no connection is attempted and messages are deferred with this reason. */
   readonly notKnown?: string;
 }
 
@@ -72,10 +72,10 @@ const requiringTls = (spec: DestinationSpec): DestinationSpec => ({
 
 const SMTP_PORT = 25;
 
-/** What has no other form than the one that it is written in; a last label of digits would be read as an IPv4 address. */
+/** Domains that need no conversion. A numeric last label would be parsed as an IPv4 address. */
 const PLAIN_DOMAIN = /^[a-z0-9.-]+\.[a-z]+$/;
 
-/** The domain of an address in its ASCII form, lower case; the address itself is left as it is. */
+/** The domain of an address, in lower-case ASCII form. */
 export function domainOf(address: string): string {
   const domain = address.slice(address.lastIndexOf('@') + 1).toLowerCase();
   if (domain.startsWith('[')) return domain; // RFC 5321 §4.1.3: address literal
@@ -83,7 +83,7 @@ export function domainOf(address: string): string {
   return domainToASCII(domain) || domain;
 }
 
-/** `domain` of a row, made ready: whether it fits an address whose domain is known. */
+/** Compiles a row's `domain` into a matcher for an address and its normalised domain. */
 function compilePattern(pattern: string): (address: string, domain: string) => boolean {
   const wanted = pattern.toLowerCase();
   if (wanted === '*') return () => true;
@@ -98,7 +98,7 @@ function compilePattern(pattern: string): (address: string, domain: string) => b
   return (_address, domain) => text(domain);
 }
 
-/** Finds the row for an address; null: none fits, so DNS decides. */
+/** The returned function finds the row for an address, or null if none matches. */
 export function rowFinder(rows: readonly RouteRow[]): (address: string) => RouteRow | null {
   const table = rows.map((row) => ({ row, fits: compilePattern(row.domain) }));
   return (address) => {
@@ -107,10 +107,7 @@ export function rowFinder(rows: readonly RouteRow[]): (address: string) => Route
   };
 }
 
-/**
- * The destination of an address. RFC 8689 §4.2.1: with `requireTls` only an encrypted session with a verified
- * certificate will do, whatever the table says.
- */
+/** Returns the destination for an address. `requireTls` forces verified TLS, whatever the table says (RFC 8689 §4.2.1). */
 export type RouteOf = (
   address: string,
   requireTls: boolean,
@@ -118,15 +115,15 @@ export type RouteOf = (
   header?: QueueHeader,
 ) => DestinationSpec;
 
-/** Null: no listener takes mail from outside. */
+/** This gateway's external listener as a destination; null if there is none. */
 export function ownListener({ listeners }: Settings['receive']): DestinationSpec | null {
-  // Not one that believes what the gateway in front of it says.
+  // Exclude listeners that trust an upstream gateway's status.
   const candidates = listeners.filter(({ zone, afterGateway }) => zone === 'outside' && !afterGateway);
   const listener = candidates.find(({ peers }) => peers.length === 0) ?? candidates[0];
   if (!listener) return null;
   const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[listener.address] ?? listener.address;
   const way = { kind: 'host', host } as const;
-  // It does not leave the machine, so that no network has to be kept from reading it.
+  // The traffic stays on this machine, so TLS need not be enforced.
   return {
     key: `own/${host}:${listener.port}`,
     way,
@@ -138,7 +135,7 @@ export function ownListener({ listeners }: Settings['receive']): DestinationSpec
   };
 }
 
-/** `listener`: where mail for another organisation of this cluster comes in again. */
+/** `listener` is where mail for another organisation in this cluster re-enters the gateway. */
 export function createRouter(rows: readonly RouteRow[], listener: DestinationSpec | null = null): RouteOf {
   const rowOf = rowFinder(rows);
   return (address, requireTls, comesBack = false) => {
@@ -166,7 +163,7 @@ function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   const hasLimits = connectionsMax !== undefined || mailsPerMinute !== undefined;
   const first =
     way.kind === 'mx' ? `mx/${way.domain}${port === SMTP_PORT ? '' : `:${port}`}` : `${way.host}:${port}`;
-  // Rows that differ in what they ask of a server do not share connections to it.
+  // Rows with different options do not share connections to the same server.
   const more = [
     ...(row.user === undefined ? [] : [row.user]),
     ...(others.length > 0 ? [[...otherHosts, spread ? 'spread' : ''].join(' ')] : []),
@@ -184,14 +181,14 @@ function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   };
 }
 
-/** `mx:*` asks the recipient's own domain, as without any row. */
+/** `mx:*` uses the recipient's own domain, as if there were no row. */
 function targetOf(host: string, domain: string): HopTarget {
   if (!host.startsWith('mx:')) return { kind: 'host', host };
   const named = host.slice('mx:'.length);
   return named === '*' ? { kind: 'mx', domain } : { kind: 'mx', domain: named, isNamed: true };
 }
 
-/** `mail-*.example.org` as a test for a whole text, without case; `*` stands for any text. Linear, whatever strangers write. */
+/** Compiles a case-insensitive wildcard pattern such as `mail-*.example.org`. Matching takes linear time on any input. */
 export function textPattern(pattern: string): (text: string) => boolean {
   const [first = '', ...parts] = pattern.toLowerCase().split(/\*+/);
   const last = parts.pop();
@@ -216,7 +213,7 @@ export interface RetryPolicy {
 
 export type RetryPolicyOf = (address: string) => RetryPolicy;
 
-/** How long a recipient's mail is tried, and how often: the row of the mailer table says it, or the settings for all. Pure. */
+/** The retry schedule and lifetime for a recipient, from its route or else the global settings. */
 export function retryPolicyFor(send: Settings['send']): RetryPolicyOf {
   const hasOverrides = send.routes.some(
     (row) => row.retryAfterMs !== undefined || row.lifetimeMs !== undefined,

@@ -1,10 +1,10 @@
 /**
- * The way back to the mail servers in clouds: which mail goes there, with which certificate, and with which secret words above
- * it. Each of them has connections of its own, since the certificate decides to which customer the cloud counts a mail.
- * Never without TLS: what cannot be shown who we are waits.
+ * Routes to cloud mail servers, with the client certificate and the shared secrets to use. Each server has its own
+ * connections, because the provider identifies the tenant by the certificate. TLS is mandatory; without it, messages
+ * are deferred.
  *
- * `protect` tells it in a sealed file (node/storage/queue/cloud-file.ts). One that cannot be opened changes nothing; at the start
- * nothing is sent without it, or mail would take another way.
+ * `protect` publishes the routes in a sealed file (node/storage/queue/cloud-file.ts). If it cannot be opened, the
+ * previous routes stay. At startup nothing is sent until it is read, or mail could take the wrong route.
  */
 
 import { createHash } from 'node:crypto';
@@ -20,11 +20,11 @@ import { type CloudFile, type CloudRoute, routeDigest } from '#node/storage/queu
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
 
-const POLL_MS = 250; // As `receive` does: what came in is not sent by an older way.
-const START_TRIES = 40; // `protect` may still be sealing it to a new key.
+const POLL_MS = 250; // The same interval as in `receive`, so that accepted mail is not sent by an outdated route.
+const START_TRIES = 40; // `protect` may still be encrypting the file to a new queue key.
 
 export interface CloudRoutes {
-  /** Routes that ask here first. */
+  /** Returns a router that tries these routes first. */
   before(others: RouteOf): RouteOf;
   stop(): void;
 }
@@ -32,14 +32,14 @@ export interface CloudRoutes {
 interface Ports {
   readonly path: string;
   readonly openBox: OpenBox;
-  /** PEM trust anchors beside the built-in ones. */
+  /** PEM trust anchors in addition to the built-in ones. */
   readonly caFile: string | null;
   readonly log: Log;
 }
 
 type Direction = 'in' | 'out';
 
-/** For a test of what is not known here yet: it fails. */
+/** Makes a test message fail if its route is not known here yet. */
 const NOWHERE: Omit<CloudRoute, 'name'> = {
   domains: [],
   returns: false,
@@ -107,7 +107,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   function specOf(route: CloudRoute, direction: Direction): DestinationSpec {
     const host = direction === 'in' ? route.host : route.relayHost;
     const user = direction === 'out' ? route.user : null;
-    // A new certificate or password has connections of its own, too.
+    // A new certificate or password also gets new connections.
     const identity = createHash('sha256')
       .update(JSON.stringify([route.identity, user]))
       .digest('hex');
@@ -137,7 +137,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   };
 }
 
-/** By it the customer's rules know that the gateway had the mail, and the gateway itself does, should it come again. */
+/** The field by which the customer's rules, and the gateway itself, recognise a message that has already been processed. */
 function markerField({ name, words }: CloudRoute, direction: Direction, { cloud }: QueueHeader): Buffer {
   const field = direction === 'in' ? MARKS.incoming : MARKS.outgoing;
   const mark = cloud?.marks[`${direction}/${name}`];

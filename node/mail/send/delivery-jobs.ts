@@ -1,4 +1,7 @@
-/** What a round does when a destination has a connection for it: read the mail, ask the fence, carry, say what came of it. */
+/**
+ * The job that runs when a destination has a connection available: read the message, check the fence, transmit, record
+ * the results.
+ */
 
 import { Readable } from 'node:stream';
 import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
@@ -16,12 +19,12 @@ import type { OpenBox } from './queue/queue-key.ts';
 import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
 import type { Settlement } from './settlement.ts';
 
-const HELD_BYTES_MAX = 32 * 1024 * 1024; // Contents of waiting mails; beyond it they are read again at their turn.
+const HELD_BYTES_MAX = 32 * 1024 * 1024; // The memory budget for waiting messages. Beyond it, they are read again when their turn comes.
 export const DAMAGED = 'queued mail is damaged';
 /** Another gateway delivers the message. */
 const TAKEN_OVER = { act: 'delete', by: 'cluster' } as const;
 
-/** A queue id that no mail line has made stands for itself. */
+/** A queue id that did not come from the pipeline is its own spool id. */
 export const spoolIdOf = (queueId: string): string => spoolIdIn(queueId) ?? queueId;
 
 export interface DeliveryJobPorts {
@@ -31,16 +34,15 @@ export interface DeliveryJobPorts {
   readonly pathOf: (queueId: string) => string;
   readonly now: () => number;
   readonly log: Log;
-  /** One job of the round is over when `answered` is. */
+  /** Finishes one of the attempt's jobs once `settled` resolves. */
   readonly finish: (attempt: Attempt, answered: Promise<void>) => void;
-  /** This destination could not be reached. */
   readonly onUnreachable: (key: string) => void;
 }
 
 export interface DeliveryJobs {
-  /** May the content stay in memory till its turn? */
+  /** Whether content of this size may stay in memory while it waits. */
   mayKeep(bytes: number): boolean;
-  /** `kept`: the content, counted from here on; null: it is read at its turn. */
+  /** `kept` is the content, which counts against the budget from now on; if null, it is read when the job runs. */
   jobOf(
     attempt: Attempt,
     indices: readonly number[],
@@ -51,9 +53,9 @@ export interface DeliveryJobs {
 
 /** The recipients of one job, by their index in the envelope. */
 interface Progress {
-  /** The current server has not answered for them yet. */
+  /** Recipients that the current server has not replied for yet. */
   readonly open: Set<number>;
-  /** The current server has deferred them. */
+  /** Recipients that the current server has deferred. */
   readonly deferred: Map<number, DeliveryResult>;
 }
 
@@ -154,7 +156,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   ): Promise<JobResult | 'unreadable'> {
     const indices = [...open];
     const recipients = indices.map((index) => recipientAt(attempt, index));
-    let last = Promise.resolve(); // The link goes on with the next mail while the end of this one is marked.
+    let last = Promise.resolve(); // The connection moves on to the next message while this result is journaled.
     let triesNextServer = false;
     const result = await transmitMail(
       connection,
@@ -185,7 +187,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     return result;
   }
 
-  /** null: damaged; `later`: out of descriptors, a bad disk. */
+  /** Returns null if the file is damaged, and `later` on a system error such as running out of descriptors. */
   async function reopen({ queueId }: Attempt): Promise<QueuedMessage | 'later' | null> {
     try {
       return await openQueuedMessage(ports.pathOf(queueId), ports.openBox);

@@ -1,4 +1,4 @@
-/** The domains that an operator, or ETRN, means: `example.org`, or `.example.org` for it and all below it (RFC 1985 §5.3.1). */
+/** A domain in a queue command or ETRN: `example.org`, or `.example.org` to include its subdomains (RFC 1985 §5.3.1). */
 
 import { domainOf } from '#node/mail/routing/mailer-table.ts';
 import type { DeferredMessage } from './queue/state-journal.ts';
@@ -6,7 +6,7 @@ import { stateOf } from './queue/state-journal.ts';
 
 export interface DomainPattern {
   fits(address: string): boolean;
-  /** Somebody in the domain waits for this mail. Cheap for the mails of others. */
+  /** Whether the message has a waiting recipient in the domain. Cheap for messages that do not. */
   isWaitedFor(mail: DeferredMessage): boolean;
 }
 
@@ -20,7 +20,7 @@ export function domainPattern(written: string): DomainPattern {
   return {
     fits,
     isWaitedFor: (mail) =>
-      // Addresses are canonical in the queue; only those of older gateways may have capitals.
+      // Queued addresses are canonical, except that older versions may have written upper case.
       (mail.line.includes(domain) || /[^\x00-\x7f]|@[^"]*[A-Z]/.test(mail.line)) &&
       stateOf(mail).recipients.some(({ state, address }) => state === 'waiting' && fits(address)),
   };

@@ -1,35 +1,35 @@
 /**
- * Which of the waiting mails are worth opening now: their time has come, and their destination may have time for them.
+ * Finds the deferred messages that are due and whose destination may have capacity.
  *
- * A calendar, so that a look costs what is due and not what waits. It holds ids only, and the journal has the truth: an entry that
- * is out of date is put right at its turn. Whoever makes a mail due earlier than it was has to `note` it.
+ * Ids are bucketed by time, so a poll costs only as much as is due. The journal is authoritative, and stale entries are
+ * corrected when they come up. Callers that make a message due earlier must call `note`.
  */
 import type { DestinationSet } from './destinations/destination-set.ts';
 import type { DeferredMessage, StateJournal } from './queue/state-journal.ts';
 
 const PAGE_MS = 1000;
-const PAGES_SKIPPED_MAX = 60; // Beyond it the clock was set, or nobody has looked for long: the calendar is made anew.
+const PAGES_SKIPPED_MAX = 60; // A larger gap means a clock change or a long pause, and the buckets are rebuilt.
 
 export interface DuePorts {
   readonly journal: Pick<StateJournal, 'waiting'>;
   readonly destinations: Pick<DestinationSet, 'known'>;
-  /** Of any schedule. */
+  /** The longest interval in any retry schedule. */
   readonly longestWaitMs: number;
 }
 
 export interface DueMessages {
-  /** Its time may be another one now. */
+  /** Reschedules a message whose time may have changed. */
   note(queueId: string): void;
-  /** Held ones whose time is over, at each look until they have left. */
+  /** Yields expired held messages, on every poll until they are removed. */
   expired(nowMs: number): Generator<[string, DeferredMessage]>;
-  /** In the order they became due, at each look until they have left or have a new time; held ones are left out. */
+  /** Yields messages in the order in which they became due, until they leave or are rescheduled. Held ones are excluded. */
   due(nowMs: number): Generator<string>;
 }
 
-/** Mails that are due, for a destination that has enough to do. */
+/** Due messages for a destination that is at capacity. */
 interface Parked {
   readonly ids: Set<string>;
-  /** Then one of them has to be opened all the same. */
+  /** When one of them must be opened regardless. */
   lookAtMs: number;
 }
 
@@ -37,14 +37,14 @@ const pageOf = (atMs: number): number => Math.floor(atMs / PAGE_MS);
 
 export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts): DueMessages {
   const pages = new Map<number, string[]>();
-  /** Of this page and those before it. */
+  /** Messages from the current and earlier buckets. */
   const ready = new Set<string>();
   const readyHeld = new Set<string>();
   const parked = new Map<string, Parked>();
-  /** Null: nobody has looked yet. */
+  /** Null before the first poll. */
   let checkedMs: number | null = null;
 
-  /** A clock that was set back must not make mails wait for years. */
+  /** A clock that was set back must not delay messages for years. */
   function timeOf({ held, heldUntilMs, nextAtMs }: DeferredMessage, nowMs: number): number {
     if (held) return heldUntilMs;
     return nextAtMs - nowMs > 2 * longestWaitMs ? nowMs : nextAtMs;
@@ -73,7 +73,7 @@ export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts):
     }
   }
 
-  /** The mail, when its time has come; one of a later page goes there. */
+  /** Returns the message if it is due. One that belongs to a later bucket is moved there. */
   function ifDue(queueId: string, from: Set<string>, nowMs: number): DeferredMessage | null {
     const mail = journal.waiting.get(queueId);
     if (mail?.held === (from === readyHeld)) {
@@ -85,7 +85,7 @@ export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts):
     return null;
   }
 
-  /** Its destination is left alone, or has enough to do: the mail need not be opened to learn that. */
+  /** Whether the destination is suspended or at capacity, in which case the message need not be opened. */
   function isPostponed(queueId: string, mail: DeferredMessage, from: Set<string>, nowMs: number): boolean {
     const place = mail.unreachable === null ? null : destinations.known(mail.unreachable);
     if (place === null || nowMs >= mail.lookAtMs) return false;

@@ -42,12 +42,12 @@ export async function applyCommand(
   const { journal, scheduler, now } = ports;
   const { act, domain, by, reason = '' } = command;
   await scheduler.register(queueId);
-  while (scheduler.attemptOf(queueId)?.openJobs === 0) await scheduler.idle(queueId); // Its end is being written.
+  while (scheduler.attemptOf(queueId)?.openJobs === 0) await scheduler.idle(queueId); // Its final state is being written.
   const entry = journal.waiting.get(queueId);
   if (!entry) return { outcome: 'too-late' };
 
   const attempt = scheduler.attemptOf(queueId);
-  // A held report expires, but not one that an operator has decided on.
+  // A held report expires, unless an operator has acted on it.
   const { heldUntilMs: _, ...state } = attempt ? stateDuring(attempt, now()) : stateOf(entry);
   const waiting = waitingIn(state);
   const concerned = domain === undefined ? waiting : waiting.filter(domainPattern(domain).fits);
@@ -97,7 +97,7 @@ interface Pending {
   readonly queueId: string;
   readonly act: MessageCommand['act'];
   readonly concerned: readonly string[];
-  /** The round that was in progress when the command arrived. */
+  /** The attempt that was in progress when the command arrived. */
   readonly round: Attempt | null;
 }
 

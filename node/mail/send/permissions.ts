@@ -1,6 +1,6 @@
 /**
- * What the sending process may read and write: its queue, its own key, its trace. No mail of the spool, no key of a
- * person, one socket of another process, on which it tells what it has done.
+ * The files that `send` may access: its queue, its own key and its trace. It cannot read spooled messages or users'
+ * keys, and can call only one other process's socket.
  */
 import { dirname, join } from 'node:path';
 import { BOOT_ID_FILE } from '#node/cluster/shadow/fence-file.ts';
@@ -22,7 +22,7 @@ export function sendPermissions(settings: Settings, layout: Layout): string[] {
       layout.queueCloud,
       layout.queueWebmail,
       BOOT_ID_FILE,
-      tokenFileOf(layout.progressSocket), // The one socket it may call: what became of mails, and whether one may leave.
+      tokenFileOf(layout.progressSocket), // For reporting delivery progress and checking the fence.
     ],
     write: [
       layout.queuePublicKey,

@@ -33,7 +33,7 @@ export interface CommandPorts extends MessageCommandPorts {
 }
 
 export interface CommandRunner {
-  /** Takes the name of a file in the command folder. */
+  /** Call with the name of a file in the command folder. */
   notice(name: string): void;
   /** True until the commands that were given while the process was down have run. No delivery may begin before that. */
   hasBacklog(): boolean;
@@ -71,7 +71,7 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
     try {
       text = readFileSync(path, 'utf8');
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The notification of our own removal.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The watcher reports our own removal of the file.
       throw error;
     }
     const command = parseCommand(text);
@@ -98,7 +98,7 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
     const domain = domainPattern(given.domain);
     await scheduler.register();
     const queueIds = [...journal.waiting].flatMap(([queueId, mail]) => {
-      // Resuming would release quarantined spam, and bouncing it would be backscatter.
+      // Releasing would deliver quarantined spam, and bouncing it would be backscatter.
       if (given.act !== 'delete' && mail.held && isQuarantined(stateOf(mail))) return [];
       const isSkipped = (given.act === 'retry' && mail.held) || (given.act === 'release' && !mail.held);
       return !isSkipped && domain.isWaitedFor(mail) && stateOf(mail).queuedAtMs <= queuedByMs
@@ -152,11 +152,11 @@ function parseCommand(text: string): QueueCommand | null {
 }
 
 /**
- * Sends what waits for a domain when `receive` asks for it (ETRN, RFC 1985), and says how many mails that are.
+ * Flushes the queue for a domain when `receive` requests it (ETRN, RFC 1985), and responds with the number of messages.
+ * The returned function takes the name of a file in the folder.
  *
- * Questions come by files in a folder of their own, where they can ask for nothing else: `receive` talks to strangers, and must
- * not be able to stop or delete mail (node/storage/queue/flush-request.ts).
- * Takes the names of files in the folder.
+ * These requests have their own folder and format, because `receive` is exposed to the Internet and must not be able to
+ * hold or delete mail (node/storage/queue/flush-request.ts).
  */
 export function etrnRequestHandler(
   folder: string,
@@ -178,7 +178,7 @@ export function etrnRequestHandler(
       });
       writeFlushResponse(folder, name, waiting);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The notification of its removal.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The watcher reports our own removal of the file.
       rmSync(path, { force: true });
       log.warn({ error: (error as Error).message }, 'cannot handle ETRN request');
     }

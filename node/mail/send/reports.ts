@@ -1,8 +1,8 @@
 /**
- * Reports to a mail's sender: failure, delay, and `relayed` where the next hop knows no DSN; put into the queue like
- * any mail, from the null reverse-path.
+ * Queues delivery status notifications, from the null reverse-path: failure, delay, and `relayed` if the next hop lacks
+ * DSN.
  *
- * Who is notified: RFC 3461 §5.2 (NOTIFY), RFC 3464; never a report about a report (RFC 3461 §6).
+ * NOTIFY decides which are sent (RFC 3461 §5.2, RFC 3464). A report never causes another (RFC 3461 §6).
  */
 
 import { isAscii } from 'node:buffer';
@@ -29,23 +29,23 @@ export interface ReportedRecipient {
 
 export interface Report {
   readonly kind: ReportKind;
-  /** Of the mail that is reported on. */
+  /** The message that is reported on. */
   readonly about: QueueHeader;
   readonly recipients: readonly ReportedRecipient[];
   readonly nowMs: number;
-  /** Of a delayed mail: how long it will be tried. */
+  /** For a delay notice: when retries end. */
   readonly retryUntilMs: number | null;
 }
 
 /** What a report can quote of the queued message. */
 export interface Original {
-  /** Without its empty line. */
+  /** Without the empty line. */
   readonly headerBytes: Uint8Array;
-  /** The full message, where it is to be returned. */
+  /** The full message, if it is to be returned. */
   readonly content: Uint8Array | null;
 }
 
-/** The report as a mail, with CRLF line ends. `serial` makes its Message-ID; `original` is null when it cannot be read. */
+/** Builds the report message, with CRLF line endings. `serial` makes its Message-ID unique; `original` is null if unreadable. */
 export type ComposeReport = (
   report: Report,
   serial: string,
@@ -57,9 +57,9 @@ export type OriginalOf = (queueId: string, withContent: boolean) => Promise<Orig
 
 export interface Reports {
   /**
-   * Queues the report for those recipients whose sender wants it; durable when it resolves. `serial` tells reports of
-   * one mail apart, and is the same when the same step is done again after a crash.
-   * Gives its queue id, null when nobody wants it. Rejects with `QueueWriteError`.
+   * Durably queues a report for the recipients that require one, and returns its queue id, or null if none does.
+   * `serial` distinguishes a message's reports and is stable if the step is repeated after a crash. Rejects with
+   * `QueueWriteError`.
    */
   report(report: Report, serial: string): Promise<string | null>;
 }
@@ -100,7 +100,7 @@ export function createReports(writer: QueueWriter, compose: ComposeReport, origi
           dsn: {},
         },
         createdAtMs: report.nowMs,
-        zone: about.zone === 'outside' ? 'inside' : 'outside', // Back to where the mail came from.
+        zone: about.zone === 'outside' ? 'inside' : 'outside', // Back to where the message came from.
         kind: 'dsn',
         traceId: about.traceId,
       };
@@ -111,10 +111,10 @@ export function createReports(writer: QueueWriter, compose: ComposeReport, origi
 }
 
 /**
- * A report as a mail, by the domain's writer of delivery status notifications.
+ * Composes reports with `buildDsn`.
  *
- * Who is inside reads what the next hop said; who is outside reads a general text, without names of our servers, and of
- * a mail that may have been opened here only its id and date.
+ * An internal sender sees the next hop's reply. An external sender gets a generic text without our server names, and
+ * only the id and date of the message, which may have been decrypted here.
  */
 export function reportComposer(hostname: string): ComposeReport {
   return (report, serial, original) => {
@@ -136,7 +136,7 @@ export function reportComposer(hostname: string): ComposeReport {
       boundary: `dsn-${id}`,
       original: original === null ? null : parseHeader(original.headerBytes, 0),
       content: original?.content ?? undefined,
-      // RFC 8689 §5: such a report may leave without REQUIRETLS when it tells nothing of the mail.
+      // The report may be sent without REQUIRETLS if it reveals nothing of the message (RFC 8689 §5).
       opened: toOutside || about.envelope.requireTls,
       own: customTextsFor(report),
       recipients: report.recipients.map((entry) => dsnRecipient(report, entry, toOutside)),
@@ -152,7 +152,7 @@ const customTextsFor = ({ kind, about: { reports = {} } }: Report): Partial<Reco
 function dsnRecipient(report: Report, entry: ReportedRecipient, toOutside: boolean): DsnRecipient {
   const { recipient, answer: result } = entry;
   const { nextHop = '' } = result;
-  // The next server's words may name the address that the sender is not to learn.
+  // The next hop's reply could reveal the address that is hidden from the sender.
   const isGeneral = toOutside || recipient.knownAs !== undefined;
   const host = nextHop.replace(/\[.*$/, '') || nextHop.replace(/:\d+$/, '');
   const text = result.text === CANCELLED_TEXTS.en ? CANCELLED_TEXTS : result.text;

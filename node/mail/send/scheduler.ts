@@ -1,9 +1,9 @@
 /**
- * Brings queued mails to their destinations: new ones at once, deferred ones when their time has come.
+ * Schedules delivery: new messages immediately, deferred ones when they are due.
  *
- * A mail is a `Round` while it is under way, a line of the journal while it waits for another attempt, and a name in
- * a list while it waits for its turn; its content is in memory only within a budget. Each destination has its own
- * list and its own connections, so a slow one holds up nobody else.
+ * A message is an `Attempt` while in progress, a journal entry while deferred, and an id in a list while it waits to be
+ * opened. Its content is held in memory only within a budget. Each destination has its own jobs and connections, so a
+ * slow one does not delay others.
  */
 
 import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
@@ -28,8 +28,8 @@ import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts
 import { type DeferredMessage, type StateJournal, stateOf } from './queue/state-journal.ts';
 import type { Settlement } from './settlement.ts';
 
-const OPEN_BATCH_SIZE = 8; // Mails opened between two turns of the event loop: some milliseconds.
-const DUE_BATCH_SIZE = 250; // Of those that were tried before, between two ticks: a thousand a second.
+const OPEN_BATCH_SIZE = 8; // Messages opened per event loop turn; a few milliseconds of work.
+const DUE_BATCH_SIZE = 250; // Retries per tick, which is a thousand per second.
 
 export interface SchedulerPorts {
   readonly journal: StateJournal;
@@ -40,30 +40,30 @@ export interface SchedulerPorts {
   readonly routeOf: RouteOf;
   readonly openBox: OpenBox;
   readonly pathOf: (queueId: string) => string;
-  /** What all destinations share; the scheduler adds what ties them together. */
+  /** The ports that all destinations share. The scheduler adds its own hooks. */
   readonly destination: SharedPorts;
   readonly retry: RetrySettings;
   readonly lifetimeMs: number;
-  /** How long the longest wait of any schedule is. */
+  /** The longest interval in any retry schedule. */
   readonly longestWaitMs: number;
   readonly log: Log;
 }
 
 export interface Scheduler {
   /**
-   * A file is, or was, in the queue. Mails that are under way or wait are ignored. `listed`: it is certainly there, so
-   * the file of a mail that has left is removed.
+   * Reports a file that is, or was, in the queue. Active and deferred messages are ignored. `listed` means that the
+   * file certainly exists, so it is removed if its message has already left.
    */
   take(queueId: string, listed: boolean): void;
-  /** Takes what is due; now and then. */
+  /** Starts the messages that are due. Call periodically. */
   tick(): void;
-  /** Tries these mails now, or the one with this id, whatever their time; held ones stay. */
+  /** Retries the selected messages now, regardless of their schedule. Held ones are skipped. */
   tryNow(select: string | ((mail: DeferredMessage) => boolean)): void;
   /** Journals a message that has no entry yet, so that it is listed. Without an id: all such messages. */
   register(queueId?: string): Promise<void>;
   /** Null when the message is not open for delivery. */
   attemptOf(queueId: string): Attempt | null;
-  /** Resolves when the message is not under way, and what became of it is durable. */
+  /** Resolves when the message is no longer in progress and its outcome is durable. */
   idle(queueId: string): Promise<void>;
   stop(withinMs: number): Promise<void>;
 }
@@ -71,9 +71,9 @@ export interface Scheduler {
 export function scheduler(ports: SchedulerPorts): Scheduler {
   const { journal, settlement, log } = ports;
   const { now } = ports.destination;
-  /** null while it is being opened. */
+  /** The value is null while the message is being opened. */
   const inFlight = new Map<string, Attempt | null>();
-  /** Operators want these tried now; with the destinations that were dialled again for it. */
+  /** Messages that an operator wants retried now, with the destinations already resumed for that request. */
   const eager = new Map<string, Set<string>>();
   const idleWaiters = new Map<string, PromiseWithResolvers<void>>();
   /** Messages without a journal entry, with the tick at which they were first seen. */
@@ -81,17 +81,17 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   let ticks = 0;
   let isRegistering = false;
   const fresh = idQueue();
-  /** Tried before: they give way to new mails, and come in small numbers. */
+  /** Retries, which yield to new messages and are admitted in small batches. */
   const due = idQueue();
   const settling = new Set<Promise<void>>();
   const unreachable = new Set<string>();
-  /** Seen, and not to be begun yet. */
+  /** Messages that were seen but may not start yet. */
   const fenced = new Set<string>();
   const longestWaitMs = Math.max(ports.longestWaitMs, SUSPEND_MS_MAX);
   let opening = false;
   let stopped = false;
   const destinations = destinationSet(ports.destination, ports.retry, {
-    mayCarry: () => journal.writable && !ports.isHalted(), // What could not be marked afterwards is not sent.
+    mayCarry: () => journal.writable && !ports.isHalted(), // Nothing is sent unless its result can be journaled.
     onReachable,
   });
   const calendar = dueMessages({ journal, destinations, longestWaitMs });
@@ -102,16 +102,16 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   function take(queueId: string, listed: boolean): void {
     if (stopped || inFlight.has(queueId)) return;
     if (journal.hasLeft(queueId)) {
-      if (listed) settlement.dropFile(queueId); // Queued again after a crash of the mail line, or left over from ours.
+      if (listed) settlement.dropFile(queueId); // Queued again after a pipeline crash, or left over from our own.
       return;
     }
     const known = journal.waiting.get(queueId);
-    if (known && !known.isCancelled) return; // Its time is looked at by `tick`.
+    if (known && !known.isCancelled) return; // `tick` starts it when it is due.
     if (!known && !unregistered.has(queueId)) unregistered.set(queueId, ticks);
     if (!begun(queueId, fresh)) fenced.add(queueId);
   }
 
-  /** False: it may not leave now. A cancelled message is opened in any case, because it is not sent. */
+  /** Returns false if the message may not be sent now. A cancelled one is always opened, because it will not be sent. */
   function begun(queueId: string, line: IdQueue): boolean {
     const isCancelled = journal.waiting.get(queueId)?.isCancelled;
     if (!isCancelled && (ports.isHalted() || ports.fence.verdict(spoolIdOf(queueId)) === 'wait'))
@@ -154,7 +154,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     const groups = isCancelledOrHeld(attempt) ? [] : withCapacity(attempt, groupsOf(attempt, ports.routeOf));
     attempt.openJobs = Math.max(1, groups.length);
     if (groups.length === 0) finish(attempt, Promise.resolve());
-    // One content serves the only destination; with several each one reads it at its turn.
+    // A single destination reuses the open content. With several, each reads it when its turn comes.
     const kept = groups.length === 1 && jobs.mayKeep(mail.heldBytes) ? mail : null;
     if (kept?.heldBytes === 0 || kept === null) mail.close();
     for (const { spec, indices } of groups) {
@@ -165,7 +165,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     }
   }
 
-  /** The message is not under way any more. */
+  /** Marks the message as no longer in progress. */
   function rest(queueId: string): void {
     inFlight.delete(queueId);
     unregistered.delete(queueId);
@@ -182,7 +182,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       const attempt = inFlight.get(queueId);
       const current = attempt ?? unopened;
       unregistered.delete(queueId);
-      // A round that is ending writes its own entry.
+      // An attempt that is ending writes its own entry.
       if (stopped || current === null || attempt?.openJobs === 0 || !isUnknown(queueId)) continue;
       written.push(journal.put(stateDuring(current, now())));
       calendar.note(queueId);
@@ -190,7 +190,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     await Promise.all(written);
   }
 
-  /** A round that is never begun, for the envelope. Null when the file cannot be read. */
+  /** Reads the envelope into an attempt that is never started. Returns null if the file is unreadable. */
   async function peek(queueId: string): Promise<Attempt | null> {
     try {
       const mail = await openQueuedMessage(ports.pathOf(queueId), ports.openBox);
@@ -220,7 +220,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       return;
     }
     log.error({ queueId, error: error.message }, 'cannot open queued message');
-    if (error.syscall !== undefined) return; // Out of descriptors, a bad disk: found again by the next listing.
+    if (error.syscall !== undefined) return; // Out of descriptors or a disk error. The next listing finds it again.
     const known = journal.waiting.get(queueId);
     const { cancellations: _, ...state } = known
       ? stateOf(known)
@@ -228,7 +228,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     await journal.put({ ...state, held: true, lastAnswer: DAMAGED });
   }
 
-  /** Those behind many others go on waiting on disk, for their turn. */
+  /** Drops the groups whose destination is full. They keep waiting on disk. */
   function withCapacity(attempt: Attempt, groups: Group[]): Group[] {
     const dialled = eager.get(attempt.queueId);
     eager.delete(attempt.queueId);
@@ -253,7 +253,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     calendar.note(queueId);
   }
 
-  /** The link goes on with the next mail while this one is marked. */
+  /** The connection moves on to the next message while this one is journaled. */
   function finish(attempt: Attempt, answered: Promise<void>): void {
     const run = (async () => {
       await answered;
@@ -299,7 +299,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       destinations.pump();
     },
     tryNow(select) {
-      /** One dial for each destination, not for each mail. */
+      /** Resume each destination once, not once per message. */
       const dialled = new Set<string>();
       let room = DUE_BATCH_SIZE;
       const isOne = typeof select === 'string';
@@ -327,7 +327,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   };
 }
 
-/** Ids in the order they came; cheap to take from, however many wait. */
+/** A FIFO queue of ids with constant-time removal. */
 interface IdQueue {
   readonly length: number;
   push(id: string): void;

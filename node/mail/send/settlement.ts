@@ -1,8 +1,8 @@
 /**
- * What follows from the answers of next hops: marks, reports, the next attempt, the end of a mail.
+ * Acts on delivery results: journals them, queues reports, schedules the next attempt and removes finished messages.
  *
- * The order is the promise: a report is durable in the queue before its recipient is marked as failed; a mark is durable
- * before the file is removed. So a crash repeats a step or a delivery whose mark was not yet written, and loses nothing.
+ * The order matters. A report is durably queued before its recipient is marked as failed, and that is durable before
+ * the file is removed. A crash can therefore repeat a step or a delivery, but never loses anything.
  */
 
 import type { RetryPolicyOf } from '#node/mail/routing/mailer-table.ts';
@@ -44,7 +44,7 @@ export interface SettlementPorts extends FollowPorts {
   readonly trace: SendTrace;
   readonly delayNoticeAfterMs: number;
   readonly retryPolicyOf: RetryPolicyOf;
-  /** Of held reports to strangers. */
+  /** How long undeliverable reports to external senders stay on hold. */
   readonly lifetimeMs: number;
   readonly now: () => number;
   readonly pathOf: (queueId: string) => string;
@@ -52,22 +52,22 @@ export interface SettlementPorts extends FollowPorts {
 }
 
 export interface Settlement {
-  /** The answers of one destination for the recipients at `indices`. `link` is null when none was reached. */
+  /** Records one destination's results for the recipients at `indices`. `connection` is null if none was established. */
   answered(
     attempt: Attempt,
     indices: readonly number[],
     results: readonly DeliveryResult[],
     connection: Connection | null,
-    /** Others of this destination are still to come: what is known is marked now. */
+    /** More results from this destination will follow, so journal these now. */
     more?: boolean,
   ): Promise<void>;
-  /** All destinations have answered: the mail is done, or waits. */
+  /** Called when all destinations have finished. The message is then removed or deferred. */
   ended(attempt: Attempt): Promise<void>;
-  /** The mail leaves the queue without having been delivered. */
+  /** Removes an undelivered message from the queue. */
   removed(queueId: string): Promise<void>;
-  /** A held report whose time is over leaves the queue, with a line in the trace. */
+  /** Removes an expired held report and traces that. */
   expired(state: QueuedState): Promise<void>;
-  /** Removes the file of a mail that has left already. */
+  /** Removes the file of a message that has already left. */
   dropFile(queueId: string): void;
 }
 
@@ -100,7 +100,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     });
   }
 
-  /** One record for each server and answer, so that every recipient is shown with its own. */
+  /** Writes one record per server and reply, so that each recipient is shown with its own. */
   function traceResults(
     attempt: Attempt,
     event: SendTraceRecord['event'],
@@ -122,7 +122,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     }
   }
 
-  /** False: the queue could not take the report now, so its recipients must not be marked yet. */
+  /** Returns false if the report could not be queued, in which case its recipients must not be marked yet. */
   async function queueReport(
     attempt: Attempt,
     kind: ReportKind,
@@ -149,7 +149,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     }
   }
 
-  /** Those of `indices` whose answer has this outcome, with their answers. */
+  /** The indices and results with this outcome. */
   function only(
     indices: readonly number[],
     results: readonly DeliveryResult[],
@@ -183,7 +183,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     const [done, doneResults] = only(indices, results, 'accepted');
     const [failed, failedResults] = only(indices, results, 'refused');
     const [later, laterResults] = only(indices, results, 'later');
-    const serialOf = ([first]: readonly number[]): string => `${attempt.attempts}.${first ?? 0}`; // Answered once a round.
+    const serialOf = ([first]: readonly number[]): string => `${attempt.attempts}.${first ?? 0}`; // Unique, because a recipient has one final result per attempt.
     trace(attempt, 'delivered', addresses(attempt, done), doneResults[0]?.text ?? '', connection);
     if (connection && !connection.offer.dsn)
       await queueReport(attempt, 'relayed', done, doneResults, `r${serialOf(done)}`);
@@ -210,7 +210,7 @@ export function settlement(ports: SettlementPorts): Settlement {
       for (const [n, index] of failed.entries())
         recordResult(attempt, index, failedResults[n] as DeliveryResult);
     }
-    // With other recipients still under way the marks cannot wait for them.
+    // While other recipients are still in progress, these results must be journaled now.
     if ((attempt.openJobs > 1 || more) && done.length + failed.length > 0) await mark(attempt);
   }
 
@@ -246,7 +246,7 @@ export function settlement(ports: SettlementPorts): Settlement {
         !attempt.isFiltered &&
         (await queueReport(attempt, 'delayed', left, results, 'd')));
     if (attempt.isTried) traceResults(attempt, 'deferred', left, results);
-    else attempt.attempts -= 1; // It only waits for its turn.
+    else attempt.attempts -= 1; // It was only waiting for capacity.
     if (delayNotified && !attempt.delayNotified) {
       const reported = left.filter((index) =>
         isWanted('delayed', attempt.header, recipientAt(attempt, index)),
@@ -280,9 +280,9 @@ export function settlement(ports: SettlementPorts): Settlement {
   }
 
   /**
-   * A report about a report would go round in circles (RFC 3461 §6), so an administrator is alerted instead: it waits in the
-   * queue, where an alarm counts it. One to a stranger, or by one, goes after a while: senders of spam never take theirs. A copy that a
-   * rule sends beside the mail waits the same way, and stays.
+   * An undeliverable report cannot be bounced (RFC 3461 §6), so it is put on hold, which raises an alert. Reports to or
+   * from external senders expire, because spammers never accept theirs. An extra copy made by a rule is held likewise,
+   * but does not expire.
    */
   async function holdReport(attempt: Attempt, waiting: readonly number[]): Promise<void> {
     const { queueId, delayNotified } = attempt;
@@ -316,7 +316,7 @@ export function settlement(ports: SettlementPorts): Settlement {
   }
 
   async function giveUp(attempt: Attempt, over: readonly number[], serial: string): Promise<boolean> {
-    // RFC 3463 §3.5: X.4.7, delivery time expired.
+    // X.4.7, delivery time expired (RFC 3463 §3.5).
     const expired = over.map(
       (index): DeliveryResult => ({ ...lastResultOf(attempt, index), outcome: 'refused', status: '4.4.7' }),
     );
@@ -350,7 +350,7 @@ interface TraceDetails {
 
 const FOLLOW_UP_FAILED = localResult('later', '4.3.1', 'cannot queue the follow-up message at the moment');
 
-/** Also one that another server wrote: there is nobody to bounce it to. */
+/** Includes reports from other servers, which have no sender to bounce to. */
 function isReport({ header }: Attempt): boolean {
   return header.kind !== 'mail' || header.envelope.sender === null;
 }
@@ -366,13 +366,13 @@ function suspicionOf({ header, isFiltered }: Attempt): string | null {
 
 const mayBounce = (attempt: Attempt): boolean => !isReport(attempt) && suspicionOf(attempt) === null;
 
-/** It stays to be sent, should an operator release it. */
+/** Keeps a rejected recipient queued, in case an operator releases the message. */
 function keep(attempt: Attempt, index: number, result: DeliveryResult): void {
   recordResult(attempt, index, { ...result, outcome: 'later' });
   attempt.kept.add(index);
 }
 
-/** The queue keeps the text of each recipient's last answer, and its server. */
+/** Reconstructs a recipient's last result from the text and server stored in the journal. */
 function lastResultOf(attempt: Attempt, index: number): DeliveryResult {
   const { answer: result, nextHop } = attempt.recipients[index] ?? {};
   const isShared = !result && attempt.recipients.every((other) => other.answer === '');
@@ -385,7 +385,7 @@ function lastResultOf(attempt: Attempt, index: number): DeliveryResult {
 const lastResultsOf = (attempt: Attempt, indices: readonly number[]): DeliveryResult[] =>
   indices.map((index) => lastResultOf(attempt, index));
 
-/** Recognises the reply of a spam or virus filter. What it rejects mostly has a forged sender. Pure. */
+/** Recognises a spam or virus filter's reply. Such messages usually have a forged sender. Pure. */
 function isFilterRejection({ remote, status, stage, text }: DeliveryResult): boolean {
   if (!remote) return false;
   if (FAILED_CHECK.test(status)) return true;

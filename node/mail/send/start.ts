@@ -1,9 +1,9 @@
 /**
- * The sending process: takes sealed mails from the queue on disk and hands them over by SMTP.
+ * The `send` process: delivers sealed messages from the on-disk queue by SMTP.
  *
- * It holds the queue's key and nothing else; it takes no calls. It watches the queue folder for new messages,
- * and takes commands as files. In a cluster it tells `peer` what became of mails, and begins deliveries only as long as
- * the fence is open (node/cluster/shadow/delivery-fence.ts).
+ * It holds only the queue key and serves no calls. It watches the queue folder for new messages, and receives commands
+ * as files. In a cluster it reports progress to `peer`, and starts deliveries only while the fence is open
+ * (node/cluster/shadow/delivery-fence.ts).
  */
 
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
@@ -45,14 +45,14 @@ import { openTlsStatistics } from './tls/tls-statistics.ts';
 import { startCourier } from './webmail/courier.ts';
 import { openWebmailRoutes, type WebmailRoutes, waitsForWebmail } from './webmail-routes.ts';
 
-const DRAFT_AGE_MS = 3_600_000; // Writing the largest mail to the slowest disk takes minutes, not an hour.
+const DRAFT_AGE_MS = 3_600_000; // Even the largest message on the slowest disk is written in minutes.
 
-const TICK_MS = 250; // How late a retry may be.
-const STOP_WITHIN_MS = 10_000; // Half of what the supervisor waits; a mail cut off is sent again after the next start.
+const TICK_MS = 250; // The most that a retry can be late.
+const STOP_WITHIN_MS = 10_000; // Half of the supervisor's timeout. An interrupted message is sent again after the next start.
 
 export const start: StartProcess = (context) => startSending(context, Date.now);
 
-/** `now`: wall clock, milliseconds since 1970. `dialled`: how destinations are reached; by default over the Internet. */
+/** `now` returns epoch milliseconds. `customDial` replaces the default way of connecting over the Internet. */
 export async function startSending(
   context: ProcessContext,
   now: () => number,
@@ -64,13 +64,13 @@ export async function startSending(
   const dial = dialled ?? shutdown.add(internetDialler(context, now, statistics)).dial;
   const noteSession = countingSessions(statistics);
   const openBox = openQueueKey(layout);
-  await syncNamesIn(layout.send); // No mail may be sealed to a key that a power cut takes away.
+  await syncNamesIn(layout.send); // The key must be durable before any message is sealed to it.
   for (const folder of [layout.queueCommands, layout.queueRequests])
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   removeLeftDrafts(layout.queueIncoming, now());
   const onBroken = (error: Error): void => {
     log.fatal({ error: error.message }, 'cannot write the queue journal; delivery stopped');
-    // Ends the process: only what is on disk counts now, and the next start reads it from there.
+    // Crash the process. Only the state on disk is valid now, and the next start reads it.
     setImmediate(() => {
       throw error;
     });
@@ -142,7 +142,7 @@ export async function startSending(
   return shutdown;
 }
 
-/** Null in a unit whose permissions were written down for an earlier version: mail leaves all the same. */
+/** Returns null under a service unit whose permissions predate the heartbeat. Mail is still delivered. */
 async function heartbeatOf({ layout, log }: ProcessContext): Promise<OwnSocket | null> {
   const folder = dirname(layout.sendHeartbeatSocket);
   if (process.permission?.has('fs.write', layout.sendHeartbeatSocket) === false) {
@@ -165,7 +165,7 @@ interface SendDeps {
   readonly webmail: WebmailRoutes;
 }
 
-/** Composition of what sends, without the folders that feed it. */
+/** Wires up the scheduler and the command runner, without the folder watchers that feed them. */
 function assemble(
   context: ProcessContext,
   now: () => number,
@@ -187,7 +187,7 @@ function assemble(
         { queueId, error: (error as Error).message },
         'cannot read the original message for a delivery report',
       );
-      return null; // The report is made without it.
+      return null; // The report is sent without the original.
     }
   };
   const reports = createReports(writer, reportComposer(hostname), originalOf);
@@ -239,7 +239,7 @@ function assemble(
   return { running, runner };
 }
 
-/** Removes what a crash left half written in the queue's folder for incoming files. */
+/** Removes partial files that a crash left in the queue's incoming folder. */
 function removeLeftDrafts(folder: string, nowMs: number): void {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const name of readdirSync(folder)) {

@@ -1,6 +1,6 @@
 /**
- * The webmail servers as `protect` tells them: where mail for a mailbox goes, and nowhere else. A file that cannot be read changes
- * nothing; without one the mails wait.
+ * Routes webmail messages to the servers that `protect` publishes, and never anywhere else. If the file is unreadable,
+ * the previous routes stay; if there has never been one, messages are deferred.
  */
 
 import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
@@ -13,9 +13,9 @@ const POLL_MS = 250;
 const KEY = 'webmail/';
 
 export interface WebmailRoutes {
-  /** Routes that ask here first. */
+  /** Returns a router that tries these routes first. */
   before(others: RouteOf): RouteOf;
-  /** Tells the file, if there is one, and each newer one. */
+  /** Calls the listener with the current file, if any, and with each later version. */
   follow(listener: (file: WebmailFile) => void): void;
   stop(): void;
 }
@@ -24,7 +24,7 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
   let file: WebmailFile | null = null;
   const read = sealedFileReader<WebmailFile>(path, openBox);
   const followers: ((file: WebmailFile) => void)[] = [];
-  /** Servers that are none any more, while mails still wait for them. */
+  /** Removed servers for which rerouting has already been logged. */
   const left = new Set<string>();
 
   async function run(): Promise<void> {
@@ -42,7 +42,7 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
     { name: 'reload webmail servers', intervalMs: POLL_MS, run, detached: true },
   ]);
 
-  /** The mails of one that was removed go to another, which may have them already: the same mail lies there once. */
+  /** Messages for a removed server go to another, which deduplicates any that it already has. */
   function routeFor(server: string): WebmailRoute | undefined {
     const route = file?.servers.find(({ name }) => name === server);
     const other = file?.servers[0];
@@ -68,7 +68,7 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
   };
 }
 
-/** Whether a mail waits because this server could not be reached; absent: any of them. */
+/** Whether a message is deferred because this webmail server (by default, any) was unreachable. */
 export const waitsForWebmail = (unreachable: string | null, server = ''): boolean =>
   unreachable?.startsWith(`${KEY}${server}`) ?? false;
 

@@ -1,24 +1,24 @@
 /**
- * What became of one recipient at one attempt: the next hop's reply, or our own verdict when there was none.
+ * The result of one attempt for one recipient: the next hop's reply, or a locally generated one.
  *
- * RFC 5321 §4.2.1 (first digit), RFC 3463 (enhanced codes), RFC 2034 §4 (both agree on the class).
+ * See RFC 5321 §4.2.1 (first digit), RFC 3463 (enhanced codes) and RFC 2034 §4 (their classes must agree).
  */
 
 export interface DeliveryResult {
   readonly outcome: 'accepted' | 'refused' | 'later';
   /** RFC 3463, e.g. `5.1.1`. */
   readonly status: string;
-  /** One line: the reply as received, or our text. Control characters removed. */
+  /** The reply or our own text, on one line and without control characters. */
   readonly text: string;
-  /** True when the next hop said it; its text is then quoted in reports (RFC 3464 §2.3.6). */
+  /** The text came from the next hop, and is quoted in reports (RFC 3464 §2.3.6). */
   readonly remote: boolean;
-  /** What the reply answers: one recipient, or the content of one message. Absent: the session or the sender. */
+  /** Whether the reply concerns a recipient or the content. Absent for the session or the sender. */
   readonly stage?: 'rcpt' | 'data';
-  /** The server that gave it before a session was established, as in the trace. */
+  /** The server that replied before a session was established, formatted as in the trace. */
   readonly nextHop?: string;
 }
 
-const TEXT_CHARS_MAX = 512; // The longest reply line of RFC 5321 §4.5.3.1.5; more is noise in a trace.
+const TEXT_CHARS_MAX = 512; // The maximum reply line length (RFC 5321 §4.5.3.1.5).
 
 function oneLine(text: string): string {
   return text
@@ -34,18 +34,18 @@ export function localResult(outcome: 'refused' | 'later', status: string, text: 
 const OUTCOMES = { '2': 'accepted', '4': 'later', '5': 'refused' } as const;
 const ENHANCED = /^\d{3}[ -]([245])\.(\d{1,3}\.\d{1,3})(?:\s|$)/;
 
-/** `reply` as received (continuation lines joined by LF); `toRcpt`: it answers RCPT TO. */
+/** `reply` has its continuation lines joined by LF. `toRcpt`: it is the reply to RCPT TO. */
 export function resultOfReply(reply: string, toRcpt: boolean): DeliveryResult {
   const digit = reply.charAt(0);
   const text = oneLine(reply);
   if (!/^[245]\d\d/.test(reply)) return { outcome: 'later', status: '4.5.0', text, remote: true };
   const enhanced = ENHANCED.exec(reply);
-  // RFC 5321 §4.5.3.1.10: 552 to RCPT TO meant "too many recipients" in old servers, which can be tried again.
+  // Old servers reply 552 to RCPT TO for "too many recipients", which is temporary (RFC 5321 §4.5.3.1.10).
   if (toRcpt && reply.startsWith('552') && (enhanced === null || enhanced[2] === '5.3')) {
     return { outcome: 'later', status: '4.5.3', text, remote: true };
   }
   const outcome = OUTCOMES[digit as '2' | '4' | '5'];
-  // A code of another class than the reply says nothing; the class of the reply counts.
+  // An enhanced code whose class differs from the reply's is ignored.
   const detail = enhanced !== null && enhanced[1] === digit ? enhanced[2] : '0.0';
   return { outcome, status: `${digit}.${detail}`, text, remote: true };
 }

@@ -1,7 +1,7 @@
 /**
- * Opens a TCP connection to a host: each of its addresses is tried, with a time of its own (RFC 5321 §5.1).
+ * Opens a TCP connection to a host, trying each address with its own timeout (RFC 5321 §5.1).
  *
- * Errors: `DialError`, never permanent: the mailer table names the host, so it is there, or will be.
+ * Rejects with a `DialError` that is always temporary, because a host in the mailer table is expected to exist.
  */
 
 import { lookup } from 'node:dns/promises';
@@ -17,19 +17,19 @@ const CACHE_ENTRIES_MAX = 1000;
 
 export interface Dialled {
   readonly socket: Socket;
-  /** Name to be verified in the peer's certificate, and for SNI. */
+  /** The name for SNI and certificate verification. */
   readonly hostname: string;
   readonly address: string;
   readonly port: number;
-  /** Own address. */
+  /** Our source address. */
   readonly from?: string | undefined;
-  /** What the domain that the mail is for wants of this connection. */
+  /** The recipient domain's TLS requirement for this connection. */
   readonly demand: TlsRequirement;
-  /** The destination has more than this one server. */
+  /** The destination has other servers too. */
   readonly hasOthers?: boolean;
 }
 
-/** Identifies a server: one address can have several, on different ports. */
+/** Identifies a server. One address can have several, on different ports. */
 export const serverOf = ({ address, port }: Pick<Dialled, 'address' | 'port'>): string =>
   `[${address}]:${port}`;
 
@@ -42,11 +42,11 @@ export class DialError extends Error {
 }
 
 export interface DialOptions {
-  /** For one address. */
+  /** Per address. */
   readonly connectTimeoutMs: number;
-  /** Servers that this attempt has already tried, as `serverOf` writes them. */
+  /** The servers already tried in this attempt, in the format of `serverOf`. */
   readonly avoid: readonly string[];
-  /** Absent: the system chooses. */
+  /** By default, the system chooses. */
   readonly source?: Source | undefined;
 }
 
@@ -126,11 +126,11 @@ export type Source = Partial<Pick<Settings['send'], 'bindAddress' | 'bindAddress
 
 const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
-/** Which of the machine's addresses outgoing SMTP connections use, and which IP versions (Postfix: smtp_bind_address, inet_protocols). */
+/** Whether the configured IP versions allow this address (like Postfix's inet_protocols). */
 export const isUsable = (address: string, { ipVersions = 'all' }: Source): boolean =>
   ipVersions === 'all' || isIPv6(address) === (ipVersions === 'ipv6');
 
-/** Undefined: the system chooses. A server on the loopback expects its clients to come from there. */
+/** Like Postfix's smtp_bind_address; undefined lets the system choose. A loopback server expects a loopback client. */
 function bindAddressFor(address: string, source: Source): string | undefined {
   const wanted = isIPv6(address) ? source.bindAddress6 : source.bindAddress;
   return wanted !== undefined && isLoopback(address) && !isLoopback(wanted) ? undefined : wanted;
@@ -143,11 +143,11 @@ export const ownAddresses = (): string[] =>
     .filter((address) => !isLoopback(address));
 
 /**
- * The addresses of a host that an operator named, as the system knows them (also from /etc/hosts).
+ * Resolves a configured host with the system resolver, including /etc/hosts.
  *
- * The system looks up in threads that the disk needs, too, and takes half a minute where DNS is silent. So all connections to
- * a host share one question, and after some seconds the addresses of the last answer serve.
- * Errors: those of the look-up; `EAI_AGAIN` when there is no answer in time and none from before.
+ * Those lookups share a thread pool with disk I/O and can take 30 seconds if DNS is down. Concurrent connections
+ * therefore share one lookup, and fall back to the previous result after a few seconds. Without one, it rejects with
+ * `EAI_AGAIN`.
  */
 export function hostAddresses(ask: LookUp = system, timeoutMs = LOOKUP_TIMEOUT_MS): LookUp {
   const pending = new Map<string, Promise<string[]>>();

@@ -1,7 +1,7 @@
 /**
- * A mail as it goes on the wire after DATA: dots at the start of a line doubled (RFC 5321 §4.5.2), and every line end a
- * CRLF, since a bare CR or LF before a dot is the end of the mail for some servers, and what follows a mail of its own
- * (RFC 5321 §2.3.8).
+ * Encodes a message for DATA: doubles leading dots (RFC 5321 §4.5.2) and converts all line endings to CRLF. Some
+ * servers treat a bare CR or LF before a dot as the end of the message, which would allow SMTP smuggling (RFC 5321
+ * §2.3.8).
  */
 const CR = 0x0d;
 const LF = 0x0a;
@@ -12,16 +12,16 @@ const TO_CHANGE = /\r(?!\n)|(?<!\r)\n|\n\./;
 
 export interface DotStuffing {
   take(piece: Uint8Array): Buffer;
-  /** What ends the mail: its last line end, if that is missing, and the final dot. */
+  /** The terminator: a final CRLF if it is missing, and the dot. */
   end(): Buffer;
 }
 
 export function dotStuffing(): DotStuffing {
-  let last = LF; // The mail begins at the start of a line.
+  let last = LF; // The message begins at the start of a line.
 
   function take(piece: Uint8Array): Buffer {
     const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
-    // Nearly all mails, for a tenth of the time.
+    // The fast path for nearly all messages, which is ten times faster.
     if (last !== CR && !(last === LF && octets[0] === DOT) && !TO_CHANGE.test(octets.toString('latin1'))) {
       last = octets.at(-1) ?? last;
       return octets;

@@ -1,6 +1,6 @@
 /**
- * An SMTP session with the mail server behind the gateway, in which single commands are asked. It never signs in: the process
- * that talks to strangers has no password, and for its own recipients a server wants none.
+ * An SMTP session with the internal mail server, for recipient verification. It never authenticates: the exposed
+ * process has no passwords, and a server needs none for its own recipients.
  */
 import { resolveMx } from 'node:dns/promises';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
@@ -10,15 +10,15 @@ import { commandLimits, openSession, TLS_WANTED } from './session.ts';
 import { tlsLevels } from './tls/tls-requirement.ts';
 
 export interface ProbeSession {
-  /** Open, and nothing was said without a question: the next reply would else be taken for another's. */
+  /** Open and without an unsolicited reply, which would be mistaken for the reply to the next command. */
   readonly isQuiet: boolean;
-  /** The whole reply. Rejects when the session ends before it. */
+  /** Sends a command and returns the whole reply. Rejects if the session ends first. */
   ask(command: string): Promise<string>;
   quit(): void;
   close(): void;
 }
 
-/** Rejects when the server cannot be reached as the mailer table wants it. */
+/** Rejects if the server cannot be reached as the route requires. */
 export async function openProbeSession(
   spec: DestinationSpec,
   hostname: string,

@@ -1,23 +1,23 @@
 /**
- * The replies of a next hop, one after the other, each within a time of its own (RFC 5321 §4.2, §4.5.3.2).
+ * Reads a next hop's replies one at a time, each with its own timeout (RFC 5321 §4.2, §4.5.3.2).
  *
- * The time is for the whole reply: a peer that trickles does not get more of it. What comes without having been asked
- * for is kept, since it is the answer to a command that is still being written (RFC 2920), or the end of the session.
+ * The timeout covers the whole reply, so trickling data does not extend it. Early replies are buffered: they belong to
+ * a pipelined command (RFC 2920) or announce the end of the session.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Socket } from 'node:net';
 import { SessionError } from './session-error.ts';
 
-const REPLY_CHARS_MAX = 256 * 1024; // Real replies have some hundred; this only stops a peer that never ends one.
+const REPLY_CHARS_MAX = 256 * 1024; // Real replies have a few hundred characters. This only stops an endless one.
 
 export interface ReplyReader {
-  /** Lines joined by LF. Rejects with `SessionError`, `closed` or `timeout`. */
+  /** The next reply, with its lines joined by LF. Rejects with a `closed` or `timeout` SessionError. */
   next(timeoutMs: number): Promise<string>;
-  /** A reply is there that nobody has waited for. */
+  /** A reply has arrived that nobody was waiting for. */
   readonly isEarly: boolean;
-  /** Called whenever such a reply comes, and when the connection ends; null = nobody. */
+  /** Called when such a reply arrives or the connection ends. */
   wake: (() => void) | null;
-  /** Reads no more and forgets what it has: what was sent in clear must not count after STARTTLS (RFC 3207 §4.2). */
+  /** Stops reading and discards the buffer. Plaintext must not be used after STARTTLS (RFC 3207 §4.2). */
   detach(): void;
 }
 
@@ -91,7 +91,7 @@ export function replyReader(socket: Socket): ReplyReader {
   }
 
   function onClose(): void {
-    // TLS 1.3 refuses a client only after its side of the handshake has ended.
+    // TLS 1.3 rejects a client only after the client has finished its handshake.
     const kind = cause.startsWith('ERR_SSL') ? 'tls' : 'closed';
     ended ??= new SessionError(kind, `connection closed${cause === '' ? '' : `: ${cause}`}`);
     const error = ended;
@@ -131,7 +131,7 @@ export function replyReader(socket: Socket): ReplyReader {
   return reader;
 }
 
-/** RFC 5321 gives reply texts no charset; UTF-8 is usual, Latin-1 keeps every other octet. */
+/** RFC 5321 specifies no charset for replies. UTF-8 is usual, and Latin-1 preserves any other bytes. */
 function readable(octets: string): string {
   const bytes = Buffer.from(octets, 'latin1');
   return isUtf8(bytes) ? bytes.toString('utf8') : octets;

@@ -1,19 +1,19 @@
-/** Why an SMTP session went no further. */
+/** Why an SMTP session failed. */
 export type SessionErrorKind =
   /** The connection broke, or the next hop closed it. */
   | 'closed'
-  /** No answer within the time of the step. */
+  /** The step timed out. */
   | 'timeout'
-  /** The next hop said something that ends the session; see `reply`. */
+  /** A reply ended the session; see `reply`. */
   | 'reply'
-  /** The handshake failed, or TLS was demanded and not given. Never a matter of time. */
+  /** The handshake failed, or TLS was required but unavailable. Never used for a timeout. */
   | 'tls';
 
 export class SessionError extends Error {
   readonly kind: SessionErrorKind;
-  /** What the next hop said, lines joined by LF; null when it said nothing. */
+  /** The next hop's reply, with its lines joined by LF; null if there was none. */
   readonly reply: string | null;
-  /** Of TLS: as OpenSSL and Node name it, or ours. Empty: none. */
+  /** A TLS error code from OpenSSL, Node or this program; empty if there is none. */
   readonly code: string;
   constructor(kind: SessionErrorKind, text: string, reply: string | null = null, code = '') {
     super(text);
@@ -23,10 +23,10 @@ export class SessionError extends Error {
   }
 }
 
-/** Begins the text of a failed handshake; the queue keeps that text until the next attempt. */
+/** The prefix of the text for a failed handshake. The queue keeps that text until the next attempt. */
 export const HANDSHAKE_FAILED = 'TLS failed';
 
-/** An authority that TLSA records name is known now: another connection will be judged by it. */
+/** A CA certificate matching the TLSA records was just learned, so a new connection can be verified. */
 export const ANCHOR_LEARNED = 'ANCHOR_LEARNED';
 
 /** The next hop is this gateway itself. */

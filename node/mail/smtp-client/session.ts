@@ -1,10 +1,10 @@
 /**
- * An SMTP session from its greeting until it can carry mail: greeting, EHLO, STARTTLS, EHLO again, AUTH.
+ * Sets up an SMTP session: greeting, EHLO, STARTTLS, EHLO again and AUTH (RFC 5321 §3.1, §3.2, RFC 3207, RFC 4954).
  *
- * RFC 5321 §3.1, §3.2, RFC 3207, RFC 4954. Each step has its own time, and running out of it is never taken for a
- * failure of TLS: a server that is slow must not get a mail in clear for it.
+ * Each step has its own timeout. A timeout is never treated as a TLS failure, so that a slow server does not cause a
+ * fallback to plain text.
  *
- * Errors: `openSession` rejects with `SessionError`; `tls` only when TLS was refused or its handshake failed.
+ * `openSession` rejects with `SessionError`, of kind `tls` only if TLS was refused or the handshake failed.
  */
 
 import { createHmac } from 'node:crypto';
@@ -14,14 +14,14 @@ import { type ReplyReader, replyReader } from './reply-reader.ts';
 import { HANDSHAKE_FAILED, LOOP_TEXT, LOOPS_BACK, SessionError } from './session-error.ts';
 import { NO_STARTTLS } from './tls/tls-failure.ts';
 
-/** What is added to the commands of one transaction, each with its leading space or empty. */
+/** The parameters for a transaction's commands, each with a leading space or empty. */
 export interface EsmtpParameters {
   readonly mail: string;
-  /** In the order of the recipients. */
+  /** In recipient order. */
   readonly recipients: readonly string[];
 }
 
-/** What each level of a route asks of a session. */
+/** Maps a route's TLS level to the session option. */
 export const TLS_WANTED = {
   none: 'never',
   opportunistic: 'offered',
@@ -31,17 +31,17 @@ export const TLS_WANTED = {
 
 export interface SessionOptions {
   readonly socket: Socket;
-  /** Name to be verified in the certificate, and for SNI. */
+  /** The name for SNI and certificate verification. */
   readonly hostname: string;
   readonly port: number;
-  /** Given with EHLO. */
+  /** The name sent with EHLO. */
   readonly ownName: string;
-  /** DNS has named the server: should it be this gateway itself, the mail would go round in circles (RFC 5321 §5.1). */
+  /** The server came from DNS, so check that it is not this gateway, which would be a loop (RFC 5321 §5.1). */
   readonly isFromDns?: boolean;
-  /** `never`: stays in clear; `offered`: encrypts where it can; `demanded`: encrypts or fails. */
+  /** `never`: no TLS; `offered`: TLS if available; `demanded`: TLS or failure. */
   readonly tls: 'never' | 'offered' | 'demanded';
   readonly tlsOptions: ConnectionOptions;
-  /** Looks at the certificate after the handshake; null: go on. */
+  /** Checks the certificate after the handshake. Returns null to proceed. */
   readonly refusalOf?: ((socket: TLSSocket) => SessionError | null) | undefined;
   readonly limits: CommandLimits;
 }
@@ -49,13 +49,13 @@ export interface SessionOptions {
 export interface SmtpSession {
   readonly socket: Socket;
   readonly replies: ReplyReader;
-  /** What follows the name of this extension in the reply to EHLO; null when it is not offered. */
+  /** The extension's parameters in the EHLO reply; null if it is not offered. */
   offered(extension: string): string | null;
   write(lines: readonly string[]): void;
   logIn(credentials: Credentials): Promise<void>;
 }
 
-const PORT_IN_TLS = 465; // RFC 8314 §3.3: TLS begins before the greeting, whatever the route says of it.
+const PORT_IN_TLS = 465; // Implicit TLS, whatever the route says (RFC 8314 §3.3).
 
 type Extensions = ReadonlyMap<string, string>;
 
@@ -77,7 +77,7 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
     }
     const reply = await ask(plain, 'STARTTLS', limits.replyMs);
     if (!reply.startsWith('2')) {
-      // RFC 3207 §4: the session goes on; whether without TLS is for the client to decide.
+      // The session continues, and the client decides whether to proceed without TLS (RFC 3207 §4).
       if (tls === 'demanded' || reply.startsWith('421'))
         throw new SessionError('reply', 'no TLS', reply, NO_STARTTLS);
       return plain.with(extensions, limits);
@@ -95,7 +95,7 @@ interface Wire {
   readonly socket: Socket;
   readonly replies: ReplyReader;
   write(lines: readonly string[]): void;
-  /** The session, now that it is known what is offered in it. */
+  /** Completes the session with the offered extensions. */
   with(extensions: Extensions, limits: CommandLimits): SmtpSession;
 }
 
@@ -129,7 +129,7 @@ function expectSuccess(reply: string): string {
   return reply;
 }
 
-/** EHLO, or HELO where that is not known (RFC 5321 §3.2); then nothing is offered. */
+/** Sends EHLO, falling back to HELO without extensions (RFC 5321 §3.2). */
 async function hello(wire: Wire, options: SessionOptions): Promise<Extensions> {
   const { ownName, limits, tls, isFromDns = false } = options;
   const reply = await ask(wire, `EHLO ${ownName}`, limits.replyMs);
@@ -152,7 +152,7 @@ function extensionsIn(reply: string): Extensions {
   );
 }
 
-/** Errors that say something of the network, not of TLS. */
+/** Errors of the network rather than of TLS. */
 const NETWORK_ERRORS = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENETDOWN', 'EHOSTDOWN']);
 
 function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionOptions): Promise<TLSSocket> {
@@ -193,33 +193,31 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
   });
 }
 
-/** What a certificate that was taken all the same would have been refused for, as OpenSSL names it; null: nothing. */
+/** OpenSSL's verification error for a certificate that was accepted anyway; null if there was none. */
 export function certificateErrorOf({ socket }: SmtpSession): string | null {
   if (!(socket instanceof TLSSocket) || socket.authorized) return null;
   return String(socket.authorizationError);
 }
 
-/** `TLSv1.3 TLS_AES_256_GCM_SHA384`, null in clear. */
+/** For example `TLSv1.3 TLS_AES_256_GCM_SHA384`; null if unencrypted. */
 export function tlsOf({ socket }: SmtpSession): string | null {
   if (!(socket instanceof TLSSocket)) return null;
   return `${socket.getProtocol() ?? 'TLS'} ${socket.getCipher().name}`;
 }
 
 /**
- * How long a next hop may take for each step. Every reply has its own time, so a long list of recipients gets through
- * and a slow server is not mistaken for a broken one.
+ * The timeout for each step. Every reply has its own, so that a long recipient list or a slow server does not time out.
  *
- * RFC 5321 §4.5.3.2 gives the shortest times that a client should allow; they are the ones of the default setting,
- * `idleTimeoutMs` of five minutes, and grow and shrink with it.
+ * With the default `idleTimeoutMs` of five minutes they are the minimums of RFC 5321 §4.5.3.2, and they scale with it.
  */
 export interface CommandLimits {
-  /** The greeting, and the reply to EHLO, STARTTLS, AUTH, MAIL and RCPT; the TLS handshake. */
+  /** For the greeting, the TLS handshake and the replies to EHLO, STARTTLS, AUTH, MAIL and RCPT. */
   readonly replyMs: number;
-  /** The reply to DATA. */
+  /** For the reply to DATA. */
   readonly dataMs: number;
-  /** Until the next hop has taken one more block of the mail. */
+  /** For writing one block of the message. */
   readonly blockMs: number;
-  /** The reply to the final dot: the next hop may check the whole mail first. */
+  /** For the reply to the final dot. The next hop may scan the whole message first. */
   readonly endMs: number;
 }
 
@@ -237,14 +235,14 @@ export interface Credentials {
   readonly password: string;
 }
 
-/** Sends a line and gives the reply. */
+/** Sends a line and returns the reply. */
 type Ask = (line: string) => Promise<string>;
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /**
- * Signs in at a next hop: AUTH PLAIN, LOGIN or CRAM-MD5, the first of them that it offers (RFC 4954, 4616, 2195).
- * `offered`: what follows AUTH in the reply to EHLO. Rejects with `SessionError`.
+ * Authenticates with the first of PLAIN, LOGIN and CRAM-MD5 that the next hop offers (RFC 4954, 4616, 2195). `offered`
+ * is the mechanism list from the EHLO reply. Rejects with `SessionError`.
  */
 export async function logIn(ask: Ask, offered: string, { user, password }: Credentials): Promise<void> {
   const mechanisms = offered.toUpperCase().split(/[\s=]+/);
@@ -262,7 +260,7 @@ export async function logIn(ask: Ask, offered: string, { user, password }: Crede
   if (!reply.startsWith('2')) throw new SessionError('reply', 'authentication failed', reply);
 }
 
-/** Gives what the next hop wants to be answered. */
+/** Sends a line and returns the server's challenge. */
 async function expectChallenge(ask: Ask, line: string): Promise<string> {
   const reply = await ask(line);
   if (!reply.startsWith('334')) throw new SessionError('reply', 'authentication failed', reply);

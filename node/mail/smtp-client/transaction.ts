@@ -1,9 +1,9 @@
 /**
- * One mail in one SMTP transaction: MAIL, RCPT, DATA or BDAT, the content, and what the next hop said to each recipient.
+ * Runs one SMTP transaction (RFC 5321 §3.3) and returns a result for each recipient. Never rejects.
  *
- * RFC 5321 §3.3; RFC 2920: with PIPELINING all commands leave at once, and every reply is read and counts for its own
- * command. So a refused MAIL is the answer for everybody, whatever the server then says to RCPT and DATA ("need MAIL
- * command", "no valid recipients"). Never rejects.
+ * With PIPELINING (RFC 2920), all commands are sent at once and each reply is matched to its command. A rejected MAIL
+ * is the result for all recipients, whatever the server then replies to RCPT and DATA ("need MAIL command", "no valid
+ * recipients").
  */
 import type { Readable } from 'node:stream';
 import { type DeliveryResult, localResult, resultOfReply } from './delivery-result.ts';
@@ -15,11 +15,12 @@ import type { Transmission } from './transmission.ts';
 const BLOCK_BYTES = 64 * 1024;
 
 export interface Delivered {
-  /** One for each recipient of the transmission, in its order. */
+  /** One per recipient of the transmission, in order. */
   readonly answers: readonly DeliveryResult[];
   /**
-   * `lost`: the session is over. `lost-unused`: so it is, before the mail was asked for; on a kept connection this says
-   * nothing about the mail. `unreadable`: the content could not be read to its end; the next hop has not got it.
+   * `lost`: the session ended. `lost-unused`: it ended before the server asked for the content, which on a cached
+   * connection says nothing about the message. `unreadable`: the content could not be read completely and was not
+   * delivered.
    */
   readonly end: 'replied' | 'lost' | 'lost-unused' | 'unreadable';
 }
@@ -34,7 +35,7 @@ export async function transact(
   limits: CommandLimits,
 ): Promise<Delivered> {
   const { socket } = session;
-  /** What was said to each recipient alone; null = taken so far. */
+  /** Each recipient's own result; null while it is accepted. */
   const own: (DeliveryResult | null)[] = transmission.addresses.map(() => null);
   const all = (result: DeliveryResult): DeliveryResult[] => own.map((given) => given ?? result);
   let isDataAccepted = false;
@@ -46,7 +47,7 @@ export async function transact(
     if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
     return { answers: all(result), end: socket.destroyed ? 'lost' : 'replied' };
   } catch (error) {
-    // Without the final dot the next hop must not take what it has got so far (RFC 5321 §4.1.1.4).
+    // Without the final dot, the next hop must discard what it has received (RFC 5321 §4.1.1.4).
     socket.destroy();
     if (error instanceof Unreadable) return { answers: all(lost(error.message)), end: 'unreadable' };
     if (!(error instanceof SessionError)) throw error;
@@ -54,7 +55,7 @@ export async function transact(
     if (!isDataAccepted) return { answers: all(result), end: 'lost-unused' };
     return { answers: all({ ...result, stage: 'data' }), end: 'lost' };
   } finally {
-    if ('destroy' in content) content.destroy(); // Lets go of the file it reads, sent or not.
+    if ('destroy' in content) content.destroy(); // Releases the underlying file in all cases.
   }
 }
 
@@ -64,7 +65,10 @@ function lost(why: string): DeliveryResult {
   return localResult('later', '4.4.2', `lost connection: ${why}`);
 }
 
-/** MAIL, RCPT, DATA. null: the mail is asked for, or can come by BDAT; else the answer for all who have none of their own in `own`. */
+/**
+ * Sends MAIL, RCPT and DATA. Returns null if the content may be sent, otherwise the result for all recipients without
+ * their own.
+ */
 async function offer(
   session: SmtpSession,
   transmission: Transmission,
@@ -93,16 +97,16 @@ async function offer(
   if (transmission.isBinary) return isAccepted ? null : (own[0] ?? null);
   if (!isAccepted && !isPipelined) return own[0] ?? null;
   const toData = await send('DATA', limits.dataMs);
-  const isDataAccepted = /^[23]/.test(toData); // Some servers say 250 and mean 354.
+  const isDataAccepted = /^[23]/.test(toData); // Some servers reply 250 instead of 354.
   if (isAccepted) return isDataAccepted ? null : resultOfData(toData);
   if (isDataAccepted) {
-    session.write(['.']); // RFC 2920 §3.1: it has taken DATA without a recipient; the empty mail goes to nobody.
+    session.write(['.']); // It accepted DATA without a recipient, so send an empty message (RFC 2920 §3.1).
     await nextReply(session, limits.endMs);
   }
   return own[0] ?? null;
 }
 
-/** 421 answers every command: the next hop is about to close (RFC 5321 §3.8). */
+/** A 421 can answer any command and means that the next hop is closing (RFC 5321 §3.8). */
 async function nextReply(session: SmtpSession, timeoutMs: number): Promise<string> {
   const reply = await session.replies.next(timeoutMs);
   if (reply.startsWith('421'))
@@ -110,7 +114,7 @@ async function nextReply(session: SmtpSession, timeoutMs: number): Promise<strin
   return reply;
 }
 
-/** What is said to RCPT and DATA after a refused MAIL counts for nothing. Never rejects. */
+/** Discards the replies to RCPT and DATA after a rejected MAIL. Never rejects. */
 async function skipReplies(
   session: SmtpSession,
   recipients: number,
@@ -121,7 +125,7 @@ async function skipReplies(
     for (let n = 0; n < recipients; n++) await nextReply(session, limits.replyMs);
     if (isBinary) return;
     const toData = await nextReply(session, limits.dataMs);
-    if (toData.startsWith('3')) session.socket.destroy(); // It waits for a mail that it has refused.
+    if (toData.startsWith('3')) session.socket.destroy(); // It expects the content of a message that it has rejected.
   } catch {
     session.socket.destroy();
   }
@@ -142,14 +146,14 @@ function commandsFor(
   ];
 }
 
-/** How the octets of a mail go on the wire. */
+/** Encodes the content for transmission. */
 type Wire = ReturnType<typeof dotStuffing>;
 
 const WRONG_SIZE = 'the message size has changed';
 
 /**
- * The whole mail as one chunk (RFC 3030 §2), octet by octet. Its size stands in front: when the content ends early, the
- * connection is closed, and the next hop has not got it.
+ * Sends the whole message unchanged as one BDAT chunk (RFC 3030 §2). The size is announced first, so if the content
+ * ends early, the connection is closed and nothing is delivered.
  */
 function counted(sizeBytes: number): Wire {
   const command = Buffer.from(`BDAT ${sizeBytes} LAST\r\n`);
@@ -169,7 +173,7 @@ function counted(sizeBytes: number): Wire {
   };
 }
 
-/** Gives the reply to the final dot, or an earlier one; then the connection is closed before that dot. */
+/** Returns the reply to the final dot. After an earlier reply, it closes the connection without sending the dot. */
 async function sendContent(
   session: SmtpSession,
   content: Buffer | Readable,
@@ -177,7 +181,7 @@ async function sendContent(
   limits: CommandLimits,
 ): Promise<string> {
   const { socket, replies } = session;
-  let held: Buffer | null = null; // A small mail leaves in one piece with its final dot.
+  let held: Buffer | null = null; // Lets a small message go out in one write with its final dot.
   let isLong = false;
   for await (const piece of piecesOf(content)) {
     const octets = wire.take(piece);
@@ -192,8 +196,8 @@ async function sendContent(
   if (replies.isEarly) return earlyReply(session, limits);
   socket.write(Buffer.concat([held ?? Buffer.alloc(0), wire.end()]));
   const reply = await replies.next(limits.endMs);
-  // A refusal of a long mail may have been said before its end; then another one could follow, and be taken for the
-  // answer to the next command.
+  // A long message may have been rejected before its end. A second reply could follow and be mistaken for the next
+  // command's.
   if (reply.startsWith('421') || (isLong && !reply.startsWith('2'))) socket.destroy();
   return reply;
 }
@@ -216,7 +220,7 @@ async function* piecesOf(content: Buffer | Readable): AsyncGenerator<Uint8Array>
   }
 }
 
-/** False: the next hop said something, or is gone. Rejects when it takes nothing for `limitMs`. */
+/** Writes a block. Returns false if the next hop has replied or disconnected, and rejects if it stops reading for `timeoutMs`. */
 function isAccepted({ socket, replies }: SmtpSession, block: Buffer, timeoutMs: number): Promise<boolean> {
   if (replies.isEarly || !socket.writable) return Promise.resolve(false);
   return new Promise((resolve, reject) => {
@@ -242,7 +246,7 @@ async function earlyReply({ socket, replies }: SmtpSession, limits: CommandLimit
   return reply;
 }
 
-/** A refusal can leave half a transaction behind. A session that cannot be reset is not used again. */
+/** A rejection can leave a transaction half open. A session that cannot be reset is not reused. */
 async function reset(session: SmtpSession, limits: CommandLimits): Promise<void> {
   session.write(['RSET']);
   try {

@@ -1,10 +1,9 @@
 /**
- * How one mail is put to one next hop: which ESMTP parameters, and whether this next hop can take it at all. Pure.
+ * Decides whether a next hop can accept a message, and with which ESMTP parameters and encoding. Pure.
  *
- * What the mail line protected or passed through leaves byte for byte wherever the next hop takes it, since signatures, DKIM
- * and the promise of `no processing` depend on it. A next hop without SMTPUTF8, 8BITMIME or BINARYMIME could not get the mail:
- * for it raw UTF-8 in the header is encoded, and 8-bit or binary parts are. What a signature covers stays as it is; when the
- * next hop cannot take that, the mail is returned (5.6.3).
+ * Messages are sent byte for byte whenever possible, because signatures, DKIM and `no processing` depend on it. For a
+ * next hop without SMTPUTF8, 8BITMIME or BINARYMIME, raw UTF-8 in the header and 8-bit or binary parts are encoded.
+ * Signed content is never changed; if the next hop cannot accept it, the message bounces (5.6.3).
  */
 import { domainToASCII } from 'node:url';
 import type { SevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
@@ -15,37 +14,37 @@ import type { EsmtpParameters } from './session.ts';
 export interface NextHopOffer {
   readonly dsn: boolean;
   readonly eightBitMime: boolean;
-  /** BINARYMIME and CHUNKING: one is of no use without the other (RFC 3030 §3). */
+  /** Both BINARYMIME and CHUNKING, since one is useless without the other (RFC 3030 §3). */
   readonly binaryMime: boolean;
   readonly smtpUtf8: boolean;
   readonly requireTls: boolean;
-  /** 0: not announced. */
+  /** 0 if no limit is announced. */
   readonly sizeBytesMax: number;
 }
 
-/** What has to be known of the content; found lazily, since it costs a pass over the mail. */
+/** Facts about the content, computed lazily because each costs a pass over the message. */
 export interface ContentFacts {
   readonly sizeBytes: number;
-  /** Any octet above 127. */
+  /** Whether any byte is above 127. */
   readonly eightBit: () => boolean;
-  /** Any octet above 127 in the header section (RFC 6532). */
+  /** Whether any byte in the header is above 127 (RFC 6532). */
   readonly eightBitHeader: () => boolean;
-  /** An address in the header has a local part that only UTF-8 can write. */
+  /** Whether an address in the header has a non-ASCII local part. */
   readonly needsUtf8Header: () => boolean;
-  /** With its parts encoded; null: its structure cannot be read. */
+  /** The message with its parts encoded; null if it cannot be parsed. */
   readonly sevenBitForm: () => SevenBitForm | null;
 }
 
 export interface Transmission {
   readonly sender: string;
-  /** Addresses as they go on the wire, in the order of the recipients given. */
+  /** The addresses as sent, in recipient order. */
   readonly addresses: readonly string[];
   readonly parameters: EsmtpParameters;
-  /** The header leaves with its raw UTF-8 encoded. */
+  /** Raw UTF-8 in the header is encoded. */
   readonly asciiHeader: boolean;
-  /** The parts leave encoded. */
+  /** The parts are encoded as 7-bit. */
   readonly sevenBit: boolean;
-  /** The content leaves by BDAT, counted, and not by DATA. */
+  /** The content is sent with BDAT instead of DATA. */
   readonly isBinary: boolean;
 }
 
@@ -56,7 +55,7 @@ const TOO_LARGE = ['refused', '5.3.4', 'the message exceeds the size limit of th
 const NO_UTF8 = ['refused', '5.6.7', 'the next hop does not accept internationalised addresses'] as const; // RFC 6531 §3.5
 const UNSENDABLE = /[\x00-\x1f\x7f<>]/; // Would break or change the command line.
 
-/** The transmission, or the answer that all recipients get from us. */
+/** Returns the transmission, or a local result for all recipients. */
 export function transmissionFor(
   envelope: Envelope,
   recipients: readonly EnvelopeRecipient[],
@@ -74,7 +73,7 @@ export function transmissionFor(
   }
   if (UNSENDABLE.test(sender)) return localResult('refused', '5.1.7', 'sender address cannot be sent');
   const international = NOT_ASCII.test(sender) || addresses.some((address) => NOT_ASCII.test(address ?? ''));
-  // RFC 6531 §3.4; with an internationalised address the session adds the parameter itself.
+  // RFC 6531 §3.4. For an internationalised address, the session adds the parameter itself.
   const utf8Header = envelope.smtpUtf8 && offer.smtpUtf8 && !international && content.eightBitHeader();
   const mail = mailParameters(envelope, encoding, offer) + (utf8Header ? ' SMTPUTF8' : '');
   const perRecipient = recipients.map((recipient) => (offer.dsn ? recipientParameters(recipient) : ''));
@@ -89,7 +88,7 @@ export function transmissionFor(
   };
 }
 
-/** The answer for a recipient whose address cannot be sent to this next hop; the others are not affected (RFC 6531 §3.2). */
+/** The result for an address that cannot be sent to this next hop. Other recipients are unaffected (RFC 6531 §3.2). */
 export function rejectionOfAddress(address: string, offer: NextHopOffer): DeliveryResult | null {
   if (address === '' || UNSENDABLE.test(address))
     return localResult('refused', '5.1.3', 'recipient address cannot be sent');
@@ -103,8 +102,7 @@ function refusalOf(envelope: Envelope, content: ContentFacts, offer: NextHopOffe
   if (envelope.smtpUtf8 && !offer.smtpUtf8 && content.needsUtf8Header()) {
     return localResult('refused', '5.6.7', 'the next hop does not accept internationalised header fields');
   }
-  // RFC 8689 §4.2.1: without REQUIRETLS at the next hop the mail is not sent there. That the session is encrypted and
-  // verified was seen to when it was opened (routes.ts).
+  // The next hop must offer REQUIRETLS (RFC 8689 §4.2.1). The route has already ensured a verified TLS session.
   if (envelope.requireTls && !offer.requireTls) {
     return localResult('refused', '5.7.30', 'the next hop does not support REQUIRETLS');
   }
@@ -137,7 +135,7 @@ function chooseEncoding(
   return { isBinary: false, isEightBit: findings.highOctets > 0, sevenBit: true };
 }
 
-/** null: cannot be written for this next hop. Only the domain has an ASCII form (RFC 5890). */
+/** Returns null if the address cannot be sent to this next hop. Only the domain has an ASCII form (RFC 5890). */
 function onTheWire(address: string, offer: NextHopOffer): string | null {
   if (!NOT_ASCII.test(address) || offer.smtpUtf8) return address;
   const at = address.lastIndexOf('@');
@@ -148,7 +146,7 @@ function onTheWire(address: string, offer: NextHopOffer): string | null {
 
 function mailParameters(envelope: Envelope, encoding: ContentEncoding, offer: NextHopOffer): string {
   let parameters = '';
-  // RFC 6152 §2. A sender may have put 8-bit octets into a mail without saying so.
+  // RFC 6152 §2. A sender may have used 8-bit content without declaring it.
   if (encoding.isEightBit) parameters += ' BODY=8BITMIME';
   if (encoding.isBinary) parameters += ' BODY=BINARYMIME';
   if (envelope.requireTls) parameters += ' REQUIRETLS';
@@ -172,7 +170,7 @@ function recipientParameters(recipient: EnvelopeRecipient): string {
   return parameters;
 }
 
-/** RFC 3461 §4: also what keeps CR and LF out of a command line. */
+/** RFC 3461 §4. This also keeps CR and LF out of the command line. */
 function xtext(text: string): string {
   let out = '';
   for (const octet of Buffer.from(text)) {

@@ -1,12 +1,13 @@
 /**
- * Marks those who have the mail while others of its round are still under way. A mark is the whole state of the mail, so the answers
- * that come while one is written share the next: a mail to a thousand servers does not write a thousand lists of a thousand.
+ * Journals delivered recipients while the rest of an attempt is still in progress. Each entry holds the message's whole
+ * state, so results that arrive during a write are coalesced into the next. This avoids quadratic output for large
+ * messages.
  */
 
 import type { StateJournal } from '../queue/state-journal.ts';
 import { type Attempt, stateDuring } from './attempt.ts';
 
-/** Resolves when all that is known of the round now is durable. */
+/** Resolves when the attempt's current state is durable. */
 export type CheckpointAttempt = (attempt: Attempt) => Promise<void>;
 
 interface Checkpoint {

@@ -1,6 +1,4 @@
-/**
- * One round of a mail: its waiting recipients, tried once at each of their destinations. Pure but for its own fields.
- */
+/** One delivery attempt: a message's waiting recipients, each tried once at its destination. No I/O. */
 
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { type DestinationSpec, ignoringTlsPolicy, type RouteOf } from '#node/mail/routing/mailer-table.ts';
@@ -12,30 +10,30 @@ import type { Cancellation, QueuedState, RecipientState } from '#node/storage/qu
 export interface Attempt {
   readonly queueId: string;
   readonly header: QueueHeader;
-  /** Of the recipient who is given up first. */
+  /** The earliest expiry of any recipient. */
   expiresAtMs: number;
-  /** In the order of the envelope. */
+  /** In envelope order. */
   readonly recipients: RecipientState[];
-  /** With this round; one in which the destination was left alone counts, so that waits grow. */
+  /** Including this one. Attempts at a suspended destination count too, so that the backoff grows. */
   attempts: number;
   readonly delayNotified: boolean;
   openJobs: number;
-  /** The destination that could not be reached, and until when it is left alone. */
+  /** The destination that was unreachable, and until when it is suspended. */
   unreachable: { readonly key: string; readonly untilMs: number } | null;
-  /** Why it waits. */
+  /** The reason for the last deferral. */
   lastAnswer: string;
   unreadable: boolean;
-  /** Somebody was given an answer in this round. */
+  /** At least one recipient got a result in this attempt. */
   isTried: boolean;
-  /** Rejected recipients that cannot be bounced: it is a report itself, or its sender is forged. */
+  /** Rejected recipients that cannot be bounced, because the message is itself a report or its sender is forged. */
   readonly kept: Set<number>;
-  /** A filter has rejected it in this round, and its sender is unverified. */
+  /** A filter rejected the message in this attempt, and its sender is unverified. */
   isFiltered: boolean;
-  /** On hold by order of an operator. */
+  /** An operator put the message on hold. */
   held: boolean;
-  /** Carried out when the round ends. */
+  /** Applied when the attempt ends. */
   cancellations: readonly Cancellation[];
-  /** One for each job: takes the job back from its destination, unless it has begun. */
+  /** One function per job, which withdraws it from its destination unless it has started. */
   readonly withdrawals: (() => void)[];
 }
 
@@ -63,7 +61,7 @@ export function newAttempt(header: QueueHeader, known: QueuedState | null, lifet
   };
 }
 
-/** True when no further delivery may begin in this round. */
+/** True if no further delivery may start in this attempt. */
 export const isCancelledOrHeld = (attempt: Attempt): boolean =>
   attempt.held || attempt.cancellations.length > 0;
 
@@ -90,7 +88,7 @@ export function recordResult(attempt: Attempt, index: number, result: DeliveryRe
   if (result.outcome === 'later') attempt.lastAnswer = result.text;
 }
 
-/** The record for the journal. */
+/** The journal record after the attempt. */
 export function stateAfter(
   attempt: Attempt,
   change: Pick<QueuedState, 'nextAtMs' | 'held' | 'heldUntilMs'> & Pick<Attempt, 'delayNotified'>,
@@ -118,19 +116,19 @@ export function stateAfter(
   };
 }
 
-/** The record for the journal while the round is in progress. An attempt counts once it has had a reply. */
+/** The journal record during the attempt, which counts only once it has had a reply. */
 export function stateDuring(attempt: Attempt, nowMs: number): QueuedState {
   const state = stateAfter(attempt, { nextAtMs: nowMs, held: false, delayNotified: attempt.delayNotified });
   return attempt.isTried ? state : { ...state, attempts: attempt.attempts - 1 };
 }
 
-/** What follows it is queued once, and copies beside it change what it is: that may have been weeks ago. */
+/** The follow-ups and sibling copies whose delivery the journal must remember for as long as this message waits, even for weeks. */
 const othersOf = ({ then = [], webmail }: QueueHeader): string[] => [
   ...then.map(({ header }) => header.queueId),
   ...(webmail?.beside ?? []),
 ];
 
-/** The record of a mail whose header cannot be read: it is held, so that an operator sees it. */
+/** The record for a message whose header is unreadable. It is put on hold, so that an operator sees it. */
 export function unknownState(queueId: string, nowMs: number, lifetimeMs: number): QueuedState {
   return {
     queueId,
@@ -155,7 +153,7 @@ export interface Group {
   readonly indices: number[];
 }
 
-/** The recipients that a round still waits for, by their destination. */
+/** Groups the waiting recipients by destination. */
 export function groupsOf(attempt: Attempt, routeOf: RouteOf): Group[] {
   const groups = new Map<string, Group>();
   for (const index of waitingOf(attempt)) {
@@ -170,9 +168,10 @@ export function groupsOf(attempt: Attempt, routeOf: RouteOf): Group[] {
 }
 
 /**
- * Of the copies of one mail for several webmail servers, the first that is taken is the sender's: the partner can read it then. The others
- * wait for their servers as long as the mail is of use, and their delay is reported to administrators, not to the sender. Pure.
- * `known`: what was noted at an earlier try; that another one was taken stands in its end.
+ * Downgrades a webmail copy once another server has accepted the message, since the recipient can then read it. The
+ * copy is retried until the message expires, and delays are reported to administrators instead of the sender. Pure.
+ *
+ * `known` is the state from an earlier attempt, whose expiry shows whether the copy was already downgraded.
  */
 export function asRedundantCopy(
   header: QueueHeader,

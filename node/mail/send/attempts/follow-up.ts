@@ -1,4 +1,4 @@
-/** Queues what follows a mail once it is there, as the word to the owner of a mailbox that it has arrived. */
+/** Queues a message's follow-ups once it is delivered, such as the notification to a mailbox owner. */
 
 import type { ProgressClient } from '#node/cluster/shadow/progress-client.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
@@ -8,15 +8,15 @@ import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 import type { Attempt } from './attempt.ts';
 
 export interface FollowPorts {
-  /** Durable when it resolves. Rejects with `QueueWriteError`. */
+  /** Durable once it resolves. Rejects with `QueueWriteError`. */
   readonly follow: (mails: readonly FollowingMail[]) => Promise<void>;
-  /** For the copy on another gateway. */
+  /** Reports progress to the gateway that holds the replica. */
   readonly news: Pick<ProgressClient, 'notify'>;
   readonly now: () => number;
   readonly log: Log;
 }
 
-/** False: it was taken, and what follows it cannot be queued now; it is given there again. */
+/** Returns false if the follow-ups cannot be queued now. The message is then delivered again. */
 export async function queueFollowUps(
   { follow, news, now, log }: FollowPorts,
   { header }: Attempt,
@@ -25,7 +25,7 @@ export async function queueFollowUps(
   const { then } = header;
   if (!then || !results.some(({ outcome }) => outcome === 'accepted')) return true;
   try {
-    // Its own time begins now: the mail before it may have waited for days.
+    // A follow-up's lifetime starts now, because its predecessor may have waited for days.
     await follow(then.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })));
     for (const { header: next } of then)
       news.notify({ type: 'reported', spoolId: header.spoolId, queueId: next.queueId });

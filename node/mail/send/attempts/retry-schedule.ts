@@ -1,17 +1,15 @@
-/**
- * When a mail that could not leave is tried again, when its sender gets a delay notice, when it is given up. Pure.
- */
+/** Decides when a deferred message is retried, when its sender gets a delay notice and when it expires. Pure. */
 
 import type { RetryPolicyOf } from '#node/mail/routing/mailer-table.ts';
 import { type Attempt, recipientAt } from './attempt.ts';
 
 export interface RetrySettings {
-  /** Waits between attempts; the last one repeats. */
+  /** The intervals between attempts. The last one repeats. */
   readonly retryAfterMs: readonly number[];
   readonly delayNoticeAfterMs: number;
 }
 
-/** Milliseconds to wait after attempt number `attempts` (1 = the first one failed). */
+/** The milliseconds to wait after `attempts` failed attempts. */
 export function waitAfter(attempts: number, settings: RetrySettings): number {
   const waits = settings.retryAfterMs;
   return waits[Math.min(Math.max(attempts, 1), waits.length) - 1] as number;
@@ -27,11 +25,11 @@ export interface MailAge {
 export interface NextStep {
   readonly giveUp: boolean;
   readonly notifyDelay: boolean;
-  /** Never after the end of the lifetime: the last attempt is made then. */
+  /** Never later than the expiry time, when the last attempt is made. */
   readonly nextAtMs: number;
 }
 
-/** What follows an attempt that failed for now. `notBeforeMs`: the destination is left alone until then. */
+/** The next step after a temporary failure. The destination is suspended until `notBeforeMs`. */
 export function afterDeferral(
   mail: MailAge,
   nowMs: number,
@@ -48,10 +46,10 @@ export function afterDeferral(
 }
 
 export interface MailStep {
-  /** Recipients whose time is over. */
+  /** The recipients that have expired. */
   readonly over: readonly number[];
   readonly notifyDelay: boolean;
-  /** For the others. */
+  /** The next attempt for the remaining recipients. */
   readonly nextAtMs: number;
 }
 

@@ -1,8 +1,7 @@
 /**
- * Carries one mail to its recipients at one destination, over one link: as many transactions as it takes.
+ * Sends a message to its recipients at one destination over one connection, in as many transactions as necessary.
  *
- * What a transaction brought is settled before the next one begins, so whoever has the mail keeps it, and gets no second
- * copy, however a long list ends.
+ * Each transaction is settled before the next starts, so a later failure never causes a duplicate delivery.
  */
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
@@ -12,9 +11,9 @@ import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Connection } from '../connections/connection.ts';
 import type { QueuedMessage } from '../queue/queued-message.ts';
 
-const RECIPIENTS_PER_TRANSACTION = 100; // RFC 5321 §4.5.3.1.8: what every server must take.
+const RECIPIENTS_PER_TRANSACTION = 100; // The minimum that every server must accept (RFC 5321 §4.5.3.1.8).
 
-/** The answers for the recipients at `places` of the list; `more`: others are still to come. */
+/** Records the results for the recipients at `positions`. `more`: further results will follow. */
 export type Settle = (
   places: readonly number[],
   results: readonly DeliveryResult[],
@@ -22,8 +21,8 @@ export type Settle = (
 ) => Promise<void>;
 
 /**
- * `again`: the connection has ended, and nothing was said about those who are not settled: a kept one was dead, or the
- * server takes one transaction a connection, and the others follow on a new one. `unreadable`: the sealed mail is damaged.
+ * Returns `again` if the remaining recipients need a new connection, because a cached one was dead or the server allows
+ * one transaction per connection. Returns `unreadable` if the queue file is damaged.
  */
 export async function transmitMail(
   connection: Connection,
@@ -33,7 +32,7 @@ export async function transmitMail(
   settle: Settle,
 ): Promise<'done' | 'again' | 'unreadable'> {
   let open = recipients.map((_, place) => place);
-  // Whoever got nothing by a new connection does not get another one at once.
+  // Do not reconnect immediately if a new connection delivered nothing.
   let mayReconnect = !fresh;
   while (open.length > 0) {
     if (!connection.usable) {
@@ -64,8 +63,8 @@ function toAll<T>(list: readonly unknown[], value: T): T[] {
 }
 
 /**
- * Too many for this transaction, not for the server: RFC 5321 §4.5.3.1.10 lets the others follow at once. Some say 452
- * without an enhanced code; Google takes one domain at a time.
+ * Too many recipients for one transaction; the rest may follow immediately (RFC 5321 §4.5.3.1.10). Some servers reply
+ * 452 without an enhanced code, and Google accepts only one domain per transaction.
  */
 function needsNewTransaction({ outcome, status, text }: DeliveryResult): boolean {
   if (outcome !== 'later') return false;
@@ -79,7 +78,7 @@ async function transmitBatch(
 ): Promise<Delivered> {
   const refusals = batch.map(({ address }) => rejectionOfAddress(address, connection.offer));
   const sendable = batch.filter((_, n) => refusals[n] === null);
-  /** `answers`: for the sendable ones, in their order. */
+  /** `results` covers only the sendable recipients, in order. */
   const forBatch = (results: readonly DeliveryResult[]): DeliveryResult[] => {
     let next = 0;
     return refusals.map((refusal) => refusal ?? (results[next++] as DeliveryResult));
@@ -95,7 +94,7 @@ async function transmitBatch(
   return { answers: forBatch(delivered.answers), end: delivered.end };
 }
 
-/** null: the sealed mail turned out to be damaged while it was looked at. */
+/** Returns null if the queue file turns out to be damaged. */
 function unlessDamaged<T>(read: () => T): T | null {
   try {
     return read();

@@ -1,7 +1,7 @@
 /**
- * One SMTP session with a next hop, from its greeting to its end; it carries one mail after the other.
+ * A reusable SMTP connection to a next hop.
  *
- * Errors: `openConnection` rejects with `ConnectionError`; `deliver` never rejects, it gives an answer for every recipient.
+ * `openConnection` rejects with `ConnectionError`. `deliver` never rejects; it returns a result for every recipient.
  */
 import { isIP } from 'node:net';
 import type { Readable } from 'node:stream';
@@ -34,11 +34,11 @@ import type { DaneChecks } from '../tls/dane-check.ts';
 const CLOSE_WAIT_MS = 1000;
 
 export interface ConnectionSettings {
-  /** Given with EHLO. */
+  /** The name sent with EHLO. */
   readonly hostname: string;
-  /** For one address. */
+  /** Per address. */
   readonly connectTimeoutMs: number;
-  /** For one reply; see node/mail/smtp-client/session.ts. */
+  /** Per reply; see node/mail/smtp-client/session.ts. */
   readonly idleTimeoutMs: number;
   readonly tlsOptionsOf: TlsOptionsOf;
   readonly daneChecks: DaneChecks;
@@ -47,28 +47,28 @@ export interface ConnectionSettings {
 export interface Connection {
   /** For the trace: `mx.example.org[192.0.2.1]:25`. */
   readonly nextHop: string;
-  /** `TLSv1.3 TLS_AES_256_GCM_SHA384`, null in clear. */
+  /** For example `TLSv1.3 TLS_AES_256_GCM_SHA384`; null if unencrypted. */
   readonly tls: string | null;
-  /** Null: whoever sits between could have posed as the next hop. */
+  /** How the next hop was authenticated; null if it was not. */
   readonly proof: Proof | null;
-  /** Null: the certificate would do for a `verified` route, or there is none. */
+  /** Null if the certificate would satisfy a `verified` route, or if there is none. */
   readonly certificateFault: string | null;
   readonly offer: NextHopOffer;
   readonly usable: boolean;
-  /** Mails carried so far. */
+  /** The number of messages sent so far. */
   readonly carried: number;
   /** On the monotonic clock. */
   readonly openedAtMs: number;
   deliver(transmission: Transmission, content: Buffer | Readable, sizeBytes: number): Promise<Delivered>;
-  /** Called once when the session is over, whoever ended it. */
+  /** The listener is called once when the connection closes, whichever side closed it. */
   onEnd(listener: () => void): void;
-  /** Says QUIT and closes. */
+  /** Sends QUIT and closes the connection. */
   quit(): void;
-  /** Closes at once. */
+  /** Closes the connection immediately. */
   drop(): void;
 }
 
-/** `isTlsFailure`: TLS was refused, or its handshake failed. See reach.ts for what follows. */
+/** `isTlsFailure`: TLS was refused or the handshake failed. connector.ts decides what follows. */
 export class ConnectionError extends DialError {
   readonly isTlsFailure: boolean;
   /** See SessionError. */
@@ -80,7 +80,7 @@ export class ConnectionError extends DialError {
   }
 }
 
-/** `level`: what holds for this connection; more or less than the route's when a policy or a failure says so. */
+/** `level` is the effective TLS level, which a domain policy can raise above the route's, or a fallback lower. */
 export async function openConnection(
   dialled: Dialled,
   level: TlsLevel,
@@ -138,9 +138,9 @@ function certificateRules(
 
 async function authenticate(session: SmtpSession, spec: DestinationSpec): Promise<void> {
   if (spec.user === null) return;
-  // RFC 4954 §9: an operator who wants a password sent in clear must say `tls: none`.
+  // Sending a password unencrypted requires an explicit `tls: none` (RFC 4954 §9).
   if (tlsOf(session) === null && spec.tls !== 'none') throw new Error('no TLS, so the password is not sent');
-  // A password has one line; empty ones behind it are the editor's.
+  // Editors add trailing newlines.
   const password =
     spec.passwordFile === null
       ? (spec.tenant?.password ?? '')
@@ -154,7 +154,7 @@ function resultOfFailedStart(error: unknown): DeliveryResult {
   if (error.code === LOOPS_BACK) return localResult('later', '4.4.6', message);
   if (error.reply !== null) {
     const result = resultOfReply(error.reply, false);
-    // RFC 5321 §3.1 allows a 554 greeting; it speaks of the server, not of our mail, so the mail waits.
+    // A 554 greeting (RFC 5321 §3.1) concerns the server, not the message, so it only defers.
     return { ...result, outcome: 'later', status: result.status.replace(/^[25]/, '4') };
   }
   return localResult('later', error.kind === 'tls' ? '4.7.5' : '4.4.2', message);
@@ -182,7 +182,7 @@ function connectionOver(
 ): Connection {
   const { socket, replies } = session;
   let sent = 0;
-  // Between two mails the next hop speaks only to say that it closes (RFC 5321 §3.8).
+  // Between messages, the only thing a server sends is a shutdown notice (RFC 5321 §3.8).
   const listen = (): void => {
     replies.wake = () => socket.destroy();
     if (replies.isEarly) socket.destroy();

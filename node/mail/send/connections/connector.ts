@@ -23,7 +23,7 @@ const REQUIRED_BY = {
   dane: 'the domain requires TLS by DANE',
 };
 
-const FAILED_SERVERS_MAX = 10; // Servers that accept TCP but no SMTP, in one search.
+const FAILED_SERVERS_MAX = 10; // Per search: servers that accept TCP but fail at SMTP.
 const HANDSHAKE_MEMORY_MS = 600_000;
 
 export type NoteSession = (
@@ -35,7 +35,7 @@ export type NoteSession = (
 export interface ConnectorPorts {
   readonly dial: Dial;
   readonly linkSettings: ConnectionSettings;
-  /** How long to leave a destination alone after `failures` failed attempts in a row. */
+  /** How long to suspend a destination after `failures` consecutive failures. */
   readonly waitAfter: (failures: number) => number;
   /** Records the result of a connection that was to use TLS. */
   readonly noteSession?: NoteSession | undefined;
@@ -45,7 +45,7 @@ export interface ConnectorPorts {
 
 export interface ConnectedServer {
   readonly link: Connection;
-  /** As `serverOf` writes it. */
+  /** In the format of `serverOf`. */
   readonly server: string;
   /** The destination has more than one server. */
   readonly hasOthers: boolean;
@@ -60,7 +60,7 @@ export interface Connector {
 
 export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): Connector {
   const { now, linkSettings } = ports;
-  /** By server: handshakes that failed with no successful one in between. */
+  /** Consecutive failed handshakes, by server. */
   const handshakes = new Map<string, { firstMs: number; lastMs: number }>();
 
   function forgetOld(): void {
@@ -85,14 +85,14 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       throw error;
     });
     const code = outcome instanceof ConnectionError ? outcome.code : '';
-    if (code === LOOPS_BACK) throw outcome; // Its other servers would only bring the message here again.
+    if (code === LOOPS_BACK) throw outcome; // The other servers would only send the message back here.
     if (code === ANCHOR_LEARNED || level === 'none') return outcome;
     ports.noteSession?.(spec, dialled, outcome);
     if (!(outcome instanceof ConnectionError)) handshakes.delete(serverOf(dialled));
     return outcome;
   }
 
-  /** Tries one server after the other; those in `plain` without TLS, unless their domain demands it. */
+  /** Tries the servers in turn. Those in `plain` are tried without TLS, unless their domain requires it. */
   async function search(
     avoid: readonly string[],
     plain: readonly string[],
@@ -105,7 +105,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       };
       const dialled = await ports.dial(spec, options).catch((error: unknown) => {
         if (failed.length === 0) throw error;
-        return null; // What a server said is worth more than `no address is left`.
+        return null; // An earlier server's reply is more useful than `no address is left`.
       });
       if (dialled === null) break;
       const server = serverOf(dialled);
@@ -125,7 +125,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
         mayFallBack: isOptional && connection.isTlsFailure && spec.user === null,
       });
     }
-    // The next attempt has to know of a failed handshake; a server that may recover keeps the message here.
+    // Report a failed handshake first, because the next attempt must know of it, and then any temporary failure.
     const decisive =
       failed.find(({ mayFallBack }) => mayFallBack) ??
       failed.findLast(({ error }) => error.answer.outcome === 'later') ??
@@ -165,13 +165,13 @@ interface Failed {
   readonly mayFallBack: boolean;
 }
 
-/** What a failure of TLS means where more than opportunistic TLS was demanded: by the domain, or by the sender. */
+/** Adds the domain's policy to the text of a TLS failure that it caused. */
 function requiredByDomain(error: ConnectionError, { kind }: TlsRequirement): DialError {
   if (kind === 'none' || !(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
   return new DialError({ ...error.answer, text: `${error.answer.text} (${REQUIRED_BY[kind]})` });
 }
 
-/** Other servers of the domain are tried first; then the mail is returned, since no later try may send it otherwise either. */
+/** Once all servers have failed, the message bounces, because REQUIRETLS would apply to later attempts too. */
 function requireTlsFailure(error: ConnectionError): DialError {
   if (!(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
   const text = `the sender requested REQUIRETLS, which the next hop cannot provide: ${error.answer.text}`;
@@ -179,8 +179,8 @@ function requireTlsFailure(error: ConnectionError): DialError {
 }
 
 /**
- * How a connection to the mail server of another domain is counted (RFC 8460 §4.2, §4.3).
- * What goes by the mailer table is between its operator and us.
+ * Counts connections to other domains' MX hosts for TLS reports (RFC 8460 §4.2, §4.3). Hosts from the mailer table are
+ * excluded.
  */
 export function countingSessions(statistics: Pick<TlsStatistics, 'note'>): NoteSession {
   return ({ way: route, ignoresDemands }, { demand: requirement, hostname, address, from = '' }, outcome) => {
@@ -201,13 +201,13 @@ export function countingSessions(statistics: Pick<TlsStatistics, 'note'>): NoteS
   };
 }
 
-/** §4.3.4: a line that breaks is not reported. */
+/** Network failures are not reported (§4.3.4). */
 function failureOfError({ isTlsFailure, code }: ConnectionError): string {
   if (code === NO_STARTTLS) return code;
   return isTlsFailure ? code || 'HANDSHAKE_FAILED' : 'network';
 }
 
-/** Null: as the domain wants it. Where its policy is only tested, the mail has left all the same. */
+/** Returns null if the connection meets the domain's policy. In testing mode, the message is delivered despite a failure. */
 function failureOfConnection(
   { tls, certificateFault }: Connection,
   requirement: TlsRequirement,

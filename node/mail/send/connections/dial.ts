@@ -1,12 +1,13 @@
 /**
- * Opens a TCP connection to a destination: to the host the mailer table names, or to the best MX that answers.
+ * Opens a TCP connection to a destination: the host from the mailer table, or the best reachable MX.
  *
- * RFC 5321 §5.1 (MX in order of preference, A/AAAA without MX, every address of a host), RFC 7505 (null MX), RFC 8461
- * (MTA-STS). An MX may not point at private or local addresses: a foreign DNS must not make the gateway talk to its own
- * neighbours. Own servers belong in the table. Mail for a domain whose best MX is the gateway itself waits for a route.
+ * Implements RFC 5321 §5.1 (MX preference, A/AAAA fallback, all addresses of a host), RFC 7505 (null MX) and RFC 8461
+ * (MTA-STS). An MX may not point to a private or local address, so that external DNS cannot direct the gateway at
+ * internal hosts; those belong in the mailer table. If a domain's best MX is the gateway itself, its mail is deferred
+ * until it has a route.
  *
- * Errors: `DialError`; `answer` is permanent only when DNS says that the domain takes no mail, or names only addresses
- * at which no mail server can ever be reached.
+ * Rejects with `DialError`, which is permanent only if DNS says that the domain accepts no mail or has only unusable
+ * addresses.
  */
 
 import { Resolver } from 'node:dns/promises';
@@ -34,17 +35,17 @@ export type Dial = (spec: DestinationSpec, options: DialOptions) => Promise<Dial
 export interface MxResolver {
   readonly resolveRecords: ResolveRecords;
   readonly blockLocalAddresses: boolean;
-  /** Absent: no MX host is recognised as this gateway before it answers. */
+  /** Without it, an MX host is recognised as this gateway only by its EHLO reply. */
   readonly own?: OwnHost | undefined;
-  /** null: MTA-STS is switched off. */
+  /** Null if MTA-STS is disabled. */
   readonly policies: Pick<StsPolicies, 'policyOf'> | null;
-  /** null: no resolver that validates is set, so DANE is not looked for. */
+  /** Null if no validating resolver is configured, which disables DANE. */
   readonly dns: SecureDns | null;
-  /** None of the domain's mail servers was as it demands; `fault` is of node/mail/smtp-client/tls/tls-failure.ts. */
+  /** Called if no MX host meets the domain's policy. `fault` is a code from node/mail/smtp-client/tls/tls-failure.ts. */
   readonly onNoneFit?: (domain: string, requirement: TlsRequirement, fault: string) => void;
 }
 
-/** Three rounds, each twice as long as the one before: half a minute where DNS is silent, not several. */
+/** Three tries with doubling timeouts, so that unresponsive DNS costs 30 seconds rather than minutes. */
 const resolver = new Resolver({ timeout: 4000, tries: 3 });
 
 export const systemRecords: ResolveRecords = async (domain, type) =>
@@ -52,7 +53,7 @@ export const systemRecords: ResolveRecords = async (domain, type) =>
 
 const NOTHING = { policies: null, dns: null };
 
-/** `source`: for SMTP connections to other servers. */
+/** `source` applies to SMTP connections to other servers. */
 export function createDial(mx: MxResolver, source: Source = {}): Dial {
   return (spec, given) => {
     const options = spec.isOwn || spec.webmail ? given : { ...given, source };
@@ -65,7 +66,7 @@ export function createDial(mx: MxResolver, source: Source = {}): Dial {
 }
 
 function resolverFor({ way: route, ignoresDemands }: DestinationSpec, mx: MxResolver): MxResolver {
-  // Servers that an operator names may be neighbours, as a host of the mailer table may be one.
+  // A domain named in the mailer table may have internal MX hosts.
   const isNamed = route.kind === 'mx' && route.isNamed === true;
   return {
     ...mx,
@@ -74,19 +75,19 @@ function resolverFor({ way: route, ignoresDemands }: DestinationSpec, mx: MxReso
   };
 }
 
-/** What the mailer table names is there, or will be. */
+/** A domain named in the mailer table is expected to exist, so its failures are temporary. */
 function asTemporary(error: unknown): unknown {
   if (!(error instanceof DialError) || error.answer.outcome === 'later') return error;
   const { status, text } = error.answer;
   return new DialError(localResult('later', status.replace(/^5/, '4'), text));
 }
 
-/** What mx-connect adds to its errors. */
+/** The properties that mx-connect adds to its errors. */
 interface MxError extends Error {
   readonly code?: string;
   readonly category?: string;
   readonly temporary?: boolean;
-  /** Ours, in plain words. */
+  /** Our own readable description. */
   readonly detail?: string;
 }
 
@@ -94,7 +95,7 @@ async function dialMx(domain: string, port: number, options: DialOptions, mx: Mx
   const { source = {} } = options;
   const policy = (await mx.policies?.policyOf(domain)) ?? null;
   const records = mxRecords(mx.resolveRecords, { port, policy, dns: mx.dns }, mx.own, source);
-  // Loaded at the first need: a gateway whose mailer table names every next hop never does.
+  // Loaded lazily. A gateway with a route for every next hop never needs it.
   const { default: mxConnect } = await import('mx-connect');
   try {
     const found = await mxConnect({
@@ -150,7 +151,7 @@ function resultOfMxError(domain: string, error: MxError, isIncomplete: boolean):
     if (error.code === 'ENOTFOUND') {
       return localResult('refused', '5.1.2', `${domain} does not exist or has no mail server`);
     }
-    // Loopback, private networks, multicast and the like: no attempt will ever get through.
+    // Loopback, private, multicast and similar addresses can never work.
     if (error.code === 'InvalidIpAddress') return localResult('refused', '5.1.2', error.message);
   }
   return localResult('later', error.category === 'dns' ? '4.4.3' : '4.4.1', error.detail ?? error.message);
@@ -165,10 +166,10 @@ const nameOf = ({ way: route, port }: Hop): string =>
   `${route.kind === 'host' ? route.host : `mx:${route.domain}`}:${port}`;
 
 /**
- * Several hosts of one row of the mailer table: the first that answers gets the mail; with `spread` they take turns.
+ * Fails over between the hosts of one route, in order or, with `spread`, round-robin.
  *
- * One that did not answer is tried last for a while, so that a dead host does not cost its time again for each connection.
- * `now`: wall clock, milliseconds since 1970.
+ * An unreachable host is tried last for a while, so that not every connection waits for its timeout. `now` returns
+ * epoch milliseconds.
  */
 export function dialWithFailover(dial: Dial, now: () => number): Dial {
   const backOffUntilMs = new Map<string, number>();
@@ -192,9 +193,9 @@ export function dialWithFailover(dial: Dial, now: () => number): Dial {
         return { ...dialled, hasOthers: true };
       } catch (error) {
         if (!(error instanceof DialError)) throw error;
-        // A host that is only being avoided has answered.
+        // A host that is only being avoided is not down.
         if (options.avoid.length === 0) backOffUntilMs.set(nameOf(hop), now() + BACKOFF_MS);
-        // A host that may come back keeps the mail here, whatever is said of the others.
+        // A temporary failure of any host takes precedence over permanent ones.
         if (last === null || last.answer.outcome === 'refused') last = error;
       }
     }

@@ -1,4 +1,4 @@
-/** The way to the mail servers of other domains: DNS, and what the domains demand of it by DANE and MTA-STS. */
+/** Connects to other domains' mail servers, using DNS and honouring DANE and MTA-STS. */
 
 import { resolveTxt } from 'node:dns/promises';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { stsPolicies } from '../tls/sts-policies.ts';
 import type { TlsStatistics } from '../tls/tls-statistics.ts';
 import { createDial, type Dial, dialWithFailover, systemRecords } from './dial.ts';
 
-const POLICY_MS_MAX = 30_000; // RFC 8461 §3.3 leaves the time to the sender; the first mail waits for it.
+const POLICY_MS_MAX = 30_000; // RFC 8461 §3.3 leaves the timeout to the sender. The first message waits for it.
 const POLICY_BYTES_MAX = 64 * 1024; // RFC 8461 §3.3
 const RENEW_POLL_MS = 3_600_000;
 
@@ -29,7 +29,7 @@ export function internetDialler(
     );
   const path = join(layout.queueState, 'mta-sts.json');
   const dns = secureDnsOf(settings);
-  // A domain that is read by a resolver which validates is not read by another one beside it.
+  // If a validating resolver is configured, use it for all lookups of a domain.
   const txt = async (name: string): Promise<string[][]> =>
     dns === null ? resolveTxt(name) : ((await dns(name, 'TXT')).records as string[][]);
   const policies = settings.send.mtaSts

@@ -1,4 +1,4 @@
-/** The part of mx-connect 2 that dial.ts uses; the package has no types of its own. */
+/** Types for the part of mx-connect 2 that dial.ts uses. The package has none. */
 declare module 'mx-connect' {
   import type { Socket } from 'node:net';
 

@@ -1,7 +1,7 @@
 /**
- * DNS as the MX look-up sees it: hosts of equal preference in random order (RFC 5321 §5.1), only those that the domain's
- * own rules for the way there allow (RFC 8461 §4.1, RFC 7672 §2.2) and that it prefers to this gateway, and a note of
- * look-ups that failed for now.
+ * The resolver used for MX delivery. It shuffles hosts of equal preference (RFC 5321 §5.1), keeps only those that the
+ * domain's TLS policy allows (RFC 8461 §4.1, RFC 7672 §2.2) and that are preferred to this gateway, and tracks
+ * temporary failures.
  */
 import { isIP } from 'node:net';
 import { isUsable, type Source } from '#node/mail/smtp-client/dial-host.ts';
@@ -13,7 +13,7 @@ import { type RequirementSources, requirementAt } from '../tls/find-tlsa.ts';
 /** Rejects with `code` ENOTFOUND or ENODATA when there is no such record. */
 export type ResolveRecords = (domain: string, type: string) => Promise<unknown[]>;
 
-/** How DNS may name this gateway. */
+/** The name and addresses under which this gateway may appear in DNS. */
 export interface OwnHost {
   readonly name: string;
   addresses(): readonly string[];
@@ -21,19 +21,19 @@ export interface OwnHost {
 
 export interface MxRecords {
   readonly resolveRecords: ResolveRecords;
-  /** A look-up failed for another reason than that there is no such record: the next attempt may find more. */
+  /** A lookup failed temporarily, so the next attempt may find more. */
   readonly hasFailed: boolean;
   /** Addresses were left out because of their IP version. */
   readonly hasExcluded: boolean;
-  /** How many different addresses were found. */
+  /** The number of distinct addresses found. */
   readonly addresses: number;
-  /** What the domain wants of a connection to this host of it; null: that was never asked, so nothing may go there. */
+  /** The TLS requirement for one of the domain's hosts; null if it was never determined, so the host must not be used. */
   requirementAt(host: string): TlsRequirement | null;
-  /** What it wants wherever DANE does not count. */
+  /** The requirement for hosts without DANE. */
   readonly byPolicy: TlsRequirement;
 }
 
-const HOSTS_MAX = 30; // Who has more of them does not need the rest.
+const HOSTS_MAX = 30; // More hosts than this are never needed.
 
 interface MxRecord {
   readonly exchange?: string;
@@ -54,7 +54,7 @@ export function mxRecords(
   const requirements = new Map<string, TlsRequirement>();
   const byPolicy: TlsRequirement = policy === null ? NO_REQUIREMENT : { kind: 'mta-sts', policy };
 
-  /** What a certificate of a host may name beside it; null: the way from the domain to its hosts is not signed. */
+  /** The other names that a host's certificate may have; null if the MX records are not DNSSEC-signed. */
   let nextHop: readonly string[] | null = null;
 
   async function ask(name: string, type: string): Promise<unknown[]> {
@@ -76,7 +76,7 @@ export function mxRecords(
     }
   }
 
-  /** Asks DNS once, for the loop check and for the connection. */
+  /** One DNS query serves both the loop check and the connection. */
   function addressesOf(host: string, type: string): Promise<string[]> {
     const key = `${type} ${folded(host)}`;
     const result = lookups.get(key) ?? (lookUp(host, type) as Promise<string[]>);
@@ -139,7 +139,7 @@ export function mxRecords(
       if (found.length === 0) await beforeOwn([{ exchange: name }]);
       const records = await beforeOwn(found);
       const hosts = records.flatMap(({ exchange }) => (exchange ? [exchange] : []));
-      // Without MX records the domain is its own host.
+      // Without MX records, the domain itself is the host.
       const fit = await allowed(records.length === 0 ? [name] : hosts);
       return shuffled(records.filter(({ exchange }) => !exchange || fit.has(exchange)));
     },
@@ -152,7 +152,7 @@ export function mxRecords(
     get addresses() {
       return usable.size;
     },
-    // An address in place of a domain is not looked up.
+    // An address literal is not looked up.
     requirementAt: (host) => requirements.get(folded(host)) ?? (isIP(host) === 0 ? null : byPolicy),
     byPolicy,
   };
@@ -164,7 +164,7 @@ function best(records: readonly MxRecord[]): MxRecord[] {
   return [...records].sort((a, b) => (a.priority ?? 0) - (b.priority ?? 0)).slice(0, HOSTS_MAX);
 }
 
-/** mx-connect sorts by preference and keeps this order among equals. */
+/** mx-connect's sort by preference is stable, so this order survives among equals. */
 function shuffled<T>(list: readonly T[]): T[] {
   return list
     .map((item) => ({ item, at: Math.random() }))

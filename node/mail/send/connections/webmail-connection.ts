@@ -1,7 +1,7 @@
 /**
- * One connection to a webmail server, as a destination of the queue has it: mail after mail, each a request of its own.
+ * A connection to a webmail server that behaves like an SMTP connection, with one HTTP request per message.
  *
- * What was sent without an answer may be there: it is sent again, and the server knows it.
+ * A message that got no response is sent again, and the server deduplicates it.
  */
 import { Agent, type IncomingMessage, request } from 'node:http';
 import type { Readable } from 'node:stream';
@@ -15,9 +15,9 @@ import { type Connection, ConnectionError, type ConnectionSettings } from './con
 
 const END_MS = 600_000; // As for the final dot of SMTP (RFC 5321 §4.5.3.2.6).
 const ANSWER_CHARS_MAX = 300;
-const FRONT_BYTES_MAX = 64 * 1024; // What stands in front of the mail.
+const FRONT_BYTES_MAX = 64 * 1024; // Room for the metadata that precedes the message.
 
-/** What a webmail server answers, as a mail server would say it. */
+/** Maps the server's HTTP statuses to SMTP replies. */
 const REPLIES: Readonly<Record<number, string>> = {
   204: '250 2.0.0 delivered to the mailbox',
   403: '454 4.7.0 the webmail server does not know this gateway',
@@ -38,10 +38,10 @@ export async function openWebmailConnection(
   });
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   agent.createConnection = () => socket;
-  socket.on('error', () => {}); // The close that follows ends what was under way.
+  socket.on('error', () => {}); // The close that follows fails any request in progress.
   let sent = 0;
 
-  /** `isWhole`: all of the mail was said. */
+  /** `isWhole` tells whether the entire message was sent. */
   function post(
     content: Buffer | Readable,
     sizeBytes: number,
@@ -68,7 +68,7 @@ export async function openWebmailConnection(
     proof: null,
     certificateFault: null,
     offer: {
-      dsn: true, // It is the last one: nobody behind it could report.
+      dsn: true, // This is final delivery, so no `relayed` report is needed.
       eightBitMime: true,
       binaryMime: true,
       smtpUtf8: true,
@@ -90,7 +90,7 @@ export async function openWebmailConnection(
         const { response, isWhole } = await post(content, sizeBytes);
         const { statusCode = 0 } = response;
         const responseText = (await text(response)).slice(0, ANSWER_CHARS_MAX);
-        if (!isWhole()) socket.destroy(); // Refused before its end: what would follow is no request.
+        if (!isWhole()) socket.destroy(); // Rejected before the end: the remaining data would not be a valid request.
         const reply =
           REPLIES[statusCode] ?? `451 4.3.0 the webmail server returned ${statusCode}: ${responseText}`;
         return { answers: all(resultOfReply(reply, false)), end: 'replied' };
@@ -100,7 +100,7 @@ export async function openWebmailConnection(
         if (error instanceof Unreadable) return { answers: all(result), end: 'unreadable' };
         return { answers: all(result), end: isFirst ? 'lost' : 'lost-unused' };
       } finally {
-        if (!Buffer.isBuffer(content)) content.destroy(); // Lets go of the file it reads, sent or not.
+        if (!Buffer.isBuffer(content)) content.destroy(); // Releases the underlying file in all cases.
       }
     },
     onEnd: (listener) => void socket.once('close', listener),

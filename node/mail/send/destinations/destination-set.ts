@@ -1,14 +1,14 @@
-/** The destinations that mails wait for: created on demand, forgotten when idle, sharing the connections there are. */
+/** The active destinations, created on demand and dropped when idle. They share one connection limit. */
 
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type RetrySettings, waitAfter } from '../attempts/retry-schedule.ts';
 import { type Destination, type DestinationPorts, destination } from './destination.ts';
 
-const CONNECTIONS_MAX = 500; // File descriptors are 1,024 by default; mails and sockets share them.
-const CONNECTIONS_FAIR = 2; // For each destination once half of all connections are in use.
-export const SUSPEND_MS_MAX = 300_000; // A server that came back is noticed within five minutes.
+const CONNECTIONS_MAX = 500; // The default limit is 1,024 file descriptors, shared between message files and sockets.
+const CONNECTIONS_FAIR = 2; // Per destination, once half of all connections are in use.
+export const SUSPEND_MS_MAX = 300_000; // A recovered server is noticed within five minutes.
 
-/** What the scheduler is given for all destinations. */
+/** The ports that all destinations share. */
 export type SharedPorts = Pick<
   DestinationPorts,
   'dial' | 'linkSettings' | 'connectionsMax' | 'providerOf' | 'noteSession' | 'now' | 'log'
@@ -16,9 +16,9 @@ export type SharedPorts = Pick<
 
 export interface DestinationSet {
   at(spec: DestinationSpec): Destination;
-  /** The one with this key, when it is at work or remembers something. */
+  /** The destination with this key, if it is active or has state to remember. */
   known(key: string): Destination | null;
-  /** Starts what may start, and forgets the idle ones. */
+  /** Starts all runnable jobs and drops idle destinations. */
   pump(): void;
   stop(withinMs: number): Promise<void>;
 }
@@ -30,7 +30,7 @@ export function destinationSet(
 ): DestinationSet {
   const destinations = new Map<string, Destination>();
 
-  /** Fair when connections are scarce: those who have many get no more. */
+  /** When connections are scarce, destinations that already have several get no more. */
   function mayOpen(open: number): boolean {
     let all = 0;
     for (const item of destinations.values()) all += item.open;

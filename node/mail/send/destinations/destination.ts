@@ -1,10 +1,9 @@
 /**
- * One destination: its waiting jobs, its connections, and whether it can be reached.
+ * One destination: its waiting jobs, its connections and its reachability.
  *
- * Connections are kept and carry mail after mail. A destination that cannot be reached is left alone for a while and
- * all its jobs are deferred at once, so they wait on disk, not in memory; other destinations notice nothing of it. How fast
- * it gets mails, and on how many connections, is throttle.ts. Recipients that one server defers go to the next one at once
- * (RFC 5321 §5.1).
+ * Connections are reused. An unreachable destination is suspended and all its jobs are deferred at once, so that they
+ * wait on disk and do not affect other destinations. throttle.ts limits the rate and the connections. Recipients that
+ * one server defers are tried at the next immediately (RFC 5321 §5.1).
  */
 
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
@@ -14,15 +13,15 @@ import type { Connection } from '../connections/connection.ts';
 import { type ConnectedServer, type ConnectorPorts, createConnector } from '../connections/connector.ts';
 import { destinationLimits, isThrottling, type LimitPorts } from './throttle.ts';
 
-const IDLE_KEEP_MS = 5000; // A little longer than Postfix keeps its own (2 s): bursts come back within seconds.
-const MESSAGES_PER_CONNECTION_MAX = 1000; // Behind a load balancer a connection for ever would never be balanced again.
-const CONNECTION_AGE_MAX_MS = 300_000; // Postfix's limit for the reuse of a connection.
-const SERVERS_MAX = 5; // For one message in one attempt: Postfix's smtp_mx_address_limit.
-const SERVERS_FEW = 2; // Where the others will most likely say the same: Postfix's smtp_mx_session_limit.
-const WAITING_MAX = 2000; // Jobs in memory, some MB. The others wait on disk for their turn.
-const WAITING_SLOW_MAX = 100; // Where they take their time, operators can see them on disk.
-const PROBES_MAX = 10; // Mails that find out whether it is back.
-const FAILURES_KEPT_MS = 300_000; // So that a server that stays away is asked less and less often.
+const IDLE_KEEP_MS = 5000; // Slightly longer than Postfix's 2 s, because bursts recur within seconds.
+const MESSAGES_PER_CONNECTION_MAX = 1000; // Reconnecting lets a load balancer rebalance.
+const CONNECTION_AGE_MAX_MS = 300_000; // Postfix's limit for reusing a connection.
+const SERVERS_MAX = 5; // Per message and attempt, like Postfix's smtp_mx_address_limit.
+const SERVERS_FEW = 2; // When other servers will probably give the same reply, like Postfix's smtp_mx_session_limit.
+const WAITING_MAX = 2000; // Jobs in memory, a few MB. The rest wait on disk.
+const WAITING_SLOW_MAX = 100; // For a rate-limited destination, so that operators can see the backlog on disk.
+const PROBES_MAX = 10; // Messages that probe whether a failed destination is back.
+const FAILURES_KEPT_MS = 300_000; // Keeps the backoff growing while a server stays down.
 
 /** A connection for one message. */
 export interface Slot {
@@ -34,7 +33,7 @@ export interface Slot {
 }
 
 export interface Job {
-  /** False: not now; it keeps its place and is asked again at the next `pump`. Cheap. */
+  /** Returns false to keep its place until the next `pump`. Must be cheap. */
   mayRun(): boolean;
   /**
    * `again`: the connection ended before all recipients had an answer. `next`: deferred recipients are left for another
@@ -43,18 +42,18 @@ export interface Job {
   run(turn: Slot): Promise<'done' | 'again' | 'next'>;
   /** Its previous attempt ended with a failed TLS handshake. */
   readonly failedHandshake: boolean;
-  /** The destination cannot be reached; it is left alone until then. */
+  /** The destination is unreachable and suspended until `untilMs`. */
   unreachable(result: DeliveryResult, untilMs: number): void;
-  /** It was taken back, or no other server is available: the answers so far stand. */
+  /** The job was withdrawn or no other server is available. The results so far stand. */
   withdrawn(): void;
 }
 
 export interface DestinationPorts extends LimitPorts, ConnectorPorts {
-  /** May one more connection be opened, seen from all destinations together? `open`: this one's. */
+  /** Whether the global limit allows another connection. `open` is this destination's count. */
   readonly mayOpen: (open: number) => boolean;
-  /** False: nothing more may be sent for now, since it could not be marked. */
+  /** False while nothing may be sent, for example because results could not be journaled. */
   readonly mayCarry: () => boolean;
-  /** It answered; perhaps it could not be reached before. */
+  /** Called after each successful connection. */
   readonly onReachable: (key: string) => void;
 }
 
@@ -63,19 +62,19 @@ export interface Destination {
   add(job: Job): void;
   /** Has no effect on a job that is being transmitted or has ended. */
   withdraw(job: Job): void;
-  /** So many jobs wait here that the next ones should do so on disk. */
+  /** Further jobs should wait on disk. */
   readonly isFull: boolean;
-  /** It is left alone until then; 0: it is not. */
+  /** 0 if it is not suspended. */
   readonly suspendedUntilMs: number;
   /** Connections open or being opened. */
   readonly open: number;
-  /** Nothing waits, nothing is open, and there is nothing to remember. */
+  /** It has no jobs, no connections and no state to remember. */
   readonly forgettable: boolean;
-  /** Starts what may start; after another destination has given up connections. */
+  /** Starts runnable jobs, for example after another destination has released connections. */
   pump(): void;
-  /** Operators want it tried now. */
+  /** Lifts the suspension, on an operator's request. */
   tryAgain(): void;
-  /** Starts nothing more. Resolves when the deliveries under way have ended, or were cut off after `withinMs`. */
+  /** Stops starting jobs. Resolves when running deliveries have ended or were cut off after `timeoutMs`. */
   stop(withinMs: number): Promise<void>;
 }
 
@@ -115,7 +114,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     return (isCounted || limits.mayBegin()) && waiting.some((job) => job.mayRun());
   }
 
-  /** Usually the first. */
+  /** The first runnable job, which is usually at the front. */
   function nextJob(): Job | undefined {
     const at = waiting.findIndex((job) => job.mayRun());
     return at < 0 ? undefined : waiting.splice(at, 1)[0];
@@ -131,7 +130,8 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   }
 
   async function connectAndSend(): Promise<void> {
-    // Under a rate limit a connection takes the turn of one message, so none is opened for those that have to wait.
+    // Under a rate limit, opening a connection uses up one message's slot, so none is opened for messages that must
+    // wait.
     const isCounted = limits.isSlow;
     if (isCounted) limits.begins();
     dialling += 1;
@@ -211,14 +211,14 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     pump();
   }
 
-  /** `nth`: the place of this server among those that the message was offered to in this attempt. */
+  /** `nth` counts the servers tried for this message in this attempt, including this one. */
   function slotAt({ link: connection, hasOthers }: ConnectedServer, isFresh: boolean, nth: number): Slot {
     return {
       link: connection,
       isFresh,
       onResults: limits.onResults,
       triesNext(deferrals) {
-        // All hosts that a route names are worth a try.
+        // All hosts in a route are worth trying.
         const isShared =
           !spec.others && deferrals.every((result) => result.stage === 'rcpt' || isThrottling(result));
         // A server that did not reply to the content may have delivered it, and so may each further one.
@@ -229,8 +229,8 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   }
 
   /**
-   * Each connection takes the place of the one before it and carries only this message: the next message starts at the
-   * preferred server again.
+   * Each connection replaces the previous one and carries only this message. The next message starts at the preferred
+   * server again.
    */
   async function tryOtherServers(job: Job, first: string): Promise<void> {
     const tried = [first];
@@ -240,7 +240,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       moving.add(job);
       const at = await connect(tried, () => job.failedHandshake);
       redialling -= 1;
-      if (stopped) return; // It is still in the queue, and those who have it are marked.
+      if (stopped) return; // The message stays queued, and its delivered recipients are journaled.
       const isWanted = moving.delete(job);
       if (!isWanted || at instanceof DialError || !ports.mayCarry() || !job.mayRun()) {
         if (isWanted) job.withdrawn();
@@ -310,7 +310,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     },
     async stop(withinMs) {
       stopped = true;
-      waiting.length = 0; // Their mails lie in the queue and are found again at the next start.
+      waiting.length = 0; // The messages stay in the queue and are found at the next start.
       for (const kept of idle.splice(0)) {
         clearTimeout(kept.timer);
         kept.at.link.quit();

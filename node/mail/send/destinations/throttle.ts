@@ -1,9 +1,9 @@
 /**
- * How hard one server, or all servers of a provider, may be worked: connections, and the time between two mails.
+ * Limits the connections and the message rate for a server, or for all servers of a provider.
  *
- * A server that asks for less (`421 4.7.x`, `450 4.7.x`, as providers say it) gets less at once, and step by step more again
- * when it takes mail. A reply about one recipient, sender or message is no such request, nor is greylisting. Keeps time by a rule of
- * constant gaps, so no minute sees many more mails than are allowed.
+ * A throttling reply (`421 4.7.x`, `450 4.7.x`) reduces both immediately, and successful deliveries gradually restore
+ * them. Greylisting and replies about one recipient, sender or message do not count. Messages are evenly spaced, so no
+ * minute exceeds the limit by much.
  */
 
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
@@ -12,35 +12,35 @@ import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ResolveRecords } from '../connections/mx-records.ts';
 
-const GRAIN_MS = 250; // Destinations are looked at so often (start.ts): mails whose time came between two looks go together.
+const GRAIN_MS = 250; // The scheduler's tick (start.ts). Messages that become due between two ticks are sent together.
 const SLOW_FIRST_MS = 1000;
 const SLOW_MAX_MS = 60_000;
-const REMEMBERED_MS = 600_000; // What a server asked for, when no mail goes there any more.
-const RAISE_AFTER = 50; // Deliveries that went well before one more connection is dared again.
+const REMEMBERED_MS = 600_000; // How long a slowdown is remembered while no mail is sent.
+const RAISE_AFTER = 50; // Successful deliveries before one more connection is allowed.
 
 export interface Throttle {
-  /** Most connections for now. */
+  /** The current connection limit. */
   readonly connectionsMax: number;
-  /** Mails wait for each other here. */
+  /** A rate limit is in effect. */
   readonly isSlow: boolean;
   mayBegin(): boolean;
-  /** One mail begins. */
+  /** Counts one message against the rate limit. */
   begins(): void;
-  /** What was said to one mail. */
+  /** Adapts to the results for one message. */
   onResults(results: readonly DeliveryResult[]): void;
-  /** Nothing of it has to be remembered. */
+  /** There is no state to remember. */
   readonly isAtRest: boolean;
-  /** It serves us, but not on more connections than these. */
+  /** Lowers the connection limit to what the server accepts. */
   noMoreThan(connections: number): void;
 }
 
-/** `now`: wall clock, milliseconds since 1970. */
+/** `now` returns epoch milliseconds. */
 function createThrottle(limits: HopLimits, connectionsMax: number, now: () => number): Throttle {
   const most = limits.connectionsMax ?? connectionsMax;
   const gapMs = limits.mailsPerMinute === undefined ? 0 : MINUTE_MS / limits.mailsPerMinute;
   let limit = most;
   let successes = 0;
-  /** The gap that the server asked for. */
+  /** The interval imposed by throttling replies. */
   let slowMs = 0;
   let freeAtMs = 0;
   let reactedUntilMs = -REMEMBERED_MS;
@@ -48,7 +48,7 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
   const gap = (): number => Math.max(gapMs, slowMs);
 
   function slowDown(): void {
-    // Other connections hear the same at the same time.
+    // Concurrent connections get the same reply, so react only once.
     if (now() < reactedUntilMs && reactedUntilMs - now() <= SLOW_MAX_MS) return;
     limit = Math.max(1, Math.floor(limit / 2));
     slowMs = Math.min(SLOW_MAX_MS, Math.max(SLOW_FIRST_MS, slowMs * 2));
@@ -76,7 +76,7 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
     },
     mayBegin() {
       if (gap() === 0) return true;
-      // A clock that was set back must not stop the mail.
+      // A clock that was set back must not stall delivery.
       freeAtMs = Math.min(freeAtMs, now() + gap() + GRAIN_MS);
       return now() >= freeAtMs - GRAIN_MS;
     },
@@ -96,7 +96,7 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
 
 /** At any stage: `421 4.7.x` (other 421 announce a shutdown), Microsoft's 4.7.500 to 4.7.899, and Google's 4.7.28. */
 const THROTTLED = /^(?:421[ -]4\.7\.|45[012][ -]4\.7\.(?:[5-8]\d\d|28)\b)/;
-/** Some servers have no enhanced code for it. */
+/** Some servers have no enhanced code for throttling. */
 const IN_WORDS = /^4\d\d[ -](?:4\.7\.|(?!4\.)).*(?:too (?:many|much|fast)|\brate|throttl|slow down)/i;
 const ABOUT_ONE = /gr[ae]y.?list|(?:recipient|sender) address rejected/i;
 
@@ -107,18 +107,18 @@ export function isThrottling({ outcome, remote, text, stage }: DeliveryResult): 
   return IN_WORDS.test(text) || (stage === undefined && /^450[ -]4\.7\./.test(text));
 }
 
-/** Shared by all destinations whose domains it serves. */
+/** Shared by all destinations that the provider serves. */
 export interface Provider extends Throttle {
-  /** Connections of all its domains, open or being opened. */
+  /** The connections for all its domains, open or being opened. */
   open: number;
 }
 
-/** null: of none. Never rejects: what cannot be looked up now says so when it is dialled. */
+/** Null if the destination has no provider. Never rejects: a DNS failure surfaces when connecting. */
 export type ProviderOf = (spec: DestinationSpec) => Promise<Provider | null> | null;
 
 /**
- * Limits that hold for all domains together whose mail the same provider takes (`send.providers`): a domain belongs to the
- * first row that one of its MX hosts fits.
+ * Shared limits for all domains hosted by one provider (`send.providers`). A domain belongs to the first row that
+ * matches one of its MX hosts.
  */
 export function providersBy(
   rows: Settings['send']['providers'],
@@ -143,19 +143,19 @@ export function providersBy(
 }
 
 export interface DestinationLimits {
-  /** One more mail may begin now. */
+  /** Whether another message may start now. */
   mayBegin(): boolean;
   begins(): void;
-  /** What was said to one mail. */
+  /** Adapts to the results for one message. */
   onResults(results: readonly DeliveryResult[]): void;
-  /** `open`: connections there are. */
+  /** `open` is the current number of connections. */
   mayOpen(open: number): boolean;
   opened(): void;
   closed(): void;
-  /** It serves us, but not on more connections than these. */
+  /** Lowers the connection limit to what the server accepts. */
   noMoreThan(connections: number): void;
   readonly isSlow: boolean;
-  /** Nothing of it has to be remembered. */
+  /** There is no state to remember. */
   readonly isAtRest: boolean;
 }
 
@@ -166,8 +166,8 @@ export interface LimitPorts {
 }
 
 /**
- * All limits that hold for one destination: its own, and those of the provider whose servers it shares with others.
- * `onKnown`: mails may begin now; till then nobody knows whose limits hold.
+ * Combines a destination's own limits with its provider's. No message starts until the provider has been looked up, at
+ * which point `onKnown` is called.
  */
 export function destinationLimits(
   spec: DestinationSpec,

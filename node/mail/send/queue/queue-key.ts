@@ -1,6 +1,4 @@
-/**
- * The queue's own key: made at the first start, the private half readable by the sending process only.
- */
+/** The queue key, generated at the first start. Only `send` can read the private key. */
 
 import {
   closeSync,
@@ -24,24 +22,24 @@ import {
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 
-/** Recovers a mail's key from its box. Rejects when the box is not for this queue. */
+/** Decrypts a message's key from its box. Rejects if the box was sealed to another key. */
 export type OpenBox = (box: Uint8Array) => Promise<Uint8Array>;
 
-/** O_SYNC: the permission model refuses fsync on a descriptor (node/platform/config/permission-arguments.ts). */
+/** O_SYNC, because the permission model forbids fsync on a descriptor (node/platform/config/permission-arguments.ts). */
 const DURABLY = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC;
 
 function writeOnce(path: string, bytes: Uint8Array, mode: number): void {
   const draft = `${path}.tmp`;
   const fd = openSync(draft, DURABLY, mode);
   try {
-    writeFileSync(fd, bytes); // `writeSync` may write a part, and says so by its result alone.
+    writeFileSync(fd, bytes); // Unlike `writeSync`, this never stops after a partial write.
   } finally {
     closeSync(fd);
   }
   renameSync(draft, path);
 }
 
-/** Makes what is missing. The public half always follows from the private one, never the other way. */
+/** Creates whatever is missing. The public key is always derived from the private one. */
 export function openQueueKey(layout: Layout): OpenBox {
   mkdirSync(layout.send, { recursive: true, mode: FOLDER_MODE });
   mkdirSync(layout.queueReady, { recursive: true, mode: FOLDER_MODE });

@@ -1,7 +1,4 @@
-/**
- * A mail of the queue, opened for delivery: small ones wholly in memory, large ones read from the sealed file piece
- * by piece, so that memory stays flat.
- */
+/** A queued message opened for delivery. Small ones are held in memory; large ones are streamed from the sealed file. */
 import { isAscii } from 'node:buffer';
 import { Readable } from 'node:stream';
 import { parseHeader } from '#domain/formats/mime/header.ts';
@@ -13,8 +10,8 @@ import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { OpenBox } from './queue-key.ts';
 
-const SMALL_BYTES_MAX = 256 * 1024; // Some chunks of the sealed file; above it a stream costs less than the memory.
-const HEADER_SCAN_BYTES_MAX = 1024 * 1024; // The mail line refuses longer header sections.
+const SMALL_BYTES_MAX = 256 * 1024; // A few chunks of the sealed file. Above this, streaming is cheaper.
+const HEADER_SCAN_BYTES_MAX = 1024 * 1024; // The pipeline rejects longer headers.
 const HEADER_END = '\r\n\r\n';
 const LINE_END_BYTES = 2;
 
@@ -24,19 +21,19 @@ const UNCHANGED: ContentForm = { asciiHeader: false, sevenBit: false };
 export interface QueuedMessage {
   readonly header: QueueHeader;
   readonly facts: ContentFacts;
-  /** Octets held in memory. */
+  /** The bytes held in memory. */
   readonly heldBytes: number;
-  /** The header section without its empty line; at most HEADER_SCAN_BYTES_MAX of it. */
+  /** The header without the empty line, up to HEADER_SCAN_BYTES_MAX. */
   headerBytes(): Uint8Array;
-  /** For one transmission; may be asked for again. */
+  /** The content for one transmission. May be called repeatedly. */
   content(form?: ContentForm): Buffer | Readable;
-  /** Octets of `content` in that form. By BDAT what is beyond them would be read as commands. */
+  /** The exact size of `content` in that form. With BDAT, any excess would be read as commands. */
   sizeIn(form: ContentForm): number;
-  /** Its contents are unusable afterwards. */
+  /** Content obtained earlier is unusable afterwards. */
   close(): void;
 }
 
-/** Rejects with `SealedFileError` when the mail is damaged, with a system error when the file cannot be read. */
+/** Rejects with `SealedFileError` if the file is damaged, or with a system error if it cannot be read. */
 export async function openQueuedMessage(path: string, openBox: OpenBox): Promise<QueuedMessage> {
   const file = await openSealedFile<QueueHeader>(path, openBox);
   const { octets } = file;
@@ -92,7 +89,7 @@ function factsOf(octets: Octets): ContentFacts {
   };
 }
 
-/** As ASCII as it can be: a header beyond the limits stays as it is. */
+/** Encodes the header as ASCII where possible. One that exceeds the limits is left unchanged. */
 function asciiHeaderOf(header: Buffer): Uint8Array {
   const parsed = parseHeader(header, 0);
   if (parsed === null || parsed.malformed.length > 0) return header;

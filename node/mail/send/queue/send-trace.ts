@@ -1,6 +1,4 @@
-/**
- * The sender's trace records: what was done with each mail, for the page and the command line.
- */
+/** The trace records of `send`, shown in the admin UI and the CLI. */
 import type { Proof } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 
 export interface SendTraceRecord {
@@ -13,14 +11,14 @@ export interface SendTraceRecord {
   /** `host[address]:port`; empty when no connection was made. */
   readonly nextHop: string;
   readonly reply: string;
-  /** Protocol and cipher, null in clear. */
+  /** The protocol and cipher; null if unencrypted. */
   readonly tls: string | null;
-  /** By what the other side was known to be the right one; absent: by nothing. */
+  /** How the next hop was authenticated, if it was. */
   readonly proof?: Proof;
   readonly attempts: number;
-  /** Who asked for it, when an operator did. */
+  /** The operator who gave the command, if any. */
   readonly by?: string;
-  /** What the operator gave as the reason. */
+  /** The operator's reason. */
   readonly reason?: string;
 }
 

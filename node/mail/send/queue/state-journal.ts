@@ -1,14 +1,13 @@
 /**
- * The sender's memory: which mails wait for another attempt, and which have left; durable before anyone acts on it.
+ * The queue journal: which messages are deferred and which have left. Each change is durable before it is acted on.
  *
- * Lines are appended with one fdatasync for all that wait (group commit). The file is written anew when most of its
- * lines are stale. The ids of mails that left are kept for a while, because the mail line, run again after a crash,
- * may queue a copy that has left already (queue-header.ts): such a file is dropped, not sent twice. Those that a waiting mail asks for
- * are kept as long as it waits.
+ * Lines are appended with group commit, and the file is compacted when most are stale. The ids of finished messages are
+ * kept for a while, because the pipeline may queue a copy again after a crash (queue-header.ts); such a file is dropped
+ * instead of being sent twice. Ids that a waiting message refers to are kept for as long as it waits.
  *
- * Errors: a full disk makes the journal wait (`writable` is false) and go on by itself. Any other failure of a write
- * or sync is final: `onBroken` is called once, waiting promises never settle, and nothing must be sent any more,
- * since it could not be marked. The process ends and starts again from what is really on disk.
+ * On a full disk, the journal pauses (`writable` is false) and resumes by itself. Any other write or sync failure is
+ * fatal: `onBroken` is called once, pending promises never settle, and nothing more may be sent. The process then
+ * restarts from the state on disk.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -24,21 +23,21 @@ import {
 } from '#node/storage/queue/queue-state.ts';
 import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
 
-/** Covers a minute of full load: the longest time in which the mail line would repeat what it had queued. */
+/** A minute at full load, which is the longest span that the pipeline could repeat. */
 const GONE_IDS_MAX = 50_000;
-const COMPACT_LINES_MIN = 100_000; // Rewriting costs some MB; below this many lines the file is small anyway.
+const COMPACT_LINES_MIN = 100_000; // Compaction writes a few MB, and a shorter file is small anyway.
 const FULL_DISK_WAIT_MS = 1000;
-const WRITE_CHARS = 512 * 1024; // Compaction gives the event loop back after each piece of this size.
+const WRITE_CHARS = 512 * 1024; // Compaction yields to the event loop after each piece of this size.
 
-/** One waiting mail. The state stays text: 100,000 of them cost some 50 MB, as objects three times that. */
+/** A waiting message. Its state is kept as text: 100,000 take about 50 MB, a third of their size as objects. */
 export interface DeferredMessage {
   readonly line: string;
-  /** Changed in memory when its destination answers again or an operator asks. */
+  /** Changed in memory when the destination recovers or an operator requests a retry. */
   nextAtMs: number;
   readonly held: boolean;
   readonly heldUntilMs: number;
   readonly unreachable: string | null;
-  /** Then something is due, whether its destination can be reached or not: a notice, or its end. */
+  /** When a delay notice or expiry is due, whether or not the destination is reachable. */
   readonly lookAtMs: number;
   /** See `QueuedState`. */
   readonly asksFor: readonly string[];
@@ -47,16 +46,16 @@ export interface DeferredMessage {
 
 export interface StateJournal {
   readonly waiting: ReadonlyMap<string, DeferredMessage>;
-  /** True when this id has left (or was removed) not long ago. */
+  /** Whether this id was recently delivered or removed. */
   hasLeft(queueId: string): boolean;
-  /** Remembers the state; resolves when it is durable. */
+  /** Stores the state and resolves when it is durable. */
   put(state: QueuedState): Promise<void>;
-  /** The mail has left or was removed; resolves when that is durable. Only then may its file go. */
+  /** Records that the message has left or was removed. Its file may be deleted only once this resolves. */
   gone(queueId: string): Promise<void>;
-  /** These ids may be queued again; resolves when that is durable. */
+  /** Allows these ids to be queued again. Resolves when that is durable. */
   forget(queueIds: readonly string[]): Promise<void>;
   readonly writable: boolean;
-  /** Resolves when everything given so far is durable. */
+  /** Resolves when all earlier changes are durable. */
   close(): Promise<void>;
 }
 
@@ -78,7 +77,7 @@ interface Loaded {
   readonly waiting: Map<string, DeferredMessage>;
   readonly left: Set<string>;
   readonly lines: number;
-  /** Where the complete lines end. */
+  /** The end of the last complete line. */
   readonly sizeBytes: number;
 }
 
@@ -111,16 +110,16 @@ export async function openStateJournal(
   const path = journalPath(layout);
   const { waiting, left, lines, sizeBytes } = load(path, log, lookAt);
   let file = await open(path, 'a', FILE_MODE);
-  await file.truncate(sizeBytes); // A torn last line was never promised to anyone.
+  await file.truncate(sizeBytes); // A torn last line was never acknowledged.
   await syncNamesIn(layout.queueState);
   let fileBytes = sizeBytes;
   let fileLines = lines;
-  /** So many ids of mails that left are no reason to write the file anew. */
+  /** This many ids of finished messages do not count as stale. */
   let leftKept = GONE_IDS_MAX;
   let batch: string[] = [];
   let waiters: (() => void)[] = [];
   let running: Promise<void> | null = null;
-  /** Ended by `commitAll` itself: a caller whose line is committed may append the next one before the promise has settled. */
+  /** Cleared by `commitAll` itself, because a caller may append again before `running` has settled. */
   let isRunning = false;
   let writable = true;
   let broken = false;
@@ -175,9 +174,9 @@ export async function openStateJournal(
     fileLines += lines.length;
   }
 
-  /** Appends wait meanwhile; what changed after it was written here is appended behind it. */
+  /** Appends wait during compaction, so concurrent changes end up after the snapshot. */
   async function compact(): Promise<void> {
-    await syncNamesIn(layout.queueReady); // Files of forgotten ids must really be gone.
+    await syncNamesIn(layout.queueReady); // The removal of their files must be durable before ids are forgotten.
     const askedFor = new Set([...waiting.values()].flatMap(({ asksFor }) => asksFor));
     for (const id of left) {
       if (left.size <= GONE_IDS_MAX) break;
@@ -192,7 +191,7 @@ export async function openStateJournal(
       await next.datasync();
     } catch (error) {
       await next.close();
-      if ((error as NodeJS.ErrnoException).code === 'ENOSPC') return; // The old file is complete and goes on.
+      if ((error as NodeJS.ErrnoException).code === 'ENOSPC') return; // The old file is complete and stays in use.
       throw error;
     }
     await next.close();
@@ -223,7 +222,7 @@ export async function openStateJournal(
       return append(JSON.stringify({ gone: queueId }));
     },
     async forget(queueIds) {
-      await syncNamesIn(layout.queueReady); // Their old files must really be gone.
+      await syncNamesIn(layout.queueReady); // The removal of their old files must be durable first.
       for (const queueId of queueIds) left.delete(queueId);
       await Promise.all(queueIds.map((forgotten) => append(JSON.stringify({ forgotten }))));
     },

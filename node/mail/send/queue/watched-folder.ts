@@ -1,22 +1,19 @@
-/**
- * Tells of the files in a folder: at once when one appears (a doorbell), and again and again by listing it, because
- * a notification can be lost.
- */
+/** Reports the files in a folder: immediately through a watcher, and by periodic listing because notifications can be lost. */
 import { type FSWatcher, watch } from 'node:fs';
 import { opendir } from 'node:fs/promises';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const SCAN_MS = 10_000; // A lost notification costs a mail this time, and that of a listing.
-const NAMES_PER_BATCH = 256; // Between two turns of the event loop.
-const PAUSE_MS = 100; // After so many names: a long queue makes a listing last longer, not cost more in a second.
+const SCAN_MS = 10_000; // A lost notification delays a message by this plus the duration of a listing.
+const NAMES_PER_BATCH = 256; // Per event loop turn.
+const PAUSE_MS = 100; // After each batch, so that a long queue makes a listing slower rather than more expensive per second.
 
 export interface WatchedFolder {
   stop(): void;
 }
 
 /**
- * `tell` gets each name; `listed` is true when it was found by listing, false when something happened to it (it may be
- * gone). Resolves after the first listing.
+ * `onFile` gets each name. `listed` is true if a listing found it, and false for a notification, when the file may be
+ * gone. Resolves after the first listing.
  */
 export async function watchedFolder(
   folder: string,

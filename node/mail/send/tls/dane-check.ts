@@ -1,9 +1,9 @@
 /**
- * Is the certificate of a mail server the one that its TLSA records name (RFC 7672 §3)?
+ * Verifies a mail server's certificate against its TLSA records (RFC 7672 §3).
  *
- * Usage 3 names the server's own certificate: neither its dates nor its names matter. Usage 2 names an authority, and
- * OpenSSL judges the path from it as it does with any authority. It has to know it before the handshake, while the
- * record may hold no more than its digest: the first connection learns the certificate, the next one uses it.
+ * Usage 3 pins the server's own certificate, whose dates and names are ignored. Usage 2 pins a CA, from which OpenSSL
+ * validates the path as usual. OpenSSL needs that certificate before the handshake, but the record may hold only its
+ * digest, so the first connection learns the certificate and the next one uses it.
  */
 
 import type { X509Certificate } from 'node:crypto';
@@ -29,19 +29,19 @@ import {
 const ANCHORS_MAX = 1000;
 const CHAIN_MAX = 20;
 
-/** `learned`: connect again, an authority is known now. */
+/** `learned`: a CA certificate has just been learned, so connect again. */
 export type DaneVerdict = 'right' | 'learned' | { readonly code: string; readonly text: string };
 
 export interface DaneCheck {
   readonly options: ConnectionOptions;
-  /** Of a connection that was made with `options`. */
+  /** Checks a connection that was made with `options`. */
   verdictOn(socket: TLSSocket): DaneVerdict;
 }
 
 export type DaneChecks = (requirement: DaneRequirement) => DaneCheck;
 
 export function daneChecks(): DaneChecks {
-  /** Certificates of authorities, by the record that names them. */
+  /** CA certificates, by the TLSA record that matches them. */
   const anchors = new LRUCache<string, X509Certificate>({ max: ANCHORS_MAX });
 
   function anchorOf(record: Tlsa): X509Certificate | null {
@@ -66,7 +66,7 @@ export function daneChecks(): DaneChecks {
     return {
       options: {
         secureContext: createSecureContext({ ...MODERN, ca, allowPartialTrustChain: true }),
-        rejectUnauthorized: false, // The verdict is ours.
+        rejectUnauthorized: false, // `verdictOn` decides instead.
         checkServerIdentity: (_host, certificate) => identityFault(names, certificate),
       },
       verdictOn(socket) {
@@ -81,13 +81,13 @@ export function daneChecks(): DaneChecks {
   };
 }
 
-/** Undefined: it is for one of the names. */
+/** Returns undefined if the certificate matches one of the names. */
 function identityFault(names: readonly string[], certificate: PeerCertificate): Error | undefined {
   const faults = names.map((name) => checkServerIdentity(name, certificate));
   return faults.includes(undefined) ? undefined : faults[0];
 }
 
-/** The server's own certificate first, then what it has sent of its issuers. */
+/** The server's own certificate, followed by the issuers that it sent. */
 function chainOf(socket: TLSSocket): X509Certificate[] {
   const chain: X509Certificate[] = [];
   let next: { raw?: Buffer; issuerCertificate?: unknown } | undefined = socket.getPeerCertificate(true);

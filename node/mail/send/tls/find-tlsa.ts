@@ -1,8 +1,8 @@
 /**
- * Which TLSA records hold for a mail server, and for which names its certificate may be (RFC 7672 §2.2.2, §2.2.3, §3.2.2).
+ * Finds a mail server's TLSA records and the names that its certificate may have (RFC 7672 §2.2.2, §2.2.3, §3.2.2).
  *
- * Errors: rejects with `DnsFault` when a look-up fails. The server then counts as one that cannot be reached: whoever can
- * suppress an answer could otherwise switch the protection off.
+ * Rejects with `DnsFault` if a lookup fails. The server then counts as unreachable; otherwise, suppressing a DNS
+ * response would disable DANE.
  */
 
 import { isIP } from 'node:net';
@@ -15,9 +15,9 @@ import {
 import { isUsable, type Tlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
 
-const TLSA_MAX = 50; // Far more than any roll-over needs.
+const TLSA_MAX = 50; // Far more than any key rollover needs.
 
-/** `nextHop`: the domain of the mail and what it is an alias of. Null: the server promises nothing. */
+/** `nextHop` is the recipient domain and its CNAME target. Returns null if the server has no secure TLSA records. */
 async function findTlsa(
   dns: SecureDns,
   host: string,
@@ -35,7 +35,7 @@ async function findTlsa(
   return null;
 }
 
-/** Where to look: behind the aliases first. An unsigned zone is not asked, since some of them answer wrongly. */
+/** The TLSA base domains, CNAME target first. Unsigned zones are not queried, because some respond incorrectly. */
 async function basesOf(dns: SecureDns, host: string): Promise<string[]> {
   const [v4, v6] = await Promise.all([dns(host, 'A'), dns(host, 'AAAA')]);
   const { owner } = v4.records.length > 0 ? v4 : v6;
@@ -58,14 +58,14 @@ function tlsaIn(data: unknown): Tlsa {
 export interface RequirementSources {
   readonly port: number;
   readonly policy: StsPolicy | null;
-  /** Null: DANE is not looked for. */
+  /** Null disables DANE. */
   readonly dns: SecureDns | null;
 }
 
 /**
- * What the domain of a mail demands of a connection to one of its mail servers.
- * `nextHop`: the domain and what it is an alias of; null when the way from there to the host is not signed. Null: nothing
- * may go there. Rejects with `DnsFault` when the lookup fails.
+ * The recipient domain's TLS requirement for one of its mail servers; null if that server must not be used. `nextHop`
+ * is the domain and its CNAME target, or null if the MX records are unsigned. Rejects with `DnsFault` if a lookup
+ * fails.
  */
 export async function requirementAt(
   host: string,
@@ -73,7 +73,7 @@ export async function requirementAt(
   { port, policy, dns }: RequirementSources,
 ): Promise<TlsRequirement | null> {
   const dane = dns && nextHop ? await findTlsa(dns, host, port, nextHop) : null;
-  if (dane !== null) return dane; // Whatever the policy says: these names are proven by DNSSEC.
+  if (dane !== null) return dane; // DANE overrides MTA-STS, because DNSSEC authenticates these names.
   if (policy === null) return NO_REQUIREMENT;
   return policy.mode !== 'enforce' || isAllowedMx(policy, host) ? { kind: 'mta-sts', policy } : null;
 }

@@ -1,9 +1,9 @@
 /**
- * The MTA-STS policies of the domains that mail goes to: found, kept, renewed (RFC 8461 §3, §5.1).
+ * Discovers, caches and refreshes the MTA-STS policies of recipient domains (RFC 8461 §3, §5.1).
  *
- * A policy that was once seen holds until it ends, whatever DNS and HTTPS say meanwhile: who can suppress them could
- * otherwise switch the protection off. So policies are kept on disk, and read anew long before they end. Mail waits for a
- * policy only where none is known yet, or another one is announced. Without a valid one it goes as to any domain.
+ * A cached policy applies until it expires, whatever DNS and HTTPS return; otherwise, blocking them would disable it.
+ * Policies are therefore stored on disk and refreshed long before they expire. Delivery waits for a fetch only if no
+ * policy is cached or a new one is announced. Without a valid policy, mail is delivered normally.
  */
 
 import { readFileSync } from 'node:fs';
@@ -15,33 +15,33 @@ import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const POLICIES_MAX = 20_000; // Some MB.
-const USE_NOTED_MS = 86_400_000; // More often is not worth a write.
+const POLICIES_MAX = 20_000; // A few MB.
+const USE_NOTED_MS = 86_400_000; // More frequent updates are not worth a write.
 
-const LOOKUP_TTL_MS = 60_000; // For so long one look at DNS serves all connections to a domain.
-const FETCH_AGAIN_MS = 300_000; // RFC 8461 §3.3: after a failure, not before five minutes.
-const RENEW_MS = 86_400_000; // §3.3: a policy is read anew once a day, so that it never ends in the cache.
-const USED_MS = 30 * 86_400_000; // To whom nobody writes any more, the policy is found again at the next mail.
+const LOOKUP_TTL_MS = 60_000; // One DNS lookup serves all connections to a domain for this long.
+const FETCH_AGAIN_MS = 300_000; // At least five minutes between attempts after a failure (RFC 8461 §3.3).
+const RENEW_MS = 86_400_000; // §3.3: refreshed daily, so that it never expires in the cache.
+const USED_MS = 30 * 86_400_000; // Unused policies are not refreshed. The next message fetches them again.
 const FAILURES_MAX = 20_000;
 const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)*$/i;
 
 export interface StsPorts {
-  /** TXT records of a name. Rejects as `dns.resolveTxt` does. */
+  /** Looks up TXT records. Rejects like `dns.resolveTxt`. */
   readonly txt: (name: string) => Promise<string[][]>;
-  /** Over HTTPS with a verified certificate, no redirect followed. */
+  /** An HTTPS GET that verifies the certificate and follows no redirects. */
   readonly get: (url: string) => Promise<FetchResult>;
-  /** File in which policies outlive a restart. */
+  /** The file that stores policies across restarts. */
   readonly path: string;
   readonly now: () => number;
   readonly log: Log;
-  /** A policy is announced and cannot be had; `type` as in RFC 8460 §4.3.2.2. */
+  /** Called if an announced policy cannot be fetched. `type` is from RFC 8460 §4.3.2.2. */
   readonly onFault?: (domain: string, type: string) => void;
 }
 
 export interface StsPolicies {
-  /** The policy for mail to this domain, enforced or tested; null: none. Never rejects. */
+  /** The domain's policy in `enforce` or `testing` mode, or null. Never rejects. */
   policyOf(domain: string): Promise<StsPolicy | null>;
-  /** Reads those anew that are a day old, one after the other; now and then. */
+  /** Refreshes the policies that are a day old, one at a time. Call periodically. */
   renew(): Promise<void>;
 }
 
@@ -51,7 +51,7 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
   const lookups = new Map<string, { atMs: number; policy: Promise<StoredPolicy | null> }>();
   const notBeforeMs = boundedCache<number>(FAILURES_MAX);
   const isOld = ({ fetchedAtMs, maxAgeS }: StoredPolicy): boolean =>
-    now() - fetchedAtMs >= Math.min(RENEW_MS, maxAgeS * 500); // Half of its time.
+    now() - fetchedAtMs >= Math.min(RENEW_MS, maxAgeS * 500); // Half of its max_age.
 
   async function current(domain: string): Promise<StoredPolicy | null> {
     const known = kept.valid(domain);
@@ -66,12 +66,12 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
   const announcedId = (domain: string): Promise<string | null> =>
     ports.txt(`_mta-sts.${domain}`).then(stsIdIn, () => null);
 
-  /** Null: not now. What is known stays. */
+  /** Returns null on failure or during the backoff, leaving any cached policy in place. */
   async function fetched(domain: string, id: string): Promise<StoredPolicy | null> {
     if (now() < (notBeforeMs.get(domain) ?? 0)) return null;
     notBeforeMs.set(domain, now() + FETCH_AGAIN_MS);
     const result = await ports.get(`https://mta-sts.${domain}/.well-known/mta-sts.txt`);
-    // §3.2: the media type tells a policy from something that strangers may put on the same server.
+    // §3.2: the media type distinguishes a policy from user content on the same server.
     const isText = result.kind === 'ok' && /^text\/plain\b/i.test(result.mediaType);
     const policy = isText ? parseStsPolicy(Buffer.from(result.bytes).toString()) : null;
     if (policy === null) {
@@ -88,7 +88,7 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
 
   return {
     async policyOf(domain) {
-      if (!HOST_NAME.test(domain)) return null; // An address literal, or what would end the name in the URL.
+      if (!HOST_NAME.test(domain)) return null; // An address literal, or a name that is unsafe in a URL.
       let lookup = lookups.get(domain);
       if (lookup === undefined || now() - lookup.atMs >= LOOKUP_TTL_MS || now() < lookup.atMs) {
         for (const [name, { atMs }] of lookups) if (now() - atMs >= LOOKUP_TTL_MS) lookups.delete(name);
@@ -122,7 +122,7 @@ const storeSchema = z.record(
     maxAgeS: z.number(),
     mx: z.array(z.string()),
     fetchedAtMs: z.number(),
-    /** The last mail to the domain, to the day; absent: none since it was read. */
+    /** The last message to the domain, accurate to a day; absent if there was none since the fetch. */
     usedAtMs: z.number().optional(),
   }),
 );
@@ -130,15 +130,15 @@ const storeSchema = z.record(
 export type StoredPolicy = z.infer<typeof storeSchema>[string];
 
 export interface PolicyStore {
-  /** Null: none, or its time is over. */
+  /** Returns null if there is no policy or it has expired. */
   valid(domain: string): StoredPolicy | null;
   put(domain: string, policy: StoredPolicy): void;
-  /** Mail goes there. */
+  /** Records that the policy is in use. */
   use(domain: string): void;
   all(): readonly [string, StoredPolicy][];
 }
 
-/** MTA-STS policies on disk: they hold over restarts, until each one's time is over. */
+/** Stores MTA-STS policies on disk until they expire. */
 export function openPolicyStore(path: string, now: () => number, log: Log): PolicyStore {
   const kept = new Map<string, StoredPolicy>(Object.entries(readStore(path, log)));
 
@@ -148,7 +148,7 @@ export function openPolicyStore(path: string, now: () => number, log: Log): Poli
   }
 
   function put(domain: string, policy: StoredPolicy): void {
-    kept.delete(domain); // The newest last.
+    kept.delete(domain); // Moves it to the end, as the newest.
     kept.set(domain, policy);
     for (const [old] of kept) {
       if (valid(old) !== null && kept.size <= POLICIES_MAX) continue;

@@ -1,6 +1,6 @@
 /**
- * Counts how TLS with other domains' mail servers goes, for reports to them (RFC 8460) and for the page: one entry a
- * connection, in memory, on disk now and then. What a crash takes along are the counts of a minute.
+ * Counts the TLS outcome of each connection to other domains' mail servers, for TLS reports (RFC 8460) and the admin
+ * UI. The counts are saved periodically, so a crash loses at most a minute.
  */
 
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
@@ -24,26 +24,26 @@ import {
 
 const WRITE_MS = 60_000;
 const RETENTION_DAYS = 30;
-const DOMAINS_MAX = 20_000; // Some MB. The mails of the others leave as ever, uncounted.
-const POLICIES_MAX = 20; // Of one domain and day: who changes them more often hides something.
+const DOMAINS_MAX = 20_000; // A few MB. Mail to further domains is delivered but not counted.
+const POLICIES_MAX = 20; // Per domain and day. No legitimate domain changes its policy more often.
 const FAULTS_MAX = 50;
 
 export interface TlsSession {
-  /** That the mail is for. */
+  /** The recipient domain. */
   readonly domain: string;
   readonly demand: TlsRequirement;
-  /** Of the mail server; empty: none was reached. */
+  /** The mail server; empty if none was reached. */
   readonly host: string;
   readonly address: string;
-  /** Our own address. */
+  /** Our source address. */
   readonly from?: string;
-  /** Why it was not as the policy wants it, or not encrypted; null: all was well. */
+  /** Why the connection was unencrypted or violated the policy; null on success. */
   readonly fault: string | null;
 }
 
 export interface TlsStatistics {
   note(session: TlsSession): void;
-  /** The policy of a domain could not be had; `type` as in RFC 8460 §4.3.2.2. */
+  /** Records that a domain's policy could not be fetched. `type` is from RFC 8460 §4.3.2.2. */
   noPolicy(domain: string, type: string): void;
   stop(): Promise<void>;
 }
@@ -72,7 +72,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     return writing;
   };
 
-  /** What belongs to yesterday is written before today begins. */
+  /** Saves the counts, and completes the previous day's file before starting a new day. */
   async function rotate(): Promise<void> {
     await save();
     const today = dayOf(now());

@@ -1,9 +1,9 @@
 /**
- * What `send` does for webmail beside the mails: it stays in touch with each webmail server, takes what partners have written there,
- * copies mailboxes between the servers, and tells `web` how they are.
+ * Polls each webmail server: fetches what external users have submitted, replicates mailboxes between the servers, and
+ * publishes their status to `web`.
  *
- * A post goes through `waits` → `taken` on this gateway and stays at its server until then, so that a crash at any moment repeats a step
- * and loses nothing.
+ * An item stays on its server until it has gone from `waits` to `taken` on this gateway, so a crash can repeat a step
+ * but loses nothing.
  */
 
 import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
@@ -24,34 +24,34 @@ import { endedPost, openPostsFolder } from './posts-folder.ts';
 import { createReplicator } from './replicator.ts';
 import type { DialServer, ServerError } from './server-client.ts';
 
-const FREE_DIGITS = 2; // The disk of a server is never quite still; that is no news.
+const FREE_DIGITS = 2; // Free space is rounded, so that small fluctuations do not rewrite the status file.
 
 export interface CourierPorts {
   readonly layout: Pick<Layout, 'webmailPosts' | 'webmailState'>;
-  /** Names this gateway. */
+  /** This gateway's name. */
   readonly gateway: string;
   readonly dial: DialServer;
-  /** Tells the names in a folder, again and again, until it is stopped. */
+  /** Reports the files in a folder repeatedly until it is stopped. */
   readonly watch: (
     folder: string,
     onFile: (file: string) => void,
     log: Log,
   ) => Promise<{ readonly stop: () => void }>;
   readonly now: () => number;
-  /** A server answers that did not before. */
+  /** Called when a server becomes reachable. */
   readonly onBack: (name: string) => void;
   readonly log: Log;
 }
 
 export interface Courier {
-  /** The servers or their settings have changed. */
+  /** Call when the servers or their settings change. */
   update(file: WebmailFile | null): void;
   stop(): Promise<void>;
 }
 
 interface Server {
   readonly followed: FollowedServer;
-  /** The posts that it had when it answered last; null: it does not answer. */
+  /** The items in its last response; null while it is unreachable. */
   listed: ReadonlySet<string> | null;
 }
 
@@ -107,7 +107,7 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
     const isNew = before?.problem?.kind !== kind;
     if (isNew) log.warn({ server: name, error: message }, 'webmail server');
     const sinceMs = isNew ? now() : (before?.problem?.sinceMs ?? now());
-    // As long as all was well it was seen again and again, without a word in the file.
+    // A healthy server's polls are not written to the file, so it was last seen just now.
     const seenAtMs = server.listed === null ? (before?.seenAtMs ?? null) : now();
     states.set(name, {
       name,

@@ -1,6 +1,6 @@
 /**
- * Stays in touch with one webmail server: makes the gateway known there, tells it the settings, and takes what partners have written.
- * One that hangs or talks nonsense holds up nobody else.
+ * Long-polls one webmail server: pairs the gateway with it, sends the settings and fetches submitted items. A server
+ * that hangs or misbehaves does not affect the others.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -16,7 +16,7 @@ const RETRY_MAX_MS = 30_000;
 type SharedState = Pick<WebmailFile, 'settings'>;
 
 export interface FollowPorts {
-  /** Names this gateway. */
+  /** This gateway's name. */
   readonly gateway: string;
   readonly posts: PostsFolder;
   readonly dial: DialServer;
@@ -27,9 +27,9 @@ export interface FollowPorts {
 
 export interface FollowedServer {
   readonly line: ServerClient;
-  /** What it has to know has changed. */
+  /** Sends changed settings to the server. */
   tell(shared: SharedState): void;
-  /** The mail line is done with this post. */
+  /** Call when `protect` has finished with this item. */
   ended(name: string): void;
   stop(): Promise<void>;
 }
@@ -38,9 +38,9 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   const { gateway, posts, dial, onNews, onFault, log } = ports;
   const client = serverClient(route, dial);
   let shared = first;
-  /** What it knows; null: it must be sent again. */
+  /** The state that the server has; null if it must be sent again. */
   let known: SharedState | null = null;
-  /** Posts that it knows to be here. */
+  /** The items whose receipt has been acknowledged to the server. */
   const kept = new Set<string>();
   let stopped = false;
   let wake = (): void => {};
@@ -66,7 +66,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       const found = await client
         .fetch(`${path}?gateway=${encodeURIComponent(gateway)}`)
         .catch((error: ServerError) => {
-          if (error.status === 404) return null; // With another gateway.
+          if (error.status === 404) return null; // Another gateway has claimed it.
           throw error;
         });
       if (found === null) return;
@@ -130,7 +130,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   const beside = (what: () => Promise<void>): void => {
     what()
       .catch(() => wait(RETRY_MIN_MS).then(what))
-      .catch(() => {}); // The next question for news fails, too, and says why.
+      .catch(() => {}); // The next poll fails too, and reports the error.
   };
   return {
     line: client,
@@ -150,7 +150,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
 
 const isSame = (item: unknown, other: unknown): boolean => JSON.stringify(item) === JSON.stringify(other);
 
-/** The same on all gateways of a cluster, and of no use to anybody. */
+/** Identifies the cluster. It is the same on all its gateways and reveals nothing. */
 const ownerOf = (settings: object): string =>
   createHash('sha256')
     .update(`owner of mailboxes ${(settings as { nameKey?: string }).nameKey ?? ''}`)

@@ -1,9 +1,10 @@
 /**
- * What came from webmail servers, on this gateway: `protect` takes it into the mail line and marks it (node/mail/protect/webmail/incoming-posts.ts).
+ * Stores the items fetched from webmail servers. `protect` imports and renames them
+ * (node/mail/protect/webmail/incoming-posts.ts).
  *
- *   <name>.sgf            waits for the mail line
- *   <name>.sgf.taken      is in it: its server may remove its own
- *   <name>.sgf.refused    cannot be taken: its octets stay here for an operator
+ *   <name>.sgf            waiting to be imported
+ *   <name>.sgf.taken      imported; the server may delete its copy
+ *   <name>.sgf.refused    rejected; kept for an operator
  */
 
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
@@ -16,22 +17,22 @@ import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 const SUFFIX = '.sgf';
 const ENDED = /^(.+)\.sgf\.(taken|refused)$/;
 const REFUSED_KEPT_MS = 30 * 86_400_000;
-const MARK_KEPT_MS = 60_000; // A server that is asked now may have answered before.
+const MARK_KEPT_MS = 60_000; // A server's latest response may be out of date.
 
 export type PostState = 'absent' | 'waits' | 'taken' | 'refused';
 
 export interface PostsFolder {
   stateOf(name: string): PostState;
-  /** Durable when it resolves. */
+  /** Durable once it resolves. */
   save(name: string, octets: Readable): Promise<void>;
-  /** Its server has removed its own. */
+  /** Call once the server has deleted its copy. */
   done(name: string): void;
-  /** Removes marks that no server asks for any more, and what was refused long ago. Gives how many are refused. */
+  /** Removes imported items that no server lists any more, and old rejected ones. Returns the number of rejected items left. */
   tidy(isListed: (name: string) => boolean, nowMs: number): number;
   close(): Promise<void>;
 }
 
-/** The post that a file name speaks of when the mail line is done with it; null: it is not. */
+/** The item's name if the file is marked as imported or rejected; otherwise null. */
 export const endedPost = (file: string): string | null => ENDED.exec(file)?.[1] ?? null;
 
 export async function openPostsFolder(folder: string): Promise<PostsFolder> {

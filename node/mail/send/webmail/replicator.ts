@@ -1,4 +1,4 @@
-/** Sees to it that the webmail servers hold the same: copies when one has changed, and knows since when one lacks something. */
+/** Replicates changes between the webmail servers, and tracks since when each has been behind. */
 
 import { z } from 'zod';
 import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
@@ -7,14 +7,14 @@ import { type ServerClient, ServerError } from './server-client.ts';
 
 const CONCURRENCY = 4;
 
-const PAUSE_MS = 2000; // Mails come to each server by themselves: most rows are the same already.
+const PAUSE_MS = 2000; // Messages are delivered to each server directly, so most rows already match.
 const AFTER_FAULT_MS = 15_000;
 const LONG_MS = 10_000; // A replication that takes longer is shown to administrators.
 
 export interface Replicator {
-  /** What a server has said last. */
+  /** Records a server's latest poll response. */
   onResults(client: ServerClient, response: PollResponse): void;
-  /** It does not answer, or is not one of ours any more. */
+  /** Call when a server is unreachable or removed. */
   away(name: string): void;
   behindSinceMs(name: string): number | null;
   stop(): Promise<void>;
@@ -33,9 +33,9 @@ export function createReplicator(ports: {
 }): Replicator {
   const { gateway, now, onChange, log } = ports;
   const online = new Map<string, OnlineServer>();
-  /** `from to` → the change of `from` that `to` has. */
+  /** For each pair of servers, the last change of the source that the target has. */
   const done = new Map<string, string>();
-  /** The same, of failed sign-ins. */
+  /** The same for failed sign-ins. */
   const failedMarks = new Map<string, string>();
   const behind = new Map<string, number>();
   let timer: NodeJS.Timeout | undefined;
@@ -79,7 +79,7 @@ export function createReplicator(ports: {
     }
   }
 
-  /** Behind the mailboxes, and never in their way. */
+  /** Runs after the mailboxes, and never fails their replication. */
   async function copyFailures(from: OnlineServer, to: OnlineServer): Promise<void> {
     const pair = pairOf(from, to);
     const mark = failedMarks.get(pair) ?? '';
@@ -121,7 +121,7 @@ export function createReplicator(ports: {
       const isBack = !online.has(client.way.name);
       online.set(client.way.name, { line: client, news: response });
       if (isBack && timer)
-        resume(); // What it was waited for may be over.
+        resume(); // The pause may have been caused by this server.
       else schedule();
     },
     away: (name) => void online.delete(name),
@@ -140,7 +140,7 @@ const changesSchema = z.object({ changes: z.array(rowSchema.extend({ number: z.n
 const copyingSchema = z.object({ granted: z.boolean(), store: z.string().max(40), last: z.number() });
 const seenSchema = z.object({ number: z.number() });
 const wantedSchema = z.object({ wanted: z.array(z.string().max(400)) });
-/** `mark`: an older server has none, and tells all of them each time. */
+/** An older server sends no `mark` and returns all entries each time. */
 const failedSchema = z
   .object({ failures: z.array(z.unknown()), right: z.object({}).loose(), mark: z.string().default('') })
   .loose();
@@ -149,16 +149,16 @@ const lostSchema = z.object({ rows: z.array(rowSchema) });
 type Row = z.infer<typeof rowSchema>;
 
 interface CopiedUntil {
-  /** False: another gateway does it now. */
+  /** False if another gateway holds the replication lease. */
   readonly isOurs: boolean;
-  /** Number of the last change that `to` has. */
+  /** The number of the last change that `to` has. */
   readonly last: number;
 }
 
 /**
- * Carries what one webmail server has to another that has not: neither connects to anybody. Both keep rows that can be merged in any
- * order, so that a turn that breaks off, or is done by two gateways, harms nothing.
- * `holder`: names this gateway. Rejects with `ServerError`.
+ * Copies changes from one webmail server to another, since the servers make no connections themselves. Rows can be
+ * merged in any order, so an interrupted or duplicated run is harmless. `holder` is this gateway's name. Rejects with
+ * `ServerError`.
  */
 async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopiedUntil> {
   const ask = () => from.ask('POST', '/copying', copyingSchema, { holder });
@@ -176,14 +176,14 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
     );
     number = newest.number;
     await to.tell('PUT', `/seen/${store}`, { number });
-    await ask(); // It goes on being ours.
+    await ask(); // Renews the lease.
   }
   return { isOurs: true, last };
 }
 
 /**
- * Whoever guesses passwords is to have as many tries with two servers as with one. `mark`: what this gave the last time. Rejects with
- * `ServerError`.
+ * Shares failed sign-ins, so that a second server does not give an attacker more guesses. `mark` is the previous
+ * result. Rejects with `ServerError`.
  */
 async function copyFailedSignIns(from: ServerClient, to: ServerClient, mark: string): Promise<string> {
   const path = `/failed-sign-ins?after=${encodeURIComponent(mark)}`;
@@ -193,7 +193,7 @@ async function copyFailedSignIns(from: ServerClient, to: ServerClient, mark: str
   return next;
 }
 
-/** Octets that are gone from the disk of `to` and that `from` still has. */
+/** Restores content that is missing from the disk of `to`. */
 async function replaceLost(from: ServerClient, to: ServerClient): Promise<void> {
   const { rows } = await to.ask('GET', '/lost', lostSchema);
   await each(rows, (row) => copyOctets(from, to, row));
@@ -214,7 +214,7 @@ async function copyOctets(from: ServerClient, to: ServerClient, { key, row }: Ro
     const content = await from.fetch(path);
     await to.give(`${path}?row=${encodeURIComponent(JSON.stringify(row))}`, content);
   } catch (error) {
-    if (error instanceof ServerError && error.status === 404) return; // Gone meanwhile: its row says so in the next turn.
+    if (error instanceof ServerError && error.status === 404) return; // Deleted in the meantime. The next run copies its updated row.
     throw error;
   }
 }

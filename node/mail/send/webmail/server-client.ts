@@ -1,7 +1,8 @@
 /**
- * Questions to one webmail server, on connections that are kept: a quiet gateway has one.
+ * An HTTP client for one webmail server, with keep-alive connections. An idle gateway has one.
  *
- * Errors: `ServerError`, whose kind says what an operator can do. Nothing that the server says is believed beyond its form.
+ * Rejects with `ServerError`, whose `kind` tells an operator what to do. Responses are untrusted and only validated for
+ * shape.
  */
 
 import { Agent, type IncomingMessage, request } from 'node:http';
@@ -15,13 +16,13 @@ import type { WebmailProblem, WebmailRoute } from '#node/storage/queue/webmail-s
 import { securedSocket, WrongServerError } from './webmail-tls.ts';
 
 const CONNECT_MS = 10_000;
-const RESPONSE_TIMEOUT_MS = 40_000; // Without an octet; a question for news waits 25 s.
-/** A kept connection that its server has ended. */
+const RESPONSE_TIMEOUT_MS = 40_000; // An idle timeout. A long poll takes 25 s.
+/** The errors on a keep-alive connection that the server has closed. */
 const STALE = new Set(['ECONNRESET', 'EPIPE']);
 const JSON_BYTES_MAX = 32 * 1024 * 1024;
 const FAULT_CHARS_MAX = 200;
 
-/** A connection to one of the host's servers that are not in `avoid`; rejects when there is none. */
+/** Connects to one of the host's addresses that is not in `avoid`. Rejects if there is none. */
 export type DialServer = (
   host: string,
   port: number,
@@ -49,17 +50,17 @@ export interface Octets {
 
 export interface ServerClient {
   readonly way: WebmailRoute;
-  /** `body`: sent as JSON. */
+  /** `body` is sent as JSON. */
   tell(method: Method, path: string, body?: object): Promise<void>;
   ask<T>(method: Method, path: string, form: ZodType<T>, body?: object): Promise<T>;
-  /** To be read to its end, or destroyed. */
+  /** The stream must be read to its end or destroyed. */
   fetch(path: string): Promise<Octets>;
   give(path: string, content: Octets): Promise<void>;
   close(): void;
 }
 
 export function serverClient(route: WebmailRoute, dial: DialServer): ServerClient {
-  // Without a limit of its own: what waits in its queue would wait for ever when a connection fails.
+  // No socket limit: queued requests would wait forever if a connection failed.
   const agent = new Agent({ keepAlive: true });
   let isClosed = false;
   agent.createConnection = (_options, callback) => {
@@ -77,7 +78,7 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
       httpRequest.once('response', resolve);
       httpRequest.on('error', (error: Error) => {
         const isOld = !isClosed && httpRequest.reusedSocket && (content === null || Buffer.isBuffer(content));
-        // The server has ended the kept connection just now.
+        // The server has just closed the keep-alive connection.
         if (isOld && STALE.has((error as NodeJS.ErrnoException).code ?? ''))
           put(method, path, content).then(resolve, reject);
         else reject(error instanceof ServerError ? error : new ServerError('away', error.message));
@@ -133,7 +134,7 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
   };
 }
 
-/** At the first of its addresses where the right server answers. */
+/** Connects to the first address at which the expected server answers. */
 async function connected(route: WebmailRoute, dial: DialServer): Promise<TLSSocket> {
   const avoid: string[] = [];
   let fault: ServerError | null = null;

@@ -1,4 +1,4 @@
-/** TLS with a webmail server: each side knows the other by its certificate alone, whoever has issued it. */
+/** Mutual TLS with a webmail server. Each side pins the other's certificate, whoever issued it. */
 
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -10,11 +10,11 @@ export class WrongServerError extends Error {}
 const optionsOf = ({ identity }: WebmailTls): ConnectionOptions => ({
   cert: identity.certificate,
   key: identity.key,
-  rejectUnauthorized: false, // Compared below, before anything is said.
+  rejectUnauthorized: false, // The fingerprint is checked below, before any data is sent.
   minVersion: 'TLSv1.3',
 });
 
-/** Rejects when it takes longer, or when somebody else answers; the socket is closed then. */
+/** Rejects and closes the socket on a timeout or an unexpected certificate. */
 export function securedSocket(socket: Socket, tls: WebmailTls, timeoutMs: number): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const secured = connect({ socket, ...optionsOf(tls) });

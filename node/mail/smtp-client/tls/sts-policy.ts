@@ -1,17 +1,15 @@
-/**
- * What a domain demands of the way to its mail servers: MTA-STS, RFC 8461. Reading and judging only. Pure.
- */
+/** Parses and evaluates MTA-STS policies (RFC 8461). Pure. */
 
 export interface StsPolicy {
   readonly mode: 'enforce' | 'testing' | 'none';
   readonly maxAgeS: number;
-  /** Names of the mail servers, lower case; `*.` in front stands for one label. */
+  /** The allowed MX hosts, in lower case. A leading `*.` matches one label. */
   readonly mx: readonly string[];
 }
 
 const MAX_AGE_S_MAX = 31_557_600; // RFC 8461 §3.2: about a year.
 
-/** The id in the TXT records of `_mta-sts.<domain>` (§3.1); null: the domain has no policy. */
+/** The id in the TXT records of `_mta-sts.<domain>` (§3.1); null if the domain has no policy. */
 export function stsIdIn(records: readonly (readonly string[])[]): string | null {
   const texts = records.map((parts) => parts.join('')).filter((text) => /^v=STSv1\s*;/.test(text));
   const [text] = texts;
@@ -19,14 +17,14 @@ export function stsIdIn(records: readonly (readonly string[])[]): string | null 
   return /;\s*id\s*=\s*([A-Za-z0-9]{1,32})\s*(?:;|$)/.exec(text)?.[1] ?? null;
 }
 
-/** A policy file (§3.2); null: not valid, which is as if there were none. */
+/** Parses a policy file (§3.2). Returns null if it is invalid, which is treated as no policy. */
 export function parseStsPolicy(text: string): StsPolicy | null {
   const fields = new Map<string, string>();
   const mx: string[] = [];
   for (const line of text.split(/\r?\n/)) {
     const [, key = '', value = ''] = /^\s*([A-Za-z0-9][\w.-]*)\s*:\s*(.*?)\s*$/.exec(line) ?? [];
     if (key === 'mx') mx.push(value.toLowerCase());
-    else if (key !== '' && !fields.has(key)) fields.set(key, value); // Of a repeated field the first counts.
+    else if (key !== '' && !fields.has(key)) fields.set(key, value); // The first occurrence of a field wins.
   }
   const mode = fields.get('mode');
   const maxAge = fields.get('max_age') ?? '';
@@ -36,7 +34,7 @@ export function parseStsPolicy(text: string): StsPolicy | null {
   return { mode, maxAgeS: Math.min(Number(maxAge), MAX_AGE_S_MAX), mx };
 }
 
-/** May mail go to this MX host (§4.1)? */
+/** Whether the policy allows this MX host (§4.1). */
 export function isAllowedMx({ mx }: Pick<StsPolicy, 'mx'>, host: string): boolean {
   const name = host.toLowerCase().replace(/\.$/, '');
   return mx.some((pattern) =>

@@ -1,12 +1,12 @@
-/** What went wrong with TLS, in the words of reports (RFC 8460 §4.3). Pure. */
+/** Maps TLS failures to the result types of TLS reports (RFC 8460 §4.3). Pure. */
 
-/** A host that the domain's MTA-STS policy does not name. */
+/** The host is not in the domain's MTA-STS policy. */
 export const NOT_IN_POLICY = 'ESTSPOLICY';
-/** What protects the hosts of the domain cannot be looked up now. */
+/** The TLSA lookup failed. */
 export const NO_TLSA = 'ETLSA';
-/** The certificate is none that the TLSA records name. */
+/** The certificate matches no TLSA record. */
 export const TLSA_MISMATCH = 'TLSA_MISMATCH';
-/** No TLSA record of the host can judge a certificate. */
+/** None of the host's TLSA records is usable. */
 export const TLSA_UNUSABLE = 'TLSA_UNUSABLE';
 export const NO_STARTTLS = 'NO_STARTTLS';
 
@@ -28,7 +28,7 @@ const TYPES: Readonly<Record<string, string>> = {
   INVALID_PURPOSE: 'certificate-not-trusted',
 };
 
-/** `code`: as OpenSSL and Node name it, or one of ours. */
+/** `code` comes from OpenSSL, Node or this file. */
 export function failureTypeOf(code: string): string {
   return TYPES[code] ?? (/^UNABLE_TO_/.test(code) ? 'certificate-not-trusted' : 'validation-failure');
 }

@@ -1,6 +1,6 @@
 /**
- * What a domain itself demands of the way to its mail server, beside what our own route says, and by what a connection
- * has proven to be that way. DANE goes before MTA-STS (RFC 8461 §2).
+ * A recipient domain's TLS requirement, how it combines with the route's TLS level, and how a connection was
+ * authenticated. DANE takes precedence over MTA-STS (RFC 8461 §2).
  */
 
 import { type ConnectionOptions, createSecureContext, getCACertificates } from 'node:tls';
@@ -9,7 +9,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { StsPolicy } from './sts-policy.ts';
 import type { Tlsa } from './tlsa.ts';
 
-/** For opportunistic TLS anything is better than clear text. Elsewhere TLS 1.2 with AEAD and 1.3. */
+/** For opportunistic TLS, any version is better than plain text. Other levels need TLS 1.3, or 1.2 with AEAD. */
 const LEGACY = { minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
 export const MODERN = {
   minVersion: 'TLSv1.2',
@@ -19,35 +19,35 @@ export const MODERN = {
 
 export interface DaneRequirement {
   readonly kind: 'dane';
-  /** What the zone publishes for this server, never empty. */
+  /** The server's TLSA records; never empty. */
   readonly records: readonly Tlsa[];
-  /** Those by which a certificate can be judged. None: any certificate will do, but nothing leaves in clear (RFC 7672 §2.2). */
+  /** The usable records. If there are none, TLS is still mandatory but any certificate is accepted (RFC 7672 §2.2). */
   readonly usable: readonly Tlsa[];
-  /** The name that they were found at, which is also the one for SNI. */
+  /** The TLSA base domain, which is also used for SNI. */
   readonly host: string;
-  /** A certificate under a published authority is for one of these (RFC 7672 §3.2.2). */
+  /** With DANE-TA, the certificate must have one of these names (RFC 7672 §3.2.2). */
   readonly names: readonly string[];
 }
 
 export type TlsRequirement =
   | { readonly kind: 'none' }
-  /** In the mode `testing` nothing is refused for it. */
+  /** Not enforced in `testing` mode. */
   | { readonly kind: 'mta-sts'; readonly policy: StsPolicy }
   | DaneRequirement;
 
 export const NO_REQUIREMENT: TlsRequirement = { kind: 'none' };
 
-/** By what the certificate of the other side is known to be the right one; the first two also prove that its name is. */
+/** How the peer's certificate was authenticated. The first two also authenticate the host name. */
 export type Proof = 'dane' | 'mta-sts' | 'certificate';
 
-/** The level of a connection: a demand never lowers that of the route. */
+/** The effective TLS level. A domain's requirement can only raise the route's level. */
 export function levelFor(requirement: TlsRequirement, route: TlsLevel): TlsLevel {
   if (requirement.kind === 'mta-sts' && requirement.policy.mode === 'enforce') return 'verified';
   if (requirement.kind === 'dane' && route !== 'verified') return 'mandatory';
   return route;
 }
 
-/** Of a connection that was made at this level, with everything that it demands. */
+/** How a connection that succeeded at this level was authenticated. */
 export function proofOf(requirement: TlsRequirement, level: TlsLevel): Proof | null {
   if (requirement.kind === 'dane' && requirement.usable.length > 0) return 'dane';
   if (requirement.kind === 'mta-sts' && requirement.policy.mode === 'enforce') return 'mta-sts';
@@ -59,8 +59,8 @@ export type TlsLevel = Settings['send']['routes'][number]['tls'];
 export type TlsOptionsOf = (level: TlsLevel) => ConnectionOptions;
 
 /**
- * TLS options of each level of a route, made once: building a context parses the trust anchors every time.
- * `caFile`: PEM trust anchors for `verified`, beside the built-in ones. Throws when it cannot be read.
+ * Builds the TLS options for each level once, because creating a context parses all trust anchors. `caFile` has
+ * additional PEM anchors for `verified`. Throws if it is unreadable.
  */
 export function tlsLevels(caFile: string | null): TlsOptionsOf {
   const own = caFile === null ? [] : [readPemFile(caFile)];
@@ -71,7 +71,7 @@ export function tlsLevels(caFile: string | null): TlsOptionsOf {
     if (level === 'mandatory')
       return { secureContext: createSecureContext(MODERN), rejectUnauthorized: false };
     const ca = [...getCACertificates('default'), ...own];
-    // Judged for reports, and taken whatever it is.
+    // The certificate is verified for TLS reports, but always accepted.
     if (level === 'opportunistic')
       return { secureContext: createSecureContext({ ...LEGACY, ca }), rejectUnauthorized: false };
     return { secureContext: createSecureContext({ ...MODERN, ca }), rejectUnauthorized: true };

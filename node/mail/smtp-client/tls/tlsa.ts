@@ -1,7 +1,7 @@
 /**
- * TLSA records, by which a zone that DNSSEC protects names the certificate of a mail server (RFC 6698 §2). Pure.
+ * TLSA records, with which a DNSSEC-signed zone pins a mail server's certificate (RFC 6698 §2). Pure.
  *
- * For mail only the usages 2 and 3 count; who publishes others has still promised TLS (RFC 7672 §3.1.3, §2.2).
+ * Only usages 2 and 3 apply to SMTP. Other records still make TLS mandatory (RFC 7672 §3.1.3, §2.2).
  */
 import { createHash, X509Certificate } from 'node:crypto';
 
@@ -22,12 +22,12 @@ export interface Tlsa {
   readonly data: Uint8Array;
 }
 
-/** As zone files write it: `3 1 1 0D6FCE…`. */
+/** The zone file format: `3 1 1 0D6FCE…`. */
 export function textOf({ usage, selector, matching, data }: Tlsa): string {
   return `${usage} ${selector} ${matching} ${Buffer.from(data).toString('hex').toUpperCase()}`;
 }
 
-/** Whether this record can verify a certificate (RFC 7672 §2.2, RFC 6698 §4.1)? */
+/** Whether this record can verify a certificate (RFC 7672 §2.2, RFC 6698 §4.1). */
 export function isUsable({ usage, selector, matching, data }: Tlsa): boolean {
   if (usage !== DANE_TA && usage !== DANE_EE) return false;
   if (selector !== CERTIFICATE && selector !== PUBLIC_KEY) return false;
@@ -35,7 +35,7 @@ export function isUsable({ usage, selector, matching, data }: Tlsa): boolean {
   return selector === PUBLIC_KEY ? data.length > 0 : certificateIn(data) !== null;
 }
 
-/** Null: no certificate. */
+/** Returns null if the data is not a certificate. */
 export function certificateIn(der: Uint8Array): X509Certificate | null {
   try {
     return new X509Certificate(der);
@@ -44,7 +44,7 @@ export function certificateIn(der: Uint8Array): X509Certificate | null {
   }
 }
 
-/** Of a usable record: does it name this certificate, or its key? */
+/** Whether a usable record matches this certificate or its key. */
 export function matches({ selector, matching, data }: Tlsa, certificate: X509Certificate): boolean {
   const whole =
     selector === CERTIFICATE
