@@ -33,7 +33,7 @@ import {
 } from './demo-material.ts';
 
 const VALIDITY_DAYS = 730;
-const AUTHORITY_DAYS = 3653; // The CA certificate profile requires 8 to 25 years.
+const CA_VALIDITY_DAYS = 3653; // The CA certificate profile requires 8 to 25 years.
 const RENEW_BEFORE_MS = 30 * DAY_MS;
 const RSA_BITS = 2048; // The most common size among external users.
 
@@ -71,27 +71,27 @@ async function makePartner(layout: Layout, atMs: number): Promise<void> {
   });
   const { privateKey, publicKey } = await promisify(generateKeyPair)('rsa', { modulusLength: RSA_BITS });
   const certificate = await certify(publicKey, atMs);
-  await put(openPgpSecretFile(layout), openPgp.secretKey);
-  await put(demoOpenPgpFile(layout), openPgp.publicKey);
-  await put(
+  await writeAtomically(openPgpSecretFile(layout), openPgp.secretKey);
+  await writeAtomically(demoOpenPgpFile(layout), openPgp.publicKey);
+  await writeAtomically(
     smimeSecretFile(layout),
     Buffer.from(privateKey.export({ format: 'pem', type: 'pkcs8' }) as string),
   );
-  await put(demoCertificateFile(layout), certificate.der);
+  await writeAtomically(demoCertificateFile(layout), certificate.der);
 }
 
 /** Issues the certificate from a throwaway CA whose key is discarded. */
 async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certificate> {
-  const { privateKey: authorityKey } = await promisify(generateKeyPair)('ec', { namedCurve: 'prime256v1' });
+  const { privateKey: caKey } = await promisify(generateKeyPair)('ec', { namedCurve: 'prime256v1' });
   const sign = (...[scheme, tbs]: [Parameters<typeof signWith>[1], Uint8Array]): Promise<Uint8Array> =>
-    signWith({ form: 'pkcs8', key: authorityKey }, scheme, tbs);
+    signWith({ form: 'pkcs8', key: caKey }, scheme, tbs);
   const issuer = await issueRoot(
     {
       commonName: 'Partner Example Mail CA',
       organization: 'Partner Example',
       country: 'XX',
-      publicKey: spkiOf(createPublicKey(authorityKey)),
-      validityDays: AUTHORITY_DAYS,
+      publicKey: spkiOf(createPublicKey(caKey)),
+      validityDays: CA_VALIDITY_DAYS,
       atMs,
     },
     sign,
@@ -113,7 +113,7 @@ async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certific
 const spkiOf = (key: KeyObject): Buffer => key.export({ format: 'der', type: 'spki' });
 
 /** Writes a file durably and atomically, with mode 0600. */
-async function put(file: string, content: Uint8Array): Promise<void> {
+async function writeAtomically(file: string, content: Uint8Array): Promise<void> {
   const draft = `${file}.draft`;
   rmSync(draft, { force: true });
   await writeDurably(draft, (fd) => {

@@ -36,23 +36,23 @@ export interface MessageStore {
 }
 
 export function createMessageStore(): MessageStore {
-  const mails: (StoredMessage & { readonly raw: Buffer })[] = [];
-  let heldBytes = 0;
+  const messages: (StoredMessage & { readonly raw: Buffer })[] = [];
+  let totalBytes = 0;
 
   function dropOldest(): void {
-    heldBytes -= mails.shift()?.sizeBytes ?? 0;
+    totalBytes -= messages.shift()?.sizeBytes ?? 0;
   }
 
   return {
     add({ raw, ...envelope }) {
-      mails.push({ id: randomUUID(), ...envelope, ...summarise(raw), sizeBytes: raw.length, raw });
-      heldBytes += raw.length;
-      while (mails.length > MESSAGES_MAX || (heldBytes > BYTES_MAX && mails.length > 1)) dropOldest();
+      messages.push({ id: randomUUID(), ...envelope, ...summarise(raw), sizeBytes: raw.length, raw });
+      totalBytes += raw.length;
+      while (messages.length > MESSAGES_MAX || (totalBytes > BYTES_MAX && messages.length > 1)) dropOldest();
     },
-    list: () => mails.map(({ raw: _raw, ...mail }) => mail).reverse(),
-    raw: (id) => mails.find((mail) => mail.id === id)?.raw ?? null,
+    list: () => messages.map(({ raw: _raw, ...mail }) => mail).reverse(),
+    raw: (id) => messages.find((mail) => mail.id === id)?.raw ?? null,
     clear() {
-      while (mails.length > 0) dropOldest();
+      while (messages.length > 0) dropOldest();
     },
   };
 }
@@ -64,11 +64,11 @@ function summarise(raw: Buffer): Pick<StoredMessage, 'subject' | 'protection'> {
   const entity = parsed.mail;
   return {
     subject: firstValue(entity.header, 'subject')?.trim() ?? '',
-    protection: protectionSeen(raw, entity),
+    protection: visibleProtection(raw, entity),
   };
 }
 
-function protectionSeen(raw: Buffer, entity: MimeEntity): StoredMessage['protection'] {
+function visibleProtection(raw: Buffer, entity: MimeEntity): StoredMessage['protection'] {
   const found = protectionOf(octetsOf(raw), entity);
   if (found?.kind === 'encrypted') return `${found.technology}-encrypted`;
   const status = firstValue(entity.header, 'x-sealgate-status') ?? '';

@@ -21,7 +21,7 @@ import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { entityOf, type MailContent } from '#node/mail/protect/pipeline/content/content.ts';
-import type { Ask, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { senderOf } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
 import { newBudget, openLayers } from '#node/mail/protect/pipeline/decrypt/unwrap-layers.ts';
 import type { OpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
@@ -79,7 +79,7 @@ export async function readAsPartner(
     recipient: keysFor(partner, request.recipients),
     ports: {
       settings: { layout: { scratch: join(layout.mailbox, 'scratch') } },
-      ask: partnerResponder(request.known, certificates),
+      callMain: partnerResponder(request.known, certificates),
       keys: partnerPort(partner),
     },
     from: from.ok ? from.address.text : null,
@@ -149,8 +149,8 @@ function keysFor({ smime, openPgp }: DemoPartner, recipients: readonly string[])
 }
 
 /** Validates signers from the partner's point of view. `seen` collects the message's certificates. */
-function partnerResponder({ authorities, openPgpKeys }: KnownToPartner, seen: Uint8Array[]): Ask {
-  const ask = async (request: string, params: unknown): Promise<unknown> => {
+function partnerResponder({ authorities, openPgpKeys }: KnownToPartner, seen: Uint8Array[]): CallMain {
+  const callMain = async (request: string, params: unknown): Promise<unknown> => {
     if (request === 'signer') {
       const signer = params as SignerQuery;
       seen.push(signer.certificate, ...signer.others);
@@ -161,7 +161,7 @@ function partnerResponder({ authorities, openPgpKeys }: KnownToPartner, seen: Ui
     const keys = openPgpKeys.map((publicKey) => ({ publicKey, fingerprint: '', trusted: true }));
     return { keys } satisfies OpenPgpSigners;
   };
-  return ask as Ask;
+  return callMain as CallMain;
 }
 
 function validateSigner(request: SignerQuery, authorities: readonly Uint8Array[]): SignerResult {
@@ -172,9 +172,9 @@ function validateSigner(request: SignerQuery, authorities: readonly Uint8Array[]
     anchors: new CertificatePool(authorities.map((der) => readCertificate(der))),
     intermediates: new CertificatePool(),
   });
-  const untimely = !result.ok && ['expired', 'not-yet-valid'].includes(result.problem);
+  const isOutsideValidity = !result.ok && ['expired', 'not-yet-valid'].includes(result.problem);
   return {
-    problem: result.ok ? null : untimely ? 'expired' : 'not-trusted',
+    problem: result.ok ? null : isOutsideValidity ? 'expired' : 'not-trusted',
     identity: {
       name: nameText(leaf.subject),
       addresses: addressesOf(leaf),

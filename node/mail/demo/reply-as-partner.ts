@@ -77,13 +77,13 @@ function textEntity(): Uint8Array {
 
 /** Picks the sender's newest encryption certificate from those in the signature (RFC 8551 §2.5.3). */
 function certificateOf(sender: string, certificates: readonly Uint8Array[]): X509Certificate {
-  const fitting = certificates
+  const candidates = certificates
     .map((der) => readCertificate(der))
     .filter((item) => bindsAddress(item, sender) && allowsMailUsage(item, 'encrypt'))
     .sort((a, b) => b.notBeforeMs - a.notBeforeMs);
-  if (!fitting[0])
+  if (!candidates[0])
     throw notAnswerable('The message is not signed, so the certificate of the sender is unknown.');
-  return fitting[0];
+  return candidates[0];
 }
 
 async function replySmime(

@@ -23,7 +23,7 @@ const CLOSE_WAIT_MS = 1000;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const partner = await demoPartner(layout, Date.now());
-  const mails = createMessageStore();
+  const messages = createMessageStore();
   const sink = new SMTPServer({
     name: 'mailbox.localhost',
     banner: 'try-out mailbox',
@@ -38,7 +38,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
             done(Object.assign(new Error('5.3.4 Message too big'), { responseCode: 552 }));
             return;
           }
-          mails.add({ ...envelopeOf(session), atMs: Date.now(), raw });
+          messages.add({ ...envelopeOf(session), atMs: Date.now(), raw });
           done();
         },
         (error: Error) => done(error),
@@ -49,7 +49,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   sink.listen(settings.mailboxPort, LOOPBACK);
   await once(sink.server, 'listening');
   const service = await ipcServer(layout.mailboxSocket, {
-    calls: createCalls(mails, layout, partner),
+    calls: createCalls(messages, layout, partner),
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'mailbox call failed'),
   });
   log.info({ port: settings.mailboxPort }, 'try-out mailbox');
@@ -61,10 +61,10 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   };
 };
 
-function createCalls(mails: MessageStore, layout: Layout, partner: DemoPartner) {
+function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartner) {
   const find = (id: string): { mail: StoredMessage; raw: Buffer } => {
-    const mail = mails.list().find((item) => item.id === id);
-    const raw = mails.raw(id);
+    const mail = messages.list().find((item) => item.id === id);
+    const raw = messages.raw(id);
     if (!mail || raw === null) throw Object.assign(new Error(`no mail ${id}`), { code: 'no-such-mail' });
     return { mail, raw };
   };
@@ -73,12 +73,12 @@ function createCalls(mails: MessageStore, layout: Layout, partner: DemoPartner) 
     return { raw, recipients: mail.recipients, known, atMs: Date.now() };
   };
   return {
-    list: () => mails.list(),
+    list: () => messages.list(),
     get: ({ id }: { id: string }) => ({ raw: find(id).raw }),
     open: async (request: MessageRequest) => (await readAsPartner(layout, partner, toRead(request))).reading,
     answer: (request: MessageRequest) =>
       replyAsPartner(layout, partner, find(request.id).mail.sender, toRead(request)),
-    clear: () => mails.clear(),
+    clear: () => messages.clear(),
   };
 }
 

@@ -46,45 +46,49 @@ export async function checkMail(
     const spf = found.spf || null;
     // An internal server relayed the message, so the original client's address is unknown.
     const isRelayed = !mayConnect(peerAddress, null) && spf?.status.result !== 'pass';
-    const dkimWords = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
-    const dmarcWord = dmarc ? parseAuthResult(dmarc.status.result) : 'none';
-    const words: CheckResults = {
+    const dkimResults = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
+    const dmarcResult = dmarc ? parseAuthResult(dmarc.status.result) : 'none';
+    const outcomes: CheckResults = {
       spf: isRelayed ? 'none' : parseAuthResult(spf?.status.result),
-      dkim: best(dkimWords),
-      dmarc: isRelayed && dmarcWord === 'fail' ? 'none' : dmarcWord,
+      dkim: best(dkimResults),
+      dmarc: isRelayed && dmarcResult === 'fail' ? 'none' : dmarcResult,
       arc: arc ? parseAuthResult(arc.status.result) : 'none',
     };
     const parts = [
       ...(dkim.results ?? []).map(({ info }) => info),
       ...(isRelayed ? ['spf=none (taken from a server of the own network)'] : [spf?.info]),
-      ...(isRelayed && dmarcWord === 'fail'
+      ...(isRelayed && dmarcResult === 'fail'
         ? ['dmarc=none (SPF is not known)']
         : [dmarc ? dmarc.info : undefined]),
       arc ? arc.info : undefined,
     ].filter((part): part is string => typeof part === 'string' && part !== '');
-    const chain = words.arc === 'pass' || words.arc === 'none' ? words.arc : 'fail';
-    return { words, results: resultsText(hostname, parts), chain: dns.isSilent() ? null : chain };
+    const chain = outcomes.arc === 'pass' || outcomes.arc === 'none' ? outcomes.arc : 'fail';
+    return {
+      words: outcomes,
+      results: resultsText(hostname, parts),
+      chain: dns.hasFailures() ? null : chain,
+    };
   } catch {
     // A message that the library cannot parse proves nothing.
-    const words: CheckResults = { spf: 'temperror', dkim: 'temperror', dmarc: 'temperror', arc: 'none' };
+    const outcomes: CheckResults = { spf: 'temperror', dkim: 'temperror', dmarc: 'temperror', arc: 'none' };
     const parts = ['spf=temperror', 'dkim=temperror', 'dmarc=temperror'];
-    return { words, results: resultsText(hostname, parts), chain: null };
+    return { words: outcomes, results: resultsText(hostname, parts), chain: null };
   }
 }
 
 const RANKS: readonly AuthResult[] = ['pass', 'temperror', 'fail', 'policy', 'permerror', 'neutral', 'none'];
 
 /** One valid signature is enough (RFC 6376 §6.1). */
-const best = (words: readonly AuthResult[]): AuthResult =>
-  RANKS.find((word) => words.includes(word)) ?? 'none';
+const best = (outcomes: readonly AuthResult[]): AuthResult =>
+  RANKS.find((outcome) => outcomes.includes(outcome)) ?? 'none';
 
 /** Puts each method on its own line. Values are sanitised so that a sender cannot inject line breaks. */
 function resultsText(hostname: string, parts: readonly string[]): string {
   const lines = parts.map((part) => part.replace(/\s+/g, ' ').replace(/[^\x20-\x7e]/g, '?'));
-  const kept = lines.map((line) =>
+  const truncated = lines.map((line) =>
     line.length > LINE_MAX ? withoutComments(line).slice(0, LINE_MAX) : line,
   );
-  return [hostname, ...(kept.length > 0 ? kept : ['none'])].join(';\r\n\t');
+  return [hostname, ...(truncated.length > 0 ? truncated : ['none'])].join(';\r\n\t');
 }
 
 const withoutComments = (text: string): string => text.replace(/ ?\([^()]*\)/g, '');
@@ -92,7 +96,7 @@ const withoutComments = (text: string): string => text.replace(/ ?\([^()]*\)/g, 
 interface DnsBudget {
   resolve(name: string, type: string): Promise<unknown>;
   /** Whether at least one query went unanswered. */
-  isSilent(): boolean;
+  hasFailures(): boolean;
 }
 
 function dnsBudget(fetch: Ports): DnsBudget {
@@ -100,15 +104,15 @@ function dnsBudget(fetch: Ports): DnsBudget {
   let queries = 0;
   let hasFailed = false;
   return {
-    isSilent: () => hasFailed,
+    hasFailures: () => hasFailed,
     async resolve(name, type = 'A') {
-      const left = Math.round(Math.min(QUERY_TIMEOUT_MS, endsAt - performance.now()));
+      const remainingMs = Math.round(Math.min(QUERY_TIMEOUT_MS, endsAt - performance.now()));
       queries += 1;
-      if (left <= 0 || queries > QUERIES_MAX) {
+      if (remainingMs <= 0 || queries > QUERIES_MAX) {
         hasFailed = true;
         throw dnsError('ETIMEOUT', 'DNS time limit exceeded');
       }
-      const result = await fetch.dnsRecords({ name, type: type as RecordType, timeoutMs: left });
+      const result = await fetch.dnsRecords({ name, type: type as RecordType, timeoutMs: remainingMs });
       if (result.kind === 'ok') return result.records;
       if (result.kind === 'none') throw dnsError(result.code, 'no such record');
       hasFailed = true;

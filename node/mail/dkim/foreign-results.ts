@@ -4,7 +4,7 @@ import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime
 import { type CheckResults, parseAuthResult } from '#domain/policy/mail-authentication.ts';
 
 export const forgedResults = (header: Header, hostname: string): HeaderField[] =>
-  fieldsNamed(header, 'authentication-results').filter(({ value }) => claims(value, hostname));
+  fieldsNamed(header, 'authentication-results').filter(({ value }) => namesHost(value, hostname));
 
 /**
  * Reads the results that a message attributes to this gateway, or returns null. Only the dry run uses this, to evaluate
@@ -13,10 +13,10 @@ export const forgedResults = (header: Header, hostname: string): HeaderField[] =
 export function writtenResults(header: Header, hostname: string): CheckResults | null {
   const [field] = forgedResults(header, hostname);
   if (!field) return null;
-  const words = (method: string): string[] =>
-    [...field.value.matchAll(new RegExp(`;\\s*${method}=([a-z]+)`, 'g'))].map(([, word = '']) => word);
-  const first = (method: string) => parseAuthResult(words(method)[0] ?? 'none');
-  const dkim = words('dkim').includes('pass') ? 'pass' : first('dkim');
+  const resultsOf = (method: string): string[] =>
+    [...field.value.matchAll(new RegExp(`;\\s*${method}=([a-z]+)`, 'g'))].map(([, result = '']) => result);
+  const first = (method: string) => parseAuthResult(resultsOf(method)[0] ?? 'none');
+  const dkim = resultsOf('dkim').includes('pass') ? 'pass' : first('dkim');
   return { spf: first('spf'), dkim, dmarc: first('dmarc'), arc: first('arc') };
 }
 
@@ -24,7 +24,7 @@ export function writtenResults(header: Header, hostname: string): CheckResults |
  * The authserv-id comes first, possibly quoted or after comments (§2.2). An unparsable field counts if it mentions the
  * host name anywhere.
  */
-function claims(value: string, hostname: string): boolean {
+function namesHost(value: string, hostname: string): boolean {
   const text = withoutComments(value);
   if (text === null) return value.toLowerCase().includes(hostname.toLowerCase());
   const quoted = /^\s*"((?:[^"\\]|\\.)*)"/.exec(text)?.[1]?.replace(/\\(.)/g, '$1');

@@ -45,12 +45,12 @@ export const signingQueue = (
 ): { write(copies: readonly OutgoingCopy[]): Promise<void> } => ({
   async write(copies) {
     const finished = await finish(copies);
-    await queue.write(await Promise.all(finished.map((copy, i) => withFollowing(copy, copies[i], finish))));
+    await queue.write(await Promise.all(finished.map((copy, i) => withFollowUps(copy, copies[i], finish))));
   },
 });
 
 /** Signs follow-up messages now, because the process that queues them later has no signing key. */
-async function withFollowing(
+async function withFollowUps(
   copy: QueueCopy,
   outgoing: OutgoingCopy | undefined,
   finish: MailAuthentication['finish'],
@@ -63,29 +63,29 @@ async function withFollowing(
   return { ...copy, header: { ...copy.header, then } };
 }
 
-const FRESH_MS = 1000;
+const CACHE_TTL_MS = 1000;
 
 /**
  * Caches the signing configuration for a second, so that it is not requested per message. `load` returns null if it is
  * unchanged.
  */
 export function cachedSigning(
-  ask: (version: string) => Promise<MailSigning | null>,
+  load: (version: string) => Promise<MailSigning | null>,
 ): () => Promise<MailSigning> | MailSigning {
-  let known: MailSigning | null = null;
+  let cached: MailSigning | null = null;
   let pending: Promise<MailSigning> | null = null;
   let freshUntilMs = 0;
   const renew = async (): Promise<MailSigning> => {
     try {
-      known = (await ask(known?.version ?? '')) ?? known ?? NO_SIGNERS;
-      freshUntilMs = performance.now() + FRESH_MS;
-      return known;
+      cached = (await load(cached?.version ?? '')) ?? cached ?? NO_SIGNERS;
+      freshUntilMs = performance.now() + CACHE_TTL_MS;
+      return cached;
     } finally {
       pending = null;
     }
   };
   return () => {
-    if (known && performance.now() < freshUntilMs) return known;
+    if (cached && performance.now() < freshUntilMs) return cached;
     pending ??= renew();
     return pending;
   };

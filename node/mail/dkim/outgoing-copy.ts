@@ -24,7 +24,13 @@ import { forgedResults } from './foreign-results.ts';
 import { type MailParts, partsOf, withFields } from './mail-parts.ts';
 import { arcFields } from './seal-mail.ts';
 import { signedFields, unsignedField, withSignature } from './signed-fields.ts';
-import { type MailSigning, type Signer, type SigningKey, signatureOf, signerAbove } from './signing-key.ts';
+import {
+  type MailSigning,
+  nearestSigningDomain,
+  type Signer,
+  type SigningKey,
+  signatureOf,
+} from './signing-key.ts';
 
 const DATE =
   /^(?:\w{3},\s*)?\d{1,2}\s+\w{3}\s+\d{2,4}\s+\d\d:\d\d(?::\d\d(?:\.\d+)?)?\s+(?:[+-]\d{4}|[A-Z]{1,3}\b)/;
@@ -79,10 +85,10 @@ function withHostsHidden(
   { hostname, scratch }: SigningPorts,
 ): Iterable<Uint8Array> {
   const { whole, parts } = partsOf(pieces, scratch);
-  return parts ? inOrder(NOTHING, withoutInternalHosts(parts, hostname)) : whole.chunks();
+  return parts ? serialise(NOTHING, withoutInternalHosts(parts, hostname)) : whole.chunks();
 }
 
-function* inOrder(fields: Uint8Array, { header, rest }: MailParts): Generator<Uint8Array> {
+function* serialise(fields: Uint8Array, { header, rest }: MailParts): Generator<Uint8Array> {
   yield Buffer.concat([fields, headerBytes(header)]);
   yield* rest.chunks();
 }
@@ -91,7 +97,7 @@ function* inOrder(fields: Uint8Array, { header, rest }: MailParts): Generator<Ui
 function signerOf({ writtenBy }: OutgoingCopy, header: Header, signing: MailSigning): string | null {
   const from = domainOfFrom(header);
   if (from === null || !writtenBy) return null;
-  if (writtenBy === 'gateway') return signerAbove(from, signing);
+  if (writtenBy === 'gateway') return nearestSigningDomain(from, signing);
   return from === writtenBy.domain && Object.hasOwn(signing.signers, from) ? from : null;
 }
 
@@ -102,10 +108,11 @@ async function signed(
   { signers }: MailSigning,
   { keys }: SigningPorts,
 ): Promise<QueueCopy> {
-  const isOld = (field: HeaderField): boolean => field.key === 'dkim-signature' && isOf(field, domain);
+  const isOld = (field: HeaderField): boolean =>
+    field.key === 'dkim-signature' && hasSigningDomain(field, domain);
   const mail = untouched ? parts : withFields(parts, (field) => (isOld(field) ? NOTHING : field.raw));
   const fields = await dkimFields(mail, domain, signers[domain] ?? [], keys, Date.now());
-  return { header, pieces: inOrder(fields, mail) };
+  return { header, pieces: serialise(fields, mail) };
 }
 
 async function sealed(
@@ -117,13 +124,13 @@ async function sealed(
   const { envelope, zone } = header;
   const forged = new Set(zone === 'inside' ? forgedResults(parts.header, hostname) : []);
   const mail = withFields(parts, (field) => (forged.has(field) ? NOTHING : field.raw));
-  if (!checked) return { header, pieces: inOrder(NOTHING, mail) };
+  if (!checked) return { header, pieces: serialise(NOTHING, mail) };
   const { results, chain } = checked;
   const resultsField =
     zone === 'inside' ? Buffer.from(`Authentication-Results: ${results}\r\n`, 'latin1') : NOTHING;
   const signer = sealerOf(signing, envelope.recipients[0]?.address ?? '');
   const seal = signer && chain && (await arcFields(mail, signer, { results, chain }, keys, Date.now()));
-  return { header, pieces: inOrder(Buffer.concat([seal || NOTHING, resultsField]), mail) };
+  return { header, pieces: serialise(Buffer.concat([seal || NOTHING, resultsField]), mail) };
 }
 
 /** Seals with RSA, which every ARC verifier supports. */
@@ -147,7 +154,7 @@ function domainOfFrom(header: Header): string | null {
   return domains.size === 1 ? domain : null;
 }
 
-const isOf = ({ value }: HeaderField, domain: string): boolean =>
+const hasSigningDomain = ({ value }: HeaderField, domain: string): boolean =>
   /(?:^|;)\s*d\s*=\s*([^;\s]+)/.exec(value)?.[1]?.toLowerCase() === domain;
 
 function headerBytes({ fields, malformed }: Header): Buffer {
@@ -187,10 +194,12 @@ function withoutInternalHosts(parts: MailParts, hostname: string): MailParts {
   // A forwarded message keeps its external trace, starting at the field that marks its arrival.
   const arrival = received.findIndex(({ value }) => value.includes(FROM_OUTSIDE));
   const internal = new Set(arrival === -1 ? received : received.slice(0, arrival));
-  return withFields(parts, (field) => (internal.has(field) ? anonymous(field, hostname) : field.raw));
+  return withFields(parts, (field) =>
+    internal.has(field) ? anonymisedReceived(field, hostname) : field.raw,
+  );
 }
 
-function anonymous({ value }: HeaderField, hostname: string): Buffer {
+function anonymisedReceived({ value }: HeaderField, hostname: string): Buffer {
   const date = DATE.exec(value.slice(value.lastIndexOf(';') + 1).trim())?.[0] ?? new Date(0).toUTCString();
   // The gateway recognises its own fields by this clause, and users find a message by the id.
   const at = value.indexOf(`by ${hostname} with `);

@@ -23,11 +23,11 @@ export async function arcFields(
   keys: Pick<KeysPort, 'sign'>,
   nowMs: number,
 ): Promise<Buffer | null> {
-  const { sets, isWhole } = setsOf(mail.header);
+  const { sets, isComplete } = setsOf(mail.header);
   const count = sets.length;
   if (count >= SETS_MAX || hasFailed(sets)) return null;
   // A chain fails if one of our rules removed part of it. If all of it was removed, the status is `none`.
-  const state = count === 0 ? 'none' : chain === 'pass' && isWhole ? 'pass' : 'fail';
+  const state = count === 0 ? 'none' : chain === 'pass' && isComplete ? 'pass' : 'fail';
   const instance = count + 1;
   const at = Math.floor(nowMs / 1000);
   const { algorithm, selector } = key;
@@ -52,19 +52,19 @@ export async function arcFields(
 type ArcSet = readonly (HeaderField | null)[];
 
 /** The sets in instance order. `isComplete`: each has exactly one of each of the three fields. */
-function setsOf(header: Header): { sets: readonly ArcSet[]; isWhole: boolean } {
+function setsOf(header: Header): { sets: readonly ArcSet[]; isComplete: boolean } {
   const sets: (HeaderField | null)[][] = [];
-  let isWhole = true;
+  let isComplete = true;
   for (const [place, key] of SET.entries()) {
     for (const field of fieldsNamed(header, key)) {
       const instance = Number(/(?:^|;)\s*i\s*=\s*(\d{1,2})\s*(?:;|$)/.exec(field.value)?.[1] ?? 0);
       while (sets.length < Math.min(instance, SETS_MAX)) sets.push([null, null, null]);
       const set = sets[instance - 1];
-      if (!set || set[place]) isWhole = false;
+      if (!set || set[place]) isComplete = false;
       else set[place] = field;
     }
   }
-  return { sets, isWhole: isWhole && sets.flat().every((field) => field !== null) };
+  return { sets, isComplete: isComplete && sets.flat().every((field) => field !== null) };
 }
 
 /** No set may be added once the last seal reports a failed chain (§5.1 step 2). */

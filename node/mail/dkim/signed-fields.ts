@@ -33,23 +33,23 @@ export interface SignedFields {
   readonly text: string;
 }
 
-export function signedFields({ fields }: Header, also: readonly string[] = []): SignedFields {
-  const left = new Map<string, HeaderField[]>();
+export function signedFields({ fields }: Header, extraNames: readonly string[] = []): SignedFields {
+  const byName = new Map<string, HeaderField[]>();
   for (const field of fields) {
-    const same = left.get(field.key);
+    const same = byName.get(field.key);
     if (same) same.push(field);
-    else left.set(field.key, [field]);
+    else byName.set(field.key, [field]);
   }
   const names: string[] = [];
   let text = '';
   const sign = (name: string, more: number): void => {
-    const all = left.get(name.toLowerCase()) ?? [];
+    const all = byName.get(name.toLowerCase()) ?? [];
     for (let count = all.length + more; count > 0; count -= 1) names.push(name);
     for (const field of all.toReversed()) text += `${relaxedField(field.raw)}\r\n`; // Bottom up (§5.4.2).
   };
   for (const name of OVERSIGNED) sign(name, 1);
-  for (const name of OVERSIGNED_IF_PRESENT) if (left.has(name.toLowerCase())) sign(name, 1);
-  for (const name of [...SIGNED_IF_PRESENT, ...also]) sign(name, 0);
+  for (const name of OVERSIGNED_IF_PRESENT) if (byName.has(name.toLowerCase())) sign(name, 1);
+  for (const name of [...SIGNED_IF_PRESENT, ...extraNames]) sign(name, 0);
   return { names: folded(names), text };
 }
 

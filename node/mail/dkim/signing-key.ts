@@ -34,7 +34,10 @@ export async function signatureOf(
 }
 
 /** The domain itself or its nearest parent with keys. DMARC's relaxed alignment accepts a parent (RFC 7489 §3.1.1). */
-export function signerAbove(domain: string, { signers }: Pick<MailSigning, 'signers'>): string | null {
+export function nearestSigningDomain(
+  domain: string,
+  { signers }: Pick<MailSigning, 'signers'>,
+): string | null {
   const labels = domain.toLowerCase().split('.');
   for (const [index] of labels.entries()) {
     const name = labels.slice(index).join('.');

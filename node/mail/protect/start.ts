@@ -88,7 +88,7 @@ export const start: StartProcess = async (context) => {
   const shutdown = new ShutdownStack();
   const deps = await connect(context, shutdown);
   const { models, ledger, cluster, keys, search, directory } = deps;
-  const answer = requestHandler(deps);
+  const handleRequest = requestHandler(deps);
 
   const receiveConfig = receiveConfigJob(layout, models, log);
   shutdown.add(startJobs(log, [receiveConfig, cloudServersJob(deps)]));
@@ -96,7 +96,7 @@ export const start: StartProcess = async (context) => {
   shutdown.add(await servePolicyLease(layout, models, () => ledger.status(), refreshPolicy, log));
   startCertificateRenewal(deps, shutdown);
 
-  const pipeline = startPipeline(deps, answer);
+  const pipeline = startPipeline(deps, handleRequest);
   const { pool, dispatch, journal } = pipeline;
   const runLevel = followRunLevel(layout, log);
   const isPaused = (): boolean => runLevel() === 'stopped';
@@ -120,7 +120,7 @@ export const start: StartProcess = async (context) => {
     releaseJob({
       ...deps,
       position: () => models.position + pipeline.splits(),
-      possible: availableMethods(models, answer),
+      possible: availableMethods(models, handleRequest),
       hasNews: (address, methods) => search.hasNewKeys(address, methods),
       async areKnown(addresses) {
         await directory.ask(addresses);
@@ -183,9 +183,9 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
 
 /** Answers the requests of the worker threads. */
 function requestHandler(deps: Deps): PoolOptions<unknown>['answer'] {
-  const learnPorts = { ...deps, keeping: new Map() as PendingKeys };
+  const learnPorts = { ...deps, pendingImports: new Map() as PendingKeys };
   const learners = [capabilityLearner(learnPorts), certificateImporter(learnPorts)];
-  const answer = createRequestHandler({
+  const handleRequest = createRequestHandler({
     ...deps,
     provision: keyProvisioner(deps),
     learn: (announced) => {
@@ -201,7 +201,7 @@ function requestHandler(deps: Deps): PoolOptions<unknown>['answer'] {
     challenges: challengeHandler({ ...deps, seen: () => catchUp(deps) }),
     organisationOfListener: listenersOf(deps.settings),
   });
-  return recordingArrivals(deps, answer);
+  return recordingArrivals(deps, handleRequest);
 }
 
 function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
@@ -237,7 +237,7 @@ function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
 }
 
 /** The worker pool, and the dispatcher that feeds it and records each result. */
-function startPipeline(deps: Deps, answer: PoolOptions<unknown>['answer']) {
+function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']) {
   const { settings, layout, log, node, hostname, nowMs, keys } = deps;
   const shutdown = new ShutdownStack();
   const inFlight = shutdown.add(openInFlight(join(layout.spoolHold, 'running')));
@@ -267,7 +267,7 @@ function startPipeline(deps: Deps, answer: PoolOptions<unknown>['answer']) {
       lookups: { waitMs: settings.protect.lookupWaitMs, onFailure: settings.protect.onLookupFailure },
     } satisfies PipelineSettings,
     onEnter: (job) => ('spoolId' in job ? inFlight.begin(job.spoolId) : () => {}),
-    answer,
+    answer: handleRequest,
   });
   shutdown.add(pool);
   /** How often recipients have been split off to wait for a lookup. */

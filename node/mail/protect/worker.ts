@@ -29,11 +29,11 @@ const pdf: MakePdf = settings.render
   : async (request) => makePdf(request);
 releaseMemoryWhenIdle([]);
 
-serveJobs<SpooledJob | KeyUpdateJob | OutlineJob>((ask) => {
-  const line = createPipeline(settings, ask, pdf);
+serveJobs<SpooledJob | KeyUpdateJob | OutlineJob>((callMain) => {
+  const pipeline = createPipeline(settings, callMain, pdf);
   const keys = keysClient(settings.layout);
   return (job) => {
-    if ('newsOf' in job) return importKeyUpdates(job, Date.now(), ask);
-    return 'lookAt' in job ? readOutline(job.lookAt, keys) : line.run(job);
+    if ('newsOf' in job) return importKeyUpdates(job, Date.now(), callMain);
+    return 'lookAt' in job ? readOutline(job.lookAt, keys) : pipeline.run(job);
   };
 });

@@ -8,10 +8,10 @@
 import type { Reply } from './replies.ts';
 
 const RETAIN_MS = 2 * 3_600_000; // Clients wait at least 30 minutes before retrying (RFC 5321 §4.5.4.1).
-const CUT_MAX = 50; // Each holds a file descriptor, and the process has about 1,000 for files and connections.
-const CUT_PER_PEER_MAX = 5;
-const CUT_BYTES_MAX = 1024 * 1024 * 1024;
-const ANSWERS_MAX = 1000; // A few KB each, including the recipients.
+const INTERRUPTED_MAX = 50; // Each holds a file descriptor, and the process has about 1,000 for files and connections.
+const INTERRUPTED_PER_PEER_MAX = 5;
+const INTERRUPTED_BYTES_MAX = 1024 * 1024 * 1024;
+const REPLIES_MAX = 1000; // A few KB each, including the recipients.
 
 /** The part of a message received so far. */
 export interface PartialMessage {
@@ -38,8 +38,8 @@ interface Entry extends Interrupted {
 
 export class Checkpoints {
   /** Oldest first. */
-  readonly #cut = new Map<string, Entry & { readonly rest: PartialMessage }>();
-  readonly #answers = new Map<string, Entry>();
+  readonly #interrupted = new Map<string, Entry & { readonly rest: PartialMessage }>();
+  readonly #replies = new Map<string, Entry>();
   /** The messages being received, each with a function that interrupts it. */
   readonly #open = new Map<string, () => void>();
 
@@ -55,14 +55,14 @@ export class Checkpoints {
   /** Keeps a message whose connection was lost. */
   keep(key: string, peer: string, transaction: object, rest: PartialMessage): void {
     this.closed(key);
-    if (rest.sizeBytes === 0 || rest.isRefused || this.#answers.has(key)) {
+    if (rest.sizeBytes === 0 || rest.isRefused || this.#replies.has(key)) {
       rest.abort();
       return;
     }
     this.#drop(key);
     const timer = setTimeout(() => this.#drop(key), RETAIN_MS).unref();
-    this.#cut.set(key, { transaction, offset: rest.sizeBytes, rest, peer, timer });
-    this.#makeRoom(peer);
+    this.#interrupted.set(key, { transaction, offset: rest.sizeBytes, rest, peer, timer });
+    this.#evict(peer);
   }
 
   /** Keeps the final reply to a complete message. Only a positive reply is repeated. */
@@ -70,54 +70,54 @@ export class Checkpoints {
     this.closed(key);
     const forget = (): void => {
       clearTimeout(timer);
-      this.#answers.delete(key);
+      this.#replies.delete(key);
     };
     const timer = setTimeout(forget, RETAIN_MS).unref();
-    this.#answers.set(key, { transaction, offset, rest, peer, timer });
+    this.#replies.set(key, { transaction, offset, rest, peer, timer });
     void rest.then(({ code }) => code >= 300 && forget());
-    const [oldest] = this.#answers;
-    if (this.#answers.size > ANSWERS_MAX && oldest) {
+    const [oldest] = this.#replies;
+    if (this.#replies.size > REPLIES_MAX && oldest) {
       clearTimeout(oldest[1].timer);
-      this.#answers.delete(oldest[0]);
+      this.#replies.delete(oldest[0]);
     }
   }
 
   /** Returns the transaction for `key`, or null if none can be resumed. The caller takes ownership of an interrupted message. */
   resume(key: string): Interrupted | null {
     this.#open.get(key)?.();
-    const cut = this.#cut.get(key);
-    if (cut === undefined) return this.#answers.get(key) ?? null;
+    const cut = this.#interrupted.get(key);
+    if (cut === undefined) return this.#replies.get(key) ?? null;
     clearTimeout(cut.timer);
-    this.#cut.delete(key);
+    this.#interrupted.delete(key);
     if (cut.rest.isCurrent) return cut;
     cut.rest.abort();
     return null;
   }
 
   close(): void {
-    for (const key of [...this.#cut.keys()]) this.#drop(key);
-    for (const { timer } of this.#answers.values()) clearTimeout(timer);
-    this.#answers.clear();
+    for (const key of [...this.#interrupted.keys()]) this.#drop(key);
+    for (const { timer } of this.#replies.values()) clearTimeout(timer);
+    this.#replies.clear();
   }
 
   /** Evicts the oldest entries, first of this peer and then of all. */
-  #makeRoom(peer: string): void {
-    const own = [...this.#cut].filter(([, kept]) => kept.peer === peer);
-    for (const [key] of own.slice(0, -CUT_PER_PEER_MAX)) this.#drop(key);
+  #evict(peer: string): void {
+    const own = [...this.#interrupted].filter(([, entry]) => entry.peer === peer);
+    for (const [key] of own.slice(0, -INTERRUPTED_PER_PEER_MAX)) this.#drop(key);
     let bytes = 0;
-    for (const { offset } of this.#cut.values()) bytes += offset;
-    for (const [key, { offset }] of this.#cut) {
-      if (this.#cut.size <= CUT_MAX && bytes <= CUT_BYTES_MAX) return;
+    for (const { offset } of this.#interrupted.values()) bytes += offset;
+    for (const [key, { offset }] of this.#interrupted) {
+      if (this.#interrupted.size <= INTERRUPTED_MAX && bytes <= INTERRUPTED_BYTES_MAX) return;
       bytes -= offset;
       this.#drop(key);
     }
   }
 
   #drop(key: string): void {
-    const kept = this.#cut.get(key);
-    if (kept === undefined) return;
-    clearTimeout(kept.timer);
-    this.#cut.delete(key);
-    kept.rest.abort();
+    const entry = this.#interrupted.get(key);
+    if (entry === undefined) return;
+    clearTimeout(entry.timer);
+    this.#interrupted.delete(key);
+    entry.rest.abort();
   }
 }

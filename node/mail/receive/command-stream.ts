@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SMTPStream } from 'smtp-server/lib/smtp-stream.js';
 
 /** 512 (RFC 5321 §4.5.3.1.4), plus 1,122 for RCPT (RFC 3461 §4, RFC 6531 §3.4), plus room for long addresses. */
-const COMMAND_OCTETS_MAX = 2048;
+const COMMAND_BYTES_MAX = 2048;
 const SYNC_COMMANDS_MAX = 100; // Then yield to other connections.
 const LF = 0x0a;
 const CR = 0x0d;
@@ -31,7 +31,7 @@ export interface CommandConsumer {
 
 export class CommandStream extends SMTPStream {
   readonly #commands: CommandConsumer;
-  #octets: ByteConsumer | null = null;
+  #consumer: ByteConsumer | null = null;
   #partial: Buffer = NOTHING;
   #skipsLine = false;
   #restBytes = 0;
@@ -46,7 +46,7 @@ export class CommandStream extends SMTPStream {
 
   /** Sends the bytes after the current command to `consumer` until it is done. */
   divertTo(consumer: ByteConsumer): void {
-    this.#octets = consumer;
+    this.#consumer = consumer;
   }
 
   /** Whether the client has sent anything after the current command. */
@@ -70,13 +70,13 @@ export class CommandStream extends SMTPStream {
   async #feed(chunk: Buffer): Promise<void> {
     let rest = chunk;
     while (rest.length > 0 && !this.isClosed) {
-      if (this.#octets === null) {
+      if (this.#consumer === null) {
         rest = await this.#feedLine(rest);
       } else {
-        const taking = this.#octets.take(rest);
+        const taking = this.#consumer.take(rest);
         const taken = typeof taking === 'number' ? taking : await taking;
         if (taken === NEEDS_MORE) break;
-        this.#octets = null;
+        this.#consumer = null;
         rest = rest.subarray(taken);
       }
     }
@@ -87,9 +87,9 @@ export class CommandStream extends SMTPStream {
   async #feedLine(rest: Buffer): Promise<Buffer> {
     const lf = rest.indexOf(LF);
     const part = lf === -1 ? rest : rest.subarray(0, lf);
-    if (!this.#skipsLine && this.#partial.length + part.length > COMMAND_OCTETS_MAX) {
+    if (!this.#skipsLine && this.#partial.length + part.length > COMMAND_BYTES_MAX) {
       this.#skipsLine = true;
-      const start = Buffer.concat([this.#partial, part]).subarray(0, COMMAND_OCTETS_MAX);
+      const start = Buffer.concat([this.#partial, part]).subarray(0, COMMAND_BYTES_MAX);
       this.#partial = NOTHING;
       this.#commands.lineTooLong(start);
     }

@@ -18,13 +18,13 @@ import { REPLIES, type Reply } from './replies.ts';
 const COMMAND_CHARS = 5; // Including the space.
 const DOMAIN = /^(?=.{1,255}$)[a-z0-9_](?:[a-z0-9_-]*[a-z0-9])?(?:\.[a-z0-9_](?:[a-z0-9_-]*[a-z0-9])?)+$/;
 const CACHE_TTL_MS = 5000; // A repeated request gets the cached reply, because scanning a long queue is expensive.
-const ANSWERS_MAX = 1000;
+const CACHE_ENTRIES_MAX = 1000;
 
 export type EtrnHandler = (command: Buffer, session: Omit<SessionFacts, 'receivedAtMs'>) => Promise<Reply>;
 
 /** `folder` is where `send` picks up requests. */
 export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, log: Log): EtrnHandler {
-  const answers = new LRUCache<string, Promise<Reply>>({ max: ANSWERS_MAX, ttl: CACHE_TTL_MS });
+  const replies = new LRUCache<string, Promise<Reply>>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
   async function isAllowed(domain: string, peerAddress: string): Promise<boolean> {
     const { rowFinder } = await import('#node/mail/routing/mailer-table.ts');
@@ -37,7 +37,7 @@ export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, lo
     return found.some(({ address }) => address === peerAddress);
   }
 
-  async function ask(domain: string): Promise<Reply> {
+  async function flush(domain: string): Promise<Reply> {
     const node = domain.replace(/^\./, '');
     try {
       const waiting = await requestFlush(folder, domain);
@@ -51,18 +51,18 @@ export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, lo
   }
 
   return async (command, { zone, peerAddress }) => {
-    const written = command.toString('utf8').slice(COMMAND_CHARS).trim();
-    if (written.startsWith('#')) return REPLIES.queueNotAllowed; // Named queues are not supported.
-    const isTree = written.startsWith('@');
-    const domain = domainToASCII(isTree ? written.slice(1) : written);
+    const argument = command.toString('utf8').slice(COMMAND_CHARS).trim();
+    if (argument.startsWith('#')) return REPLIES.queueNotAllowed; // Named queues are not supported.
+    const includesSubdomains = argument.startsWith('@');
+    const domain = domainToASCII(includesSubdomains ? argument.slice(1) : argument);
     if (!DOMAIN.test(domain)) return REPLIES.syntax;
-    if (zone !== 'inside' && (isTree || !(await isAllowed(domain, peerAddress))))
+    if (zone !== 'inside' && (includesSubdomains || !(await isAllowed(domain, peerAddress))))
       return REPLIES.queueNotAllowed;
-    const wanted = isTree ? `.${domain}` : domain;
-    const last = answers.get(wanted);
+    const wanted = includesSubdomains ? `.${domain}` : domain;
+    const last = replies.get(wanted);
     if (last) return last;
-    const reply = ask(wanted);
-    answers.set(wanted, reply);
+    const reply = flush(wanted);
+    replies.set(wanted, reply);
     return reply;
   };
 }

@@ -45,7 +45,7 @@ export class IncomingMessage implements MessageSink {
   readonly #headerEnd = new HeaderEnd();
   #sizeBytes = 0;
   #messageIdMade: string | null = null;
-  #refusal: Reply | null = null;
+  #rejection: Reply | null = null;
 
   constructor(context: ReceiveContext, transaction: ClosedTransaction) {
     this.#context = context;
@@ -70,7 +70,7 @@ export class IncomingMessage implements MessageSink {
   }
 
   get isRefused(): boolean {
-    return this.#refusal !== null;
+    return this.#rejection !== null;
   }
 
   /** False if another gateway may have taken over the messages with this node name and epoch. */
@@ -82,7 +82,7 @@ export class IncomingMessage implements MessageSink {
   /** A returned promise signals backpressure; it never rejects. */
   push(piece: Uint8Array): Promise<void> | undefined {
     this.#sizeBytes += piece.length;
-    if (this.#refusal !== null) return undefined;
+    if (this.#rejection !== null) return undefined;
     if (this.#sizeBytes > this.#context.settings.receive.sizeBytesMax) return this.refuse(REPLIES.tooBig);
     if (this.#head === null) return this.#mail.push(piece);
     this.#head.push(piece);
@@ -95,23 +95,23 @@ export class IncomingMessage implements MessageSink {
 
   /** Rejects the message and releases its resources. Only the first rejection counts. */
   refuse(reply: Reply): undefined {
-    if (this.#refusal !== null) return;
-    this.#refusal = reply;
+    if (this.#rejection !== null) return;
+    this.#rejection = reply;
     this.#head = null;
     this.#mail.abort();
   }
 
   /** Call at the end of the message. */
   async finish(): Promise<Reply> {
-    if (this.#refusal === null && this.#head !== null) {
+    if (this.#rejection === null && this.#head !== null) {
       const head = Buffer.concat(this.#head);
       await this.#begin(head, head.length); // The message has no body.
     }
-    if (this.#refusal !== null) return this.#refusal;
+    if (this.#rejection !== null) return this.#rejection;
     const header = this.#header(this.#mail.sizeBytes, Date.now());
     try {
-      const beside = this.#context.secondCopy.whileSpooling(this.spoolId);
-      await this.#context.spool.commit(this.#mail, header, beside);
+      const replicate = this.#context.secondCopy.whileSpooling(this.spoolId);
+      await this.#context.spool.commit(this.#mail, header, replicate);
     } catch (error) {
       if (!(error instanceof SpoolError)) throw error;
       this.#context.log.error(
@@ -134,8 +134,8 @@ export class IncomingMessage implements MessageSink {
     const { settings } = this.#context;
     if (facts.receivedLines > settings.receive.receivedLinesMax) return this.refuse(REPLIES.loop);
     if (facts.fields > HEADER_FIELDS_MAX - OWN_FIELDS_MAX) return this.refuse(REPLIES.tooManyFields);
-    const refused = this.#transaction.headerCheck?.(head.subarray(0, end)) ?? null;
-    if (refused !== null) return this.refuse(refused);
+    const rejection = this.#transaction.headerCheck?.(head.subarray(0, end)) ?? null;
+    if (rejection !== null) return this.refuse(rejection);
     // Only part bodies may be binary (RFC 3030 §3). In the header, a bare line ending could hide or inject a field.
     if (this.#transaction.envelope.body === 'BINARYMIME') {
       const { hasBareLineEnd, hasNul } = inspect([head.subarray(0, end)]);
@@ -162,7 +162,7 @@ export class IncomingMessage implements MessageSink {
     );
     if (isLoop) this.refuse(REPLIES.loop);
     else if (cloud.isProvisional && origin === null) this.refuse(REPLIES.relayDenied);
-    if (this.#refusal !== null) return null;
+    if (this.#rejection !== null) return null;
     if (origin !== null) {
       const { recipients } = this.#context;
       const isOurs = ({ address }: { readonly address: string }): boolean =>

@@ -22,27 +22,27 @@ type Parameters = ReadonlyMap<string, string | null>;
 
 const ENVID_CHARS_MAX = 100; // RFC 3461 §4.4
 const ORCPT_CHARS_MAX = 500; // RFC 3461 §4.2
-const MAIL_WORDS = ['SIZE', 'BODY', 'SMTPUTF8', 'RET', 'ENVID', 'TRANSID'];
+const MAIL_PARAMETERS = ['SIZE', 'BODY', 'SMTPUTF8', 'RET', 'ENVID', 'TRANSID'];
 /** RFC 1845 §2: `local@domain`, both dot-separated atoms. */
 const TRANSACTION_ID =
   /^<(?=.{3,78}>$)[\w!#$%&'*+`{|}~^-]+(?:\.[\w!#$%&'*+`{|}~^-]+)*@[\w!#$%&'*+`{|}~^-]+(?:\.[\w!#$%&'*+`{|}~^-]+)*>$/;
-const NOTIFY_WORDS = ['NEVER', 'SUCCESS', 'FAILURE', 'DELAY'] as const;
+const NOTIFY_VALUES = ['NEVER', 'SUCCESS', 'FAILURE', 'DELAY'] as const;
 const BODIES: readonly Envelope['body'][] = ['7BIT', '8BITMIME', 'BINARYMIME'];
 
-const refuse = (reply: Reply): { readonly ok: false; readonly reply: Reply } => ({ ok: false, reply });
+const reject = (reply: Reply): { readonly ok: false; readonly reply: Reply } => ({ ok: false, reply });
 
 /** `text` is everything after `MAIL`. */
 export function parseMail(text: string, offer: Pick<Offer, 'requireTls'>): Parsed<Sender> {
   const split = splitPath(text, /^ FROM:/i);
-  if (split === null) return refuse(REPLIES.senderSyntax);
+  if (split === null) return reject(REPLIES.senderSyntax);
   const parameters = readParameters(
     split.rest,
-    offer.requireTls ? [...MAIL_WORDS, 'REQUIRETLS'] : MAIL_WORDS,
+    offer.requireTls ? [...MAIL_PARAMETERS, 'REQUIRETLS'] : MAIL_PARAMETERS,
   );
-  if ('code' in parameters) return refuse(parameters);
+  if ('code' in parameters) return reject(parameters);
   const smtpUtf8 = parameters.has('SMTPUTF8');
   const sender = split.path === '' ? null : readSender(split.path, smtpUtf8);
-  if (sender !== null && typeof sender !== 'string') return refuse(sender);
+  if (sender !== null && typeof sender !== 'string') return reject(sender);
 
   const size = parameters.get('SIZE');
   const body = (parameters.get('BODY') ?? '7BIT').toUpperCase() as Envelope['body'];
@@ -50,7 +50,7 @@ export function parseMail(text: string, offer: Pick<Offer, 'requireTls'>): Parse
   const envid = parameters.has('ENVID') ? readXtext(parameters.get('ENVID')!, ENVID_CHARS_MAX) : undefined;
   const requireTls = parameters.has('REQUIRETLS');
   const transactionId = parameters.get('TRANSID') ?? '';
-  const isWrong =
+  const isInvalid =
     (smtpUtf8 && parameters.get('SMTPUTF8') !== null) ||
     (requireTls && parameters.get('REQUIRETLS') !== null) ||
     (parameters.has('TRANSID') && !TRANSACTION_ID.test(transactionId)) ||
@@ -59,7 +59,7 @@ export function parseMail(text: string, offer: Pick<Offer, 'requireTls'>): Parse
     !BODIES.includes(body) ||
     (parameters.has('RET') && ret !== 'FULL' && ret !== 'HDRS') ||
     envid === null;
-  if (isWrong) return refuse(REPLIES.syntax);
+  if (isInvalid) return reject(REPLIES.syntax);
   const dsn = { ...(ret && { ret: ret as 'FULL' | 'HDRS' }), ...(envid && { envid }) };
   const value = { sender, body, smtpUtf8, requireTls, dsn, declaredBytes: Number(size ?? 0) };
   return { ok: true, value: transactionId === '' ? value : { ...value, transactionId } };
@@ -68,15 +68,15 @@ export function parseMail(text: string, offer: Pick<Offer, 'requireTls'>): Parse
 /** `text` is everything after `RCPT`. A bare `postmaster` is qualified with `hostname` (RFC 5321 §4.5.1). */
 export function parseRecipient(text: string, smtpUtf8: boolean, hostname: string): Parsed<EnvelopeRecipient> {
   const split = splitPath(text, /^ TO:/i);
-  if (split === null || split.path === '') return refuse(REPLIES.recipientSyntax);
+  if (split === null || split.path === '') return reject(REPLIES.recipientSyntax);
   const parameters = readParameters(split.rest, ['NOTIFY', 'ORCPT']);
-  if ('code' in parameters) return refuse(parameters);
+  if ('code' in parameters) return reject(parameters);
   const path = /^postmaster$/i.test(split.path) ? `${split.path}@${hostname}` : split.path;
   const address = readRecipient(path, smtpUtf8);
-  if (typeof address !== 'string') return refuse(address);
+  if (typeof address !== 'string') return reject(address);
   const notify = parameters.has('NOTIFY') ? readNotify(parameters.get('NOTIFY')!) : undefined;
   const orcpt = parameters.has('ORCPT') ? readOrcpt(parameters.get('ORCPT')!) : undefined;
-  if (notify === null || orcpt === null) return refuse(REPLIES.syntax);
+  if (notify === null || orcpt === null) return reject(REPLIES.syntax);
   return { ok: true, value: { address, ...(notify && { notify }), ...(orcpt && { orcpt }) } };
 }
 
@@ -133,7 +133,7 @@ function readParameters(text: string, known: readonly string[]): Parameters | Re
 /** RFC 3461 §4.1 */
 function readNotify(text: string | null): EnvelopeRecipient['notify'] | null {
   const words = (text ?? '').toUpperCase().split(',');
-  const known = NOTIFY_WORDS.filter((word) => words.includes(word));
+  const known = NOTIFY_VALUES.filter((word) => words.includes(word));
   if (known.length !== words.length) return null; // Unknown, empty or repeated.
   return known.includes('NEVER') && known.length > 1 ? null : known;
 }

@@ -33,13 +33,13 @@ export function chunkConsumer(
   sizeBytes: number,
   ended: () => Promise<void>,
 ): ByteConsumer {
-  let left = sizeBytes;
+  let remaining = sizeBytes;
   return {
     take(chunk) {
-      const part = chunk.subarray(0, left);
-      left -= part.length;
+      const part = chunk.subarray(0, remaining);
+      remaining -= part.length;
       const wait = lines ? sink && pushAll(sink, lines.reader.read(part).pieces, lines) : sink?.push(part);
-      if (left === 0) return ended().then(() => part.length);
+      if (remaining === 0) return ended().then(() => part.length);
       return wait ? wait.then(() => NEEDS_MORE) : NEEDS_MORE;
     },
   };

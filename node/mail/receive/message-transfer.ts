@@ -69,11 +69,11 @@ class WholeLines implements MessageSink {
  * repeats the reply, so that the message is not delivered twice (RFC 1845 §6).
  */
 class AcceptedAgain implements MessageSink {
-  readonly #answer: Promise<Reply>;
+  readonly #reply: Promise<Reply>;
   #isLonger = false;
 
   constructor(answer: Promise<Reply>) {
-    this.#answer = answer;
+    this.#reply = answer;
   }
 
   push(piece: Uint8Array): undefined {
@@ -86,7 +86,7 @@ class AcceptedAgain implements MessageSink {
 
   /** A different message with the same id must not be mistaken for the accepted one. */
   finish(): Promise<Reply> {
-    return this.#isLonger ? Promise.resolve(REPLIES.otherTransaction) : this.#answer;
+    return this.#isLonger ? Promise.resolve(REPLIES.otherTransaction) : this.#reply;
   }
 
   abort(): void {}
@@ -159,8 +159,9 @@ export class MessageTransfer {
   }
 
   /** The earlier transaction that `repeated` resumes, and its offset; null if it is a new one. */
-  resume(again: Transaction): { readonly transaction: Transaction; readonly offset: number } | null {
-    const interrupted = again.checkpoint === null ? null : this.#context.checkpoints.resume(again.checkpoint);
+  resume(repeated: Transaction): { readonly transaction: Transaction; readonly offset: number } | null {
+    const interrupted =
+      repeated.checkpoint === null ? null : this.#context.checkpoints.resume(repeated.checkpoint);
     if (!(interrupted?.transaction instanceof Transaction)) return null;
     const { transaction, offset, rest } = interrupted;
     if (rest instanceof IncomingMessage) this.#begin(transaction, rest);
@@ -172,8 +173,8 @@ export class MessageTransfer {
 
   #begin(transaction: Transaction, incoming: IncomingMessage): OpenMessage {
     const { checkpoint } = transaction;
-    const isKept = checkpoint !== null && !transaction.isBinary;
-    const open = { transaction, intake: incoming, sink: isKept ? new WholeLines(incoming) : incoming };
+    const isResumable = checkpoint !== null && !transaction.isBinary;
+    const open = { transaction, intake: incoming, sink: isResumable ? new WholeLines(incoming) : incoming };
     this.#open = open;
     if (checkpoint !== null) {
       this.#context.checkpoints.opened(checkpoint, () => {
@@ -196,7 +197,7 @@ export class MessageTransfer {
   takeChunk(
     command: Buffer,
     transaction: Transaction | null,
-    missing: Reply | null,
+    rejection: Reply | null,
     callback: () => void,
   ): void {
     const match = /^BDAT (\d{1,15})( LAST)?$/i.exec(command.toString('latin1'));
@@ -210,13 +211,13 @@ export class MessageTransfer {
     }
     const isLast = match[2] !== undefined;
     let open: OpenMessage | null = null;
-    if (missing === null && transaction !== null) {
+    if (rejection === null && transaction !== null) {
       open = this.#open ?? this.#begin(transaction, new IncomingMessage(this.#context, transaction.closed()));
       this.#chunks ??= { reader: new BodyReader(false), repair: repairFor(transaction) };
     }
     const lines = transaction?.isBinary ? null : this.#chunks;
     const ended = async (): Promise<void> => {
-      if (open === null) this.#session.reply(missing ?? REPLIES.mailFirst);
+      if (open === null) this.#session.reply(rejection ?? REPLIES.mailFirst);
       else if (!isLast)
         this.#session.reply({ code: 250, status: '2.0.0', text: `${sizeBytes} octets received` });
       else {

@@ -30,9 +30,9 @@ export function checkConnection(context: ReceiveContext, connection: ClientConne
   const { ruleFor } = policy.current();
   if (ruleFor === null) return policy.isUnreadable() ? REPLIES.notAccepting : null;
   const found = ruleFor(connection);
-  const refused = found && (found.connection ?? tooMany(rates, found, 'connections', connection.peer));
-  if (refused) traceConnection(context, connection, refused, found.rule.name);
-  return refused;
+  const rejection = found && (found.connection ?? checkRate(rates, found, 'connections', connection.peer));
+  if (rejection) traceConnection(context, connection, rejection, found.rule.name);
+  return rejection;
 }
 
 /** Traces at most one rejection per client and minute, so that a persistent client cannot flood the trace. */
@@ -60,14 +60,14 @@ const TOO_MANY = {
   recipients: POLICY_REJECTIONS.tooManyRecipients,
 };
 
-function tooMany(
+function checkRate(
   rates: ReceiveContext['rates'],
   { rule }: CompiledRule,
   what: keyof typeof TOO_MANY,
   peer: string,
 ): Rejection | null {
-  const most = rule.perMinute?.[what];
-  return most === undefined || rates.take(`${what} ${rule.name}`, peer, most) ? null : TOO_MANY[what];
+  const limit = rule.perMinute?.[what];
+  return limit === undefined || rates.take(`${what} ${rule.name}`, peer, limit) ? null : TOO_MANY[what];
 }
 
 export async function checkMailFrom(
@@ -81,18 +81,18 @@ export async function checkMailFrom(
   const { sender } = parsed.value;
   if (rule) {
     if (rule.rule.tls === 'required' && !isSecure) return POLICY_REJECTIONS.tlsFirst;
-    const refused =
+    const rejection =
       checkParameters(rule, text) ??
       rule.ofSender(sender) ??
-      tooMany(context.rates, rule, 'mails', facts.peerAddress);
-    if (refused) return refused;
+      checkRate(context.rates, rule, 'mails', facts.peerAddress);
+    if (rejection) return rejection;
   }
-  const about: Partial<Record<DnsCheck, string>> = {};
+  const subjects: Partial<Record<DnsCheck, string>> = {};
   if (!isPrivate(facts.peerAddress))
-    Object.assign(about, { peerName: facts.peerAddress, heloName: facts.helo });
+    Object.assign(subjects, { peerName: facts.peerAddress, heloName: facts.helo });
   const domain = sender === null ? null : domainOf(sender);
-  if (domain !== null && context.recipients.isOurs(domain) !== true) about.senderDomain = domain;
-  return checkDns(context, rule, facts.zone, about);
+  if (domain !== null && context.recipients.isOurs(domain) !== true) subjects.senderDomain = domain;
+  return checkDns(context, rule, facts.zone, subjects);
 }
 
 export async function checkRcptTo(
@@ -104,16 +104,16 @@ export async function checkRcptTo(
   const parsed = parseRecipient(text, true, context.settings.hostname);
   if (!parsed.ok) return null;
   const { address } = parsed.value;
-  const refused =
+  const rejection =
     rule &&
     (checkParameters(rule, text) ??
       rule.ofRecipient(address) ??
-      tooMany(context.rates, rule, 'recipients', facts.peerAddress));
-  if (refused) return refused;
+      checkRate(context.rates, rule, 'recipients', facts.peerAddress));
+  if (rejection) return rejection;
   const domain = domainOf(address);
-  const isElsewhere = context.recipients.isOurs(domain) === false && domain !== context.settings.hostname;
+  const isExternal = context.recipients.isOurs(domain) === false && domain !== context.settings.hostname;
   // Relaying from outside is rejected anyway.
-  if (facts.zone === 'outside' || !isElsewhere || hasRoute(context, address)) return null;
+  if (facts.zone === 'outside' || !isExternal || hasRoute(context, address)) return null;
   return checkDns(context, rule, facts.zone, { recipientDomain: domain });
 }
 
@@ -129,15 +129,15 @@ async function checkDns(
   { policy, dns }: ReceiveContext,
   rule: CompiledRule | null,
   zone: SessionFacts['zone'],
-  about: Partial<Record<DnsCheck, string>>,
+  subjects: Partial<Record<DnsCheck, string>>,
 ): Promise<Rejection | null> {
   const { dns: all = {} } = policy.current().limits;
   // Internal servers rarely have public DNS names, so those are checked only if a rule requires it.
-  const forAll = zone === 'outside' ? all : { recipientDomain: all.recipientDomain };
-  const checks = checksOf(rule?.rule.dns, forAll).filter(([check]) => about[check] !== undefined);
-  const answers = await Promise.all(checks.map(([check]) => dns.ask(check, about[check] ?? '')));
-  const wrong = checks.find((_, i) => answers[i] === 'no');
-  return wrong ? dnsRejection(...wrong) : null;
+  const globalChecks = zone === 'outside' ? all : { recipientDomain: all.recipientDomain };
+  const checks = checksOf(rule?.rule.dns, globalChecks).filter(([check]) => subjects[check] !== undefined);
+  const results = await Promise.all(checks.map(([check]) => dns.ask(check, subjects[check] ?? '')));
+  const failed = checks.find((_, i) => results[i] === 'no');
+  return failed ? dnsRejection(...failed) : null;
 }
 
 const tables = new WeakMap<object, RouteOf>();

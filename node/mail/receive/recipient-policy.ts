@@ -35,7 +35,7 @@ export interface RecipientPolicy {
   /** The mail domain that contains the gateway's host name, or else the first one; null if there is none. */
   homeDomain(hostname: string): string | null;
   /** Classifies a recipient in one of our domains. `ask` means that the mail server must verify it. */
-  judge(address: string): 'known' | 'unknown' | 'ask';
+  classify(address: string): 'known' | 'unknown' | 'ask';
   /** Reloads the policy. False if the cluster may know a recipient that this gateway does not know yet. */
   isAllKnown(): Promise<boolean>;
 }
@@ -60,7 +60,7 @@ export function recipientPolicyFrom(
       const domains = current()?.domains ?? [];
       return domains.find((domain) => hostname.endsWith(`.${domain}`)) ?? domains[0] ?? null;
     },
-    judge(address) {
+    classify(address) {
       const { checks, people, isRuled, ownRules } = current() ?? NOTHING;
       const lower = address.toLowerCase();
       const at = lower.lastIndexOf('@');

@@ -17,7 +17,7 @@ import type { CloudPeer } from './cloud/cloud-servers.ts';
 export type VerificationResult = 'taken' | 'refused' | 'unsure';
 
 export interface RecipientVerifier {
-  ask(address: string): Promise<VerificationResult>;
+  verify(address: string): Promise<VerificationResult>;
   close(): void;
 }
 
@@ -33,7 +33,7 @@ const CACHE_ENTRIES_MAX = 50_000;
 interface Server {
   session: ProbeSession | null;
   last: Promise<unknown>;
-  restUntilMs: number;
+  backoffUntilMs: number;
   idle: NodeJS.Timeout | undefined;
 }
 
@@ -46,7 +46,7 @@ export function recipientVerifier(
   const servers = new Map<string, Server>();
   let route: RouteOf | null = null;
 
-  async function ask(address: string): Promise<VerificationResult> {
+  async function verify(address: string): Promise<VerificationResult> {
     const key = address.toLowerCase();
     const known = cache.get(key);
     if (known) return known;
@@ -56,34 +56,34 @@ export function recipientVerifier(
     // Without a route, our own domain's MX would be used, and that is this gateway.
     if (spec.way.kind === 'mx' && !spec.way.isNamed) return 'unsure';
     const server = serverOf(spec.key);
-    if (performance.now() < server.restUntilMs) return 'unsure';
+    if (performance.now() < server.backoffUntilMs) return 'unsure';
     const queuedAtMs = performance.now();
     const pending = server.last.then(() =>
-      performance.now() - queuedAtMs > QUEUED_MS_MAX ? 'unsure' : whenFree(server, spec, address),
+      performance.now() - queuedAtMs > QUEUED_MS_MAX ? 'unsure' : runProbe(server, spec, address),
     );
     server.last = pending;
-    const answer = await pending;
-    if (answer !== 'unsure')
-      cache.set(key, answer, { ttl: answer === 'taken' ? POSITIVE_TTL_MS : NEGATIVE_TTL_MS });
-    return answer;
+    const outcome = await pending;
+    if (outcome !== 'unsure')
+      cache.set(key, outcome, { ttl: outcome === 'taken' ? POSITIVE_TTL_MS : NEGATIVE_TTL_MS });
+    return outcome;
   }
 
   function serverOf(key: string): Server {
     const known = servers.get(key);
     if (known) return known;
-    const result: Server = { session: null, last: Promise.resolve(), restUntilMs: 0, idle: undefined };
+    const result: Server = { session: null, last: Promise.resolve(), backoffUntilMs: 0, idle: undefined };
     servers.set(key, result);
     return result;
   }
 
-  async function whenFree(
+  async function runProbe(
     server: Server,
     spec: DestinationSpec,
     address: string,
   ): Promise<VerificationResult> {
-    if (performance.now() < server.restUntilMs) return 'unsure'; // The server failed while this probe was queued.
+    if (performance.now() < server.backoffUntilMs) return 'unsure'; // The server failed while this probe was queued.
     clearTimeout(server.idle);
-    const late = setTimeout(() => server.session?.close(), TIMEOUT_MS);
+    const timer = setTimeout(() => server.session?.close(), TIMEOUT_MS);
     try {
       const { openProbeSession: openQuestionSession } = await import(
         '#node/mail/smtp-client/probe-session.ts'
@@ -96,11 +96,11 @@ export function recipientVerifier(
     } catch (error) {
       server.session?.close();
       server.session = null;
-      server.restUntilMs = performance.now() + BACKOFF_MS;
+      server.backoffUntilMs = performance.now() + BACKOFF_MS;
       log.warn({ server: spec.key, error: (error as Error).message }, 'recipient verification failed');
       return 'unsure';
     } finally {
-      clearTimeout(late);
+      clearTimeout(timer);
       server.idle = setTimeout(() => {
         server.session?.quit();
         server.session = null;
@@ -109,7 +109,7 @@ export function recipientVerifier(
   }
 
   return {
-    ask,
+    verify,
     close() {
       for (const { session, idle } of servers.values()) {
         clearTimeout(idle);

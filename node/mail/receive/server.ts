@@ -124,10 +124,10 @@ export class ReceiveServer extends SMTPServer {
   }
 
   override connect(socket: Socket | TLSSocket, options?: SMTPConnectionOptions | null): void {
-    this.#askForCertificates();
+    this.#updateCertificateRequest();
     const peer = peerOf(socket);
     const connection = { peer, listener: this.#listener.name, ...localEnd(socket) };
-    const refusal = this.#refusalFor(peer) ?? checkConnection(this.#context, connection);
+    const rejection = this.#rejectionFor(peer) ?? checkConnection(this.#context, connection);
     if (!this.#isAllowed(peer))
       traceConnection(
         this.#context,
@@ -135,8 +135,8 @@ export class ReceiveServer extends SMTPServer {
         REPLIES.peerRefused,
         'sealgate.yaml: peers of this listener',
       );
-    if (refusal !== null) {
-      refuse(socket, refusal);
+    if (rejection !== null) {
+      reject(socket, rejection);
       return;
     }
     let counted = peer;
@@ -164,8 +164,8 @@ export class ReceiveServer extends SMTPServer {
   /** With implicit TLS, rejects a peer before the handshake. */
   override _acceptSocket(socket: Socket, handshake: boolean): (() => void) | false {
     if (handshake) {
-      this.#askForCertificates();
-      if (this.#refusalFor(peerOf(socket)) !== null) {
+      this.#updateCertificateRequest();
+      if (this.#rejectionFor(peerOf(socket)) !== null) {
         socket.on('error', () => {}).destroy();
         return false;
       }
@@ -174,16 +174,16 @@ export class ReceiveServer extends SMTPServer {
   }
 
   /** Updates whether future handshakes request a client certificate. */
-  #askForCertificates(): void {
-    const asks = this.#listener.asksCertificate ?? this.#context.wantsCertificates();
+  #updateCertificateRequest(): void {
+    const requestsCertificate = this.#listener.asksCertificate ?? this.#context.wantsCertificates();
     const trusted = trustedAuthorities();
-    if (asks === (this.options.requestCert ?? false) && trusted === this.#trusted) return;
-    this.options.requestCert = asks;
+    if (requestsCertificate === (this.options.requestCert ?? false) && trusted === this.#trusted) return;
+    this.options.requestCert = requestsCertificate;
     this.#trusted = trusted;
     this.updateSecureContext();
   }
 
-  #refusalFor(peer: string): Reply | null {
+  #rejectionFor(peer: string): Reply | null {
     const { connectionsMax, connectionsPerPeerMax } = this.#context.settings.receive;
     if (!this.#isAllowed(peer)) return REPLIES.peerRefused;
     if (this.#context.isStopping()) return REPLIES.stopping;
@@ -206,7 +206,7 @@ const localEnd = ({ localAddress, localPort = 0 }: Socket) => ({
   localPort,
 });
 
-function refuse(socket: Socket, { code, status, text }: Reply): void {
+function reject(socket: Socket, { code, status, text }: Reply): void {
   socket.on('error', () => {});
   socket.resume();
   socket.end(`${code} ${status} ${text}\r\n`);

@@ -127,7 +127,7 @@ export class ReceiveSession extends SMTPConnection {
   override _createParser(): CommandStream {
     const parser = new CommandStream({
       command: (line) => new Promise((resolve) => this._onCommand(line, resolve)),
-      lineTooLong: (start) => this.#refuseLine(start, REPLIES.lineTooLong),
+      lineTooLong: (start) => this.#rejectLine(start, REPLIES.lineTooLong),
       bareLineFeed: () => {
         if (this.#isLenient) return true;
         this.#reply(REPLIES.bareLineFeed);
@@ -216,7 +216,7 @@ export class ReceiveSession extends SMTPConnection {
     if (this.#interceptByRule(raw)) return void callback?.();
     const line = this.#inStandardSyntax(withoutEndSpace(raw));
     if (!this._upgrading && line.some((octet) => octet < 0x20 || octet === 0x7f)) {
-      this.#refuseLine(line, REPLIES.controlCharacter);
+      this.#rejectLine(line, REPLIES.controlCharacter);
       callback?.();
     } else super._onCommand(line, callback);
   }
@@ -228,7 +228,7 @@ export class ReceiveSession extends SMTPConnection {
     const verb = /^[a-z]+/i.exec(command.toString('latin1', 0, 20))?.[0].toUpperCase() ?? '';
     if (verb === 'XCLIENT' && this.#isProxy(rule)) this.#applyXclient(command, rule);
     else if (rule.without.has(verb)) {
-      this.#refuse(POLICY_REJECTIONS.command, command, rule);
+      this.#reject(POLICY_REJECTIONS.command, command, rule);
       if (verb === 'BDAT') this.close(); // What follows is message content, not commands.
     } else return false;
     return true;
@@ -243,7 +243,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** Message data follows a BDAT line. An upstream relay treated it as data, so it must not be read as commands here. */
-  #refuseLine(line: Buffer, reply: Reply): void {
+  #rejectLine(line: Buffer, reply: Reply): void {
     this.#reply(reply);
     if (/^bdat/i.test(line.toString('latin1', 0, 4))) this.close();
   }
@@ -259,8 +259,8 @@ export class ReceiveSession extends SMTPConnection {
       this.#admission.left();
       this.#log?.ended(this.#sessionFacts());
       // A device is not offered AUTH without TLS, and usually disconnects by itself.
-      const spokeWithoutTls = !this.secure && !this._upgrading && this.openingCommand !== false;
-      if (this.#isForDevices && spokeWithoutTls) this.#recordRejection(null, 'no-tls');
+      const greetedWithoutTls = !this.secure && !this._upgrading && this.openingCommand !== false;
+      if (this.#isForDevices && greetedWithoutTls) this.#recordRejection(null, 'no-tls');
     }
     // A completely received message is spooled even if the client no longer waits for the reply.
     if (!this._handlerPending) this.#message.cut();
@@ -338,10 +338,10 @@ export class ReceiveSession extends SMTPConnection {
 
   #mailFrom(command: Buffer): void {
     const proof = this.#proofIn(this.#connectionFacts());
-    const refusal = this.#checkDevice(command, proof?.device ?? null);
-    if (refusal !== null) {
-      traceRejection(this.#context, this.#sessionFacts(), refusal, command, null);
-      this.#reply(refusal);
+    const rejection = this.#checkDevice(command, proof?.device ?? null);
+    if (rejection !== null) {
+      traceRejection(this.#context, this.#sessionFacts(), rejection, command, null);
+      this.#reply(rejection);
     } else if (this.#isLastTransaction) this.#reply(REPLIES.oneMessageOnly);
     else if (!this.#context.acceptsMail()) this.#reply(REPLIES.notAccepting);
     else {
@@ -360,7 +360,7 @@ export class ReceiveSession extends SMTPConnection {
     this.#checkPolicy(this.#transaction && this.#policyInput(), checkRcptTo, command, callback, () => {
       if (!this.#transaction) this.#reply(REPLIES.mailFirst);
       else if (this.#message.isOpen) {
-        this.#reply(this.#transaction.knows(command) ? REPLIES.recipientOk : REPLIES.messageBegun);
+        this.#reply(this.#transaction.hasRecipient(command) ? REPLIES.recipientOk : REPLIES.messageBegun);
       } else return void this.#addRecipient(this.#transaction, command).then(callback);
       callback();
     });
@@ -374,10 +374,10 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   override handler_DATA(command: Buffer, callback: Done): void {
-    const missing =
+    const rejection =
       this.#checkSequence(command.length === 4) ??
       (this.#transaction?.isBinary ? REPLIES.binaryByData : null);
-    if (missing !== null) this.#reply(missing);
+    if (rejection !== null) this.#reply(rejection);
     else if (this.#message.isChunked) this.#reply(REPLIES.messageBegun);
     else if (!this.#isPipelined()) {
       const lfEndsLines = this._parser instanceof CommandStream && this._parser.endedWithBareLf;
@@ -390,16 +390,16 @@ export class ReceiveSession extends SMTPConnection {
 
   /** RFC 3030 §2. smtp-server finds handlers by name. */
   handler_BDAT(command: Buffer, callback: Done): void {
-    const missing =
+    const rejection =
       this.hostNameAppearsAs && this.#helo !== '' ? this.#checkSequence(true) : REPLIES.heloFirst;
-    this.#message.takeChunk(command, this.#transaction, missing, callback);
+    this.#message.takeChunk(command, this.#transaction, rejection, callback);
   }
 
   /** RFC 1985 §5. */
   handler_ETRN(command: Buffer, callback: Done): void {
-    const refusal = this.hostNameAppearsAs ? REPLIES.nestedMail : REPLIES.heloFirst;
-    const isFree = this.hostNameAppearsAs && !this.#transaction;
-    const answer = isFree ? this.#context.etrn(command, this.#sessionFacts()) : Promise.resolve(refusal);
+    const rejection = this.hostNameAppearsAs ? REPLIES.nestedMail : REPLIES.heloFirst;
+    const isIdle = this.hostNameAppearsAs && !this.#transaction;
+    const answer = isIdle ? this.#context.etrn(command, this.#sessionFacts()) : Promise.resolve(rejection);
     void answer.then((reply) => this.#reply(reply)).then(callback);
   }
 
@@ -466,19 +466,19 @@ export class ReceiveSession extends SMTPConnection {
         ? { device, by: 'password' }
         : null;
     }
-    const shown = clientCertificate && devices.withCertificate(clientCertificate, peerAddress);
-    if (shown) return { device: shown, by: 'certificate' };
+    const byCertificate = clientCertificate && devices.withCertificate(clientCertificate, peerAddress);
+    if (byCertificate) return { device: byCertificate, by: 'certificate' };
     const known = zone === 'inside' ? devices.withAddress(peerAddress) : null;
     return known && { device: known, by: 'address' };
   }
 
   /** RFC 4954 §4. */
   override handler_AUTH(command: Buffer, callback: Done): void {
-    const [, wanted = '', initial, ...more] = command.toString('latin1').split(/ +/);
-    const mechanism = MECHANISMS.find((item) => item === wanted.toUpperCase());
-    const refusal = this.#checkAuth(mechanism, more.length > 0);
-    if (refusal !== null || mechanism === undefined) {
-      this.#reply(refusal ?? REPLIES.unknownMechanism);
+    const [, requested = '', initial, ...more] = command.toString('latin1').split(/ +/);
+    const mechanism = MECHANISMS.find((item) => item === requested.toUpperCase());
+    const rejection = this.#checkAuth(mechanism, more.length > 0);
+    if (rejection !== null || mechanism === undefined) {
+      this.#reply(rejection ?? REPLIES.unknownMechanism);
       callback();
       return;
     }
@@ -580,9 +580,9 @@ export class ReceiveSession extends SMTPConnection {
         this.#context.log.error({ error: error.message }, 'connection policy check failed');
         return REPLIES.localError; // Without a reply the client would wait for minutes.
       })
-      .then((refusal) => {
-        if (!refusal) return proceed();
-        this.#refuse(refusal, command, input.rule);
+      .then((rejection) => {
+        if (!rejection) return proceed();
+        this.#reject(rejection, command, input.rule);
         callback();
       });
   }
@@ -612,11 +612,11 @@ export class ReceiveSession extends SMTPConnection {
     return { rule, facts: this.#sessionFacts(), isSecure: this.#hasCurrentTls };
   }
 
-  #refuse(refused: Rejection, command: Buffer, rule: CompiledRule | null): void {
+  #reject(rejection: Rejection, command: Buffer, rule: CompiledRule | null): void {
     const more = rule ? { rule: rule.rule.name } : {};
     const sender = this.#transaction?.sender ?? null;
-    traceRejection(this.#context, this.#sessionFacts(), refused, command, sender, more);
-    this.#reply(refused);
+    traceRejection(this.#context, this.#sessionFacts(), rejection, command, sender, more);
+    this.#reply(rejection);
   }
 
   /**
@@ -654,9 +654,9 @@ export class ReceiveSession extends SMTPConnection {
 
   #factsOf(
     { address, name, login, helo, isExtended }: NamedClient,
-    believesLogin: boolean,
+    trustsLogin: boolean,
   ): Partial<SessionFacts> {
-    const isOurs = believesLogin && typeof login === 'string';
+    const isOurs = trustsLogin && typeof login === 'string';
     const isNamed = address === undefined || (address !== null && this.#admission.isNamedPeer(address));
     return {
       zone: isOurs || (this.#listener.zone === 'inside' && isNamed) ? 'inside' : 'outside',
@@ -668,9 +668,9 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   #greetAgain(isOther: boolean): void {
-    const refused = isOther ? checkConnection(this.#context, this.#connection) : null;
-    const full = isOther && !refused && !this.#admission.countAs(this.#connection.peer);
-    const reply = refused ?? (full ? REPLIES.tooManyConnections : null);
+    const rejection = isOther ? checkConnection(this.#context, this.#connection) : null;
+    const full = isOther && !rejection && !this.#admission.countAs(this.#connection.peer);
+    const reply = rejection ?? (full ? REPLIES.tooManyConnections : null);
     if (reply === null) this._sendGreeting();
     else {
       this.#reply(reply);

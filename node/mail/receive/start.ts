@@ -36,10 +36,10 @@ import { recipientPolicyFrom } from './recipient-policy.ts';
 import { recipientVerifier } from './recipient-verification.ts';
 import { PeerCounts, ReceiveServer } from './server.ts';
 
-const COPIES_WAIT_MS = 10_000; // After this, the listeners open anyway and defer each message.
+const REPLICA_WAIT_MS = 10_000; // After this, the listeners open anyway and defer each message.
 const STOP_WAIT_MS = 10_000; // For messages in transfer; half of the supervisor's timeout.
 const STOP_LINGER_MS = 500; // Lets the last replies be sent.
-const CHECK_MS = 20;
+const POLL_MS = 20;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const publicKey = await spoolPublicKey(layout.spoolPublicKey);
@@ -66,8 +66,8 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const runLevel = followRunLevel(layout, log);
   const copies = shutdown.add(secondCopy(layout, settings.node, log));
   shutdown.add(spool); // Closed before `copies`, which its last commits need.
-  const inside = openDeviceAccess(layout, log);
-  shutdown.add(inside.marks);
+  const deviceAccess = openDeviceAccess(layout, log);
+  shutdown.add(deviceAccess.marks);
   const policy = openPolicyFile(layout, settings, log);
   const cloudPeers = cloudPeersFrom(layout.receiveCloud, log);
   const verifier = shutdown.add(recipientVerifier(settings, cloudPeers, log));
@@ -84,9 +84,9 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     log,
     recipients: recipientPolicyFrom(layout, log),
     verifier,
-    deviceAccess: inside,
+    deviceAccess: deviceAccess,
     wantsCertificates: () =>
-      inside.devices.wantCertificates() || cloudPeers().some(({ kind }) => kind === 'exchange-online'),
+      deviceAccess.devices.wantCertificates() || cloudPeers().some(({ kind }) => kind === 'exchange-online'),
     cloudPeers,
     reportUnverified: unverifiedReporter(layout, log),
     checkpoints: shutdown.add(new Checkpoints()),
@@ -102,14 +102,14 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     for (const server of servers) server.useCertificate(renewed);
   });
   // Other gateways are found within seconds of starting. It is better to listen later than to defer the first messages.
-  await until(COPIES_WAIT_MS, () => copies.isReady());
+  await until(REPLICA_WAIT_MS, () => copies.isReady());
   for (const [i, server] of servers.entries()) {
     const { name, address, port } = listeners[i]!;
     server.listen(port, address);
     await once(server.server, 'listening');
     log.info({ listener: name, address: server.server.address() }, 'listening');
   }
-  const forget = makesOwnKey(settings)
+  const stopWatching = makesOwnKey(settings)
     ? followCertificate(layout.receiveTls, log, (own) => {
         for (const server of servers) server.useCertificate(own);
         log.info({}, 'using a certificate from the built-in CA for STARTTLS');
@@ -119,7 +119,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
 
   shutdown.add(async () => {
     stopping = true;
-    forget();
+    stopWatching();
     if (spool.stateFor(0) !== 'broken') writeState('stopped');
     for (const server of servers) server.server.close();
     const sessions = servers.flatMap((server) => [...server.sessions()]);
@@ -144,7 +144,7 @@ function stateWriter(folder: string, log: Log): (state: 'ready' | 'broken' | 'st
   };
 }
 
-async function until(waitMs: number, holds: () => boolean | Promise<boolean>): Promise<void> {
+async function until(waitMs: number, condition: () => boolean | Promise<boolean>): Promise<void> {
   const untilMs = performance.now() + waitMs;
-  while (performance.now() < untilMs && !(await holds())) await wait(CHECK_MS);
+  while (performance.now() < untilMs && !(await condition())) await wait(POLL_MS);
 }

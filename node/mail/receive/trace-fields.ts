@@ -84,7 +84,7 @@ export function readHeader(header: Buffer): HeaderFacts {
 
 const NAME_CHARS_MAX = 100; // No real field name is longer.
 
-export interface MadeFields {
+export interface GeneratedFields {
   /** To be prepended to the message. */
   readonly bytes: Buffer;
   readonly messageIdMade: string | null;
@@ -96,7 +96,7 @@ export function makeFields(
   spoolId: string,
   envelope: Pick<Envelope, 'smtpUtf8' | 'sender'>,
   session: SessionFacts,
-): MadeFields {
+): GeneratedFields {
   const date = dateText(session.receivedAtMs);
   const isExternal = session.zone === 'outside' || session.cloud?.by === 'stranger';
   const completes = !isExternal;

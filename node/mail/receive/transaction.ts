@@ -9,7 +9,7 @@ import { REPLIES, type Reply } from './replies.ts';
 
 type Facts = Omit<SessionFacts, 'receivedAtMs'>;
 
-type Begun =
+type BeginResult =
   | { readonly ok: true; readonly reply: Reply; readonly transaction: Transaction }
   | { readonly ok: false; readonly reply: Reply };
 
@@ -43,19 +43,19 @@ export class Transaction {
     offer: Pick<Offer, 'requireTls'>,
     session: Facts,
     context: ReceiveContext,
-  ): Begun {
+  ): BeginResult {
     const text = utf8(command);
     const parsed =
       text === null ? { ok: false as const, reply: REPLIES.senderSyntax } : parseMail(text, offer);
-    const refused = parsed.ok ? checkStorage(parsed.value.declaredBytes, context) : parsed.reply;
-    if (parsed.ok && refused === null) {
+    const rejection = parsed.ok ? checkStorage(parsed.value.declaredBytes, context) : parsed.reply;
+    if (parsed.ok && rejection === null) {
       return {
         ok: true,
         reply: REPLIES.senderOk,
         transaction: new Transaction(parsed.value, session, context),
       };
     }
-    const reply = refused!;
+    const reply = rejection!;
     traceRejection(context, session, reply, command, null);
     return { ok: false, reply };
   }
@@ -106,13 +106,13 @@ export class Transaction {
   }
 
   /** Whether a RCPT command names a recipient that was already accepted. */
-  knows(command: Buffer): boolean {
+  hasRecipient(command: Buffer): boolean {
     const parsed = parseRecipient(
       utf8(command) ?? '',
       this.#sender.smtpUtf8,
       this.#context.settings.hostname,
     );
-    return parsed.ok && this.#recipients.has(this.#atOurDomains(parsed.value.address) ?? '');
+    return parsed.ok && this.#recipients.has(this.#resolveLocal(parsed.value.address) ?? '');
   }
 
   async addRecipient(command: Buffer): Promise<Reply> {
@@ -129,13 +129,13 @@ export class Transaction {
     const { settings } = this.#context;
     const parsed = parseRecipient(text, this.#sender.smtpUtf8, settings.hostname);
     if (!parsed.ok) return parsed.reply;
-    const address = this.#atOurDomains(parsed.value.address);
+    const address = this.#resolveLocal(parsed.value.address);
     if (address === null) return REPLIES.noSuchRecipient;
     if (this.#recipients.size >= settings.receive.recipientsMax && !this.#recipients.has(address)) {
       return REPLIES.tooManyRecipients;
     }
-    const refused = this.#session.zone === 'outside' ? await this.#refusalOf(address) : null;
-    if (refused !== null) return refused;
+    const rejection = this.#session.zone === 'outside' ? await this.#rejectionOf(address) : null;
+    if (rejection !== null) return rejection;
     if (this.#nameLookup) this.#peerName = await this.#nameLookup;
     this.#recipients.set(address, { ...parsed.value, address }); // A repeated recipient replaces its DSN parameters.
     return REPLIES.recipientOk;
@@ -145,7 +145,7 @@ export class Transaction {
    * At the gateway's host name, only postmaster exists (RFC 5321 §4.5.1). It maps to the configured address or to our
    * domain's postmaster. Returns null if there is no such recipient.
    */
-  #atOurDomains(address: string): string | null {
+  #resolveLocal(address: string): string | null {
     const { settings, recipients } = this.#context;
     const hostname = settings.hostname.toLowerCase();
     const at = address.lastIndexOf('@');
@@ -158,21 +158,21 @@ export class Transaction {
   }
 
   /** Rejecting a recipient now avoids a later bounce to a possibly forged sender. */
-  async #refusalOf(address: string, isAllKnown = false): Promise<Reply | null> {
+  async #rejectionOf(address: string, isAllKnown = false): Promise<Reply | null> {
     const { recipients, verifier } = this.#context;
     const isOurs = recipients.isOurs(address.slice(address.lastIndexOf('@') + 1));
     if (isOurs === null) return REPLIES.localError;
-    const known = isOurs ? recipients.judge(address) : 'unknown';
+    const known = isOurs ? recipients.classify(address) : 'unknown';
     if (!isOurs && this.#cloud !== null) {
       this.#isProvisional = true; // The header will identify the tenant.
       return null;
     }
     // Check again after the reload, which may have added the recipient.
     if (known === 'unknown' && !isAllKnown)
-      return (await recipients.isAllKnown()) ? this.#refusalOf(address, true) : REPLIES.notKnownYet;
+      return (await recipients.isAllKnown()) ? this.#rejectionOf(address, true) : REPLIES.notKnownYet;
     if (!isOurs) return REPLIES.relayDenied;
     if (known === 'unknown') return REPLIES.noSuchRecipient;
-    if (known === 'ask' && (await verifier.ask(address)) === 'refused') return REPLIES.noSuchRecipient;
+    if (known === 'ask' && (await verifier.verify(address)) === 'refused') return REPLIES.noSuchRecipient;
     return null;
   }
 
@@ -213,8 +213,8 @@ const combineChecks =
   (checks: readonly HeaderCheck[]): HeaderCheck =>
   (header) => {
     for (const check of checks) {
-      const refused = check(header);
-      if (refused !== null) return refused;
+      const rejection = check(header);
+      if (rejection !== null) return rejection;
     }
     return null;
   };
@@ -234,7 +234,7 @@ export function traceRejection(
   reply: Reply,
   command: Buffer,
   sender: string | null,
-  more: object = {},
+  extra: object = {},
 ): void {
   const text = command.toString('utf8').slice(0, TRACED_CHARS_MAX);
   context.journal.write({
@@ -243,7 +243,7 @@ export function traceRejection(
     sender: sender ?? text,
     recipients: sender === null ? [] : [text],
     sizeBytes: 0,
-    ...more,
+    ...extra,
   });
 }
 

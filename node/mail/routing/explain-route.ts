@@ -29,8 +29,8 @@ export function explainRoute({ send }: Pick<Settings, 'send'>, address: string):
   const matches = send.routes.flatMap((row, n) => (rowFinder([row])(address) === null ? [] : [n + 1]));
   const [first = null, ...passedOver] = matches;
   const spec = createRouter(send.routes)(address, false);
-  const hop = (way: HopTarget, port: number): RouteExplanation['hops'][number] =>
-    way.kind === 'host' ? { host: way.host, mx: null, port } : { host: null, mx: way.domain, port };
+  const hop = (target: HopTarget, port: number): RouteExplanation['hops'][number] =>
+    target.kind === 'host' ? { host: target.host, mx: null, port } : { host: null, mx: target.domain, port };
   const { retryAfterMs, lifetimeMs } = retryPolicyFor(send)(address);
   return {
     address,

@@ -122,11 +122,11 @@ export function ownListener({ listeners }: Settings['receive']): DestinationSpec
   const listener = candidates.find(({ peers }) => peers.length === 0) ?? candidates[0];
   if (!listener) return null;
   const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[listener.address] ?? listener.address;
-  const way = { kind: 'host', host } as const;
+  const target = { kind: 'host', host } as const;
   // The traffic stays on this machine, so TLS need not be enforced.
   return {
     key: `own/${host}:${listener.port}`,
-    way,
+    way: target,
     port: listener.port,
     isOwn: true,
     tls: 'opportunistic',
@@ -149,29 +149,31 @@ export function createRouter(rows: readonly RouteRow[], listener: DestinationSpe
 }
 
 function mxOf(domain: string, tls: TlsLevel): DestinationSpec {
-  const way = { kind: 'mx', domain } as const;
-  return { key: `mx/${domain}/${tls}`, way, port: SMTP_PORT, tls, user: null, passwordFile: null };
+  const target = { kind: 'mx', domain } as const;
+  return { key: `mx/${domain}/${tls}`, way: target, port: SMTP_PORT, tls, user: null, passwordFile: null };
 }
 
 function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   const { host, port, otherHosts = [], spread = false, connectionsMax, mailsPerMinute } = row;
-  const way = targetOf(host, domain);
+  const target = targetOf(host, domain);
   const others = otherHosts.flatMap((text) => {
-    const read = parseNextHop(text);
-    return read === null ? [] : [{ way: targetOf(read.host, domain), port: read.port ?? port }];
+    const parsed = parseNextHop(text);
+    return parsed === null ? [] : [{ way: targetOf(parsed.host, domain), port: parsed.port ?? port }];
   });
   const hasLimits = connectionsMax !== undefined || mailsPerMinute !== undefined;
   const first =
-    way.kind === 'mx' ? `mx/${way.domain}${port === SMTP_PORT ? '' : `:${port}`}` : `${way.host}:${port}`;
+    target.kind === 'mx'
+      ? `mx/${target.domain}${port === SMTP_PORT ? '' : `:${port}`}`
+      : `${target.host}:${port}`;
   // Rows with different options do not share connections to the same server.
-  const more = [
+  const options = [
     ...(row.user === undefined ? [] : [row.user]),
     ...(others.length > 0 ? [[...otherHosts, spread ? 'spread' : ''].join(' ')] : []),
     ...(hasLimits ? [`${connectionsMax ?? ''}x${mailsPerMinute ?? ''}`] : []),
   ];
   return {
-    key: [`${first}/${tls}`, ...more].join('/'),
-    way,
+    key: [`${first}/${tls}`, ...options].join('/'),
+    way: target,
     port,
     ...(others.length > 0 ? { others, spread } : {}),
     tls,

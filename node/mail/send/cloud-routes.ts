@@ -40,7 +40,7 @@ interface Ports {
 type Direction = 'in' | 'out';
 
 /** Makes a test message fail if its route is not known here yet. */
-const NOWHERE: Omit<CloudRoute, 'name'> = {
+const UNKNOWN_ROUTE: Omit<CloudRoute, 'name'> = {
   domains: [],
   returns: false,
   host: 'not-known-yet.invalid',
@@ -81,8 +81,8 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     const domain = domainOf(address);
     if (cloud?.test) {
       const test = routes.find(({ name }) => name === cloud.test?.server);
-      const isMeant = test && routeDigest(test, test.identity?.certificate) === cloud.test.way;
-      const route = isMeant ? test : { ...NOWHERE, name: cloud.test.server };
+      const isCurrent = test && routeDigest(test, test.identity?.certificate) === cloud.test.way;
+      const route = isCurrent ? test : { ...UNKNOWN_ROUTE, name: cloud.test.server };
       return { way: route, direction: route.domains.includes(domain) ? 'in' : 'out' };
     }
     const home = routes.find(({ returns, domains }) => returns && domains.includes(domain));

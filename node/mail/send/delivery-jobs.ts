@@ -35,7 +35,7 @@ export interface DeliveryJobPorts {
   readonly now: () => number;
   readonly log: Log;
   /** Finishes one of the attempt's jobs once `settled` resolves. */
-  readonly finish: (attempt: Attempt, answered: Promise<void>) => void;
+  readonly finish: (attempt: Attempt, settled: Promise<void>) => void;
   readonly onUnreachable: (key: string) => void;
 }
 
@@ -111,9 +111,9 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
           attempt.unreachable = { key, untilMs };
           ports.onUnreachable(key);
         }
-        const left = [...progress.open];
-        const results = left.map(() => result);
-        finish(attempt, settlement.answered(attempt, left, results, null));
+        const remaining = [...progress.open];
+        const results = remaining.map(() => result);
+        finish(attempt, settlement.answered(attempt, remaining, results, null));
       },
     };
   }
@@ -127,11 +127,11 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   ): Promise<JobResult> {
     const mail = kept ?? (await reopen(attempt));
     if (mail === 'later') {
-      const left = [...progress.open];
-      const results = left.map(() =>
+      const remaining = [...progress.open];
+      const results = remaining.map(() =>
         localResult('later', '4.3.0', 'queued message cannot be read at the moment'),
       );
-      finish(attempt, settlement.answered(attempt, left, results, null));
+      finish(attempt, settlement.answered(attempt, remaining, results, null));
       return 'done';
     }
     const { webmail } = attempt.header;
@@ -151,7 +151,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   async function transmit(
     attempt: Attempt,
     { open, deferred }: Progress,
-    { link: connection, isFresh, onResults: heard, triesNext }: Slot,
+    { link: connection, isFresh, onResults, triesNext }: Slot,
     mail: QueuedMessage,
   ): Promise<JobResult | 'unreadable'> {
     const indices = [...open];
@@ -163,9 +163,9 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
       isFresh,
       mail,
       recipients,
-      async (places, results, more) => {
-        const settled = places.map((place) => indices[place] as number);
-        heard(results);
+      async (positions, results, more) => {
+        const settled = positions.map((position) => indices[position] as number);
+        onResults(results);
         for (const [n, index] of settled.entries()) {
           open.delete(index);
           if (results[n]?.outcome === 'later') deferred.set(index, results[n]);

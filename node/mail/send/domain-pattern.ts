@@ -10,12 +10,12 @@ export interface DomainPattern {
   isWaitedFor(mail: DeferredMessage): boolean;
 }
 
-export function domainPattern(written: string): DomainPattern {
-  const isTree = /^[.@]/.test(written);
-  const domain = domainOf(`@${written.replace(/^[.@]+/, '')}`);
+export function domainPattern(pattern: string): DomainPattern {
+  const includesSubdomains = /^[.@]/.test(pattern);
+  const domain = domainOf(`@${pattern.replace(/^[.@]+/, '')}`);
   const fits = (address: string): boolean => {
     const own = domainOf(address);
-    return own === domain || (isTree && own.endsWith(`.${domain}`));
+    return own === domain || (includesSubdomains && own.endsWith(`.${domain}`));
   };
   return {
     fits,

@@ -7,8 +7,8 @@
 import type { DestinationSet } from './destinations/destination-set.ts';
 import type { DeferredMessage, StateJournal } from './queue/state-journal.ts';
 
-const PAGE_MS = 1000;
-const PAGES_SKIPPED_MAX = 60; // A larger gap means a clock change or a long pause, and the buckets are rebuilt.
+const BUCKET_MS = 1000;
+const BUCKETS_SKIPPED_MAX = 60; // A larger gap means a clock change or a long pause, and the buckets are rebuilt.
 
 export interface DuePorts {
   readonly journal: Pick<StateJournal, 'waiting'>;
@@ -33,10 +33,10 @@ interface Parked {
   lookAtMs: number;
 }
 
-const pageOf = (atMs: number): number => Math.floor(atMs / PAGE_MS);
+const bucketOf = (atMs: number): number => Math.floor(atMs / BUCKET_MS);
 
 export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts): DueMessages {
-  const pages = new Map<number, string[]>();
+  const buckets = new Map<number, string[]>();
   /** Messages from the current and earlier buckets. */
   const ready = new Set<string>();
   const readyHeld = new Set<string>();
@@ -53,23 +53,23 @@ export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts):
   function note(queueId: string): void {
     const mail = journal.waiting.get(queueId);
     if (!mail || checkedMs === null) return;
-    const page = pageOf(timeOf(mail, checkedMs));
-    if (page <= pageOf(checkedMs)) (mail.held ? readyHeld : ready).add(queueId);
-    else if (pages.has(page)) pages.get(page)?.push(queueId);
-    else if (Number.isFinite(page)) pages.set(page, [queueId]);
+    const bucket = bucketOf(timeOf(mail, checkedMs));
+    if (bucket <= bucketOf(checkedMs)) (mail.held ? readyHeld : ready).add(queueId);
+    else if (buckets.has(bucket)) buckets.get(bucket)?.push(queueId);
+    else if (Number.isFinite(bucket)) buckets.set(bucket, [queueId]);
   }
 
   function advanceTo(nowMs: number): void {
-    const [from, to] = [checkedMs === null ? Number.POSITIVE_INFINITY : pageOf(checkedMs), pageOf(nowMs)];
+    const [from, to] = [checkedMs === null ? Number.POSITIVE_INFINITY : bucketOf(checkedMs), bucketOf(nowMs)];
     checkedMs = nowMs;
-    if (to < from || to - from > PAGES_SKIPPED_MAX) {
-      for (const all of [pages, ready, readyHeld, parked]) all.clear();
+    if (to < from || to - from > BUCKETS_SKIPPED_MAX) {
+      for (const all of [buckets, ready, readyHeld, parked]) all.clear();
       for (const queueId of journal.waiting.keys()) note(queueId);
       return;
     }
-    for (let page = from + 1; page <= to; page++) {
-      for (const queueId of pages.get(page) ?? []) note(queueId);
-      pages.delete(page);
+    for (let bucket = from + 1; bucket <= to; bucket++) {
+      for (const queueId of buckets.get(bucket) ?? []) note(queueId);
+      buckets.delete(bucket);
     }
   }
 
@@ -78,7 +78,7 @@ export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts):
     const mail = journal.waiting.get(queueId);
     if (mail?.held === (from === readyHeld)) {
       const atMs = timeOf(mail, nowMs);
-      if (pageOf(atMs) <= pageOf(nowMs)) return atMs <= nowMs ? mail : null;
+      if (bucketOf(atMs) <= bucketOf(nowMs)) return atMs <= nowMs ? mail : null;
     }
     from.delete(queueId);
     note(queueId);
@@ -87,19 +87,19 @@ export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts):
 
   /** Whether the destination is suspended or at capacity, in which case the message need not be opened. */
   function isPostponed(queueId: string, mail: DeferredMessage, from: Set<string>, nowMs: number): boolean {
-    const place = mail.unreachable === null ? null : destinations.known(mail.unreachable);
-    if (place === null || nowMs >= mail.lookAtMs) return false;
-    if (place.suspendedUntilMs > 0) {
-      mail.nextAtMs = Math.min(place.suspendedUntilMs, mail.lookAtMs);
+    const destination = mail.unreachable === null ? null : destinations.known(mail.unreachable);
+    if (destination === null || nowMs >= mail.lookAtMs) return false;
+    if (destination.suspendedUntilMs > 0) {
+      mail.nextAtMs = Math.min(destination.suspendedUntilMs, mail.lookAtMs);
       ifDue(queueId, from, nowMs);
       return true;
     }
-    if (!place.isFull) return false;
-    const line = parked.get(place.spec.key) ?? { ids: new Set(), lookAtMs: mail.lookAtMs };
-    parked.set(place.spec.key, line);
-    line.lookAtMs = Math.min(line.lookAtMs, mail.lookAtMs);
-    if (from !== line.ids) from.delete(queueId);
-    line.ids.add(queueId);
+    if (!destination.isFull) return false;
+    const group = parked.get(destination.spec.key) ?? { ids: new Set(), lookAtMs: mail.lookAtMs };
+    parked.set(destination.spec.key, group);
+    group.lookAtMs = Math.min(group.lookAtMs, mail.lookAtMs);
+    if (from !== group.ids) from.delete(queueId);
+    group.ids.add(queueId);
     return true;
   }
 

@@ -50,11 +50,11 @@ export async function applyCommand(
   // A held report expires, unless an operator has acted on it.
   const { heldUntilMs: _, ...state } = attempt ? stateDuring(attempt, now()) : stateOf(entry);
   const waiting = waitingIn(state);
-  const concerned = domain === undefined ? waiting : waiting.filter(domainPattern(domain).fits);
+  const affected = domain === undefined ? waiting : waiting.filter(domainPattern(domain).fits);
   const trace = (event: SendTraceRecord['event']): void => {
     const spoolId = state.spoolId || spoolIdOf(queueId);
     const about = { spoolId, queueId, traceId: state.traceId || spoolId, attempts: state.attempts };
-    const recipients = event === 'removed' ? concerned : waiting;
+    const recipients = event === 'removed' ? affected : waiting;
     ports.trace({ atMs: now(), event, ...about, recipients, nextHop: '', reply: '', tls: null, by, reason });
   };
 
@@ -65,10 +65,10 @@ export async function applyCommand(
     scheduler.tryNow(queueId);
     return { outcome: 'done' };
   }
-  if (attempt && concerned.length === 0) return { outcome: 'too-late' };
+  if (attempt && affected.length === 0) return { outcome: 'too-late' };
   if (act === 'return' && state.recipients.length === 0) return { outcome: 'unreadable' };
   if (act === 'return' && (state.kind !== 'mail' || state.sender === null)) return { outcome: 'no-sender' };
-  if (act === 'delete' && !attempt && concerned.length === waiting.length) {
+  if (act === 'delete' && !attempt && affected.length === waiting.length) {
     trace('removed'); // It need not be opened, so this also works for a damaged file.
     await ports.settlement.removed(queueId);
     return { outcome: 'done' };
@@ -87,7 +87,7 @@ export async function applyCommand(
   const ended = scheduler.idle(queueId);
   await written;
   if (act === 'hold' && !attempt) return { outcome: 'done' };
-  return { outcome: outcomeOf(journal, { queueId, act, concerned, round: attempt }, ended) };
+  return { outcome: outcomeOf(journal, { queueId, act, affected, attempt: attempt }, ended) };
 }
 
 const waitingIn = ({ recipients }: Pick<QueuedState, 'recipients'>): string[] =>
@@ -96,21 +96,21 @@ const waitingIn = ({ recipients }: Pick<QueuedState, 'recipients'>): string[] =>
 interface Pending {
   readonly queueId: string;
   readonly act: MessageCommand['act'];
-  readonly concerned: readonly string[];
+  readonly affected: readonly string[];
   /** The attempt that was in progress when the command arrived. */
-  readonly round: Attempt | null;
+  readonly attempt: Attempt | null;
 }
 
 async function outcomeOf(
   journal: StateJournal,
-  { queueId, act, concerned, round: attempt }: Pending,
+  { queueId, act, affected, attempt }: Pending,
   ended: Promise<void>,
 ): Promise<CommandOutcome> {
   const hasEnded = await Promise.race([
     ended.then(() => true),
     wait(TRANSACTION_WAIT_MS, false, { ref: false }),
   ]);
-  const addresses = new Set(concerned);
+  const addresses = new Set(affected);
   if (attempt?.recipients.some(({ state, address }) => state === 'delivered' && addresses.has(address)))
     return 'too-late';
   const entry = journal.waiting.get(queueId);

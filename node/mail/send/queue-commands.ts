@@ -46,19 +46,19 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
   const { folder, journal, scheduler, log } = ports;
   const isCommand = (name: string): boolean => name.endsWith(COMMAND_SUFFIX);
   const backlog = new Set(readdirSync(folder).filter(isCommand));
-  const noticed = new Set(backlog);
+  const pending = new Set(backlog);
   let isRunning = false;
   let isStopped = false;
 
   async function runAll(): Promise<void> {
     isRunning = true;
-    while (noticed.size > 0 && !isStopped) {
-      for (const name of [...noticed].sort()) {
+    while (pending.size > 0 && !isStopped) {
+      for (const name of [...pending].sort()) {
         if (isStopped) break;
         await runFile(name).catch((error: Error) =>
           log.error({ error: error.message }, 'queue command failed'),
         );
-        noticed.delete(name);
+        pending.delete(name);
         backlog.delete(name);
       }
     }
@@ -133,7 +133,7 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
 
   return {
     notice(name) {
-      if (isCommand(name)) noticed.add(name);
+      if (isCommand(name)) pending.add(name);
       if (!isRunning) void runAll();
     },
     hasBacklog: () => backlog.size > 0,
@@ -172,9 +172,9 @@ export function etrnRequestHandler(
       const pattern = domainPattern(domain);
       let waiting = 0;
       scheduler.tryNow((mail) => {
-        const isMeant = pattern.isWaitedFor(mail);
-        if (isMeant) waiting += 1;
-        return isMeant;
+        const matches = pattern.isWaitedFor(mail);
+        if (matches) waiting += 1;
+        return matches;
       });
       writeFlushResponse(folder, name, waiting);
     } catch (error) {

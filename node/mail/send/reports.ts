@@ -64,14 +64,14 @@ export interface Reports {
   report(report: Report, serial: string): Promise<string | null>;
 }
 
-const WORDS = { failed: 'FAILURE', delayed: 'DELAY', relayed: 'SUCCESS' } as const;
+const NOTIFY_VALUES = { failed: 'FAILURE', delayed: 'DELAY', relayed: 'SUCCESS' } as const;
 
 /** RFC 3461 §4.1: without NOTIFY a failure is reported, and a delay may be. A forged sender gets a bounce only on an operator's command. */
 export function isWanted(kind: ReportKind, about: QueueHeader, recipient: EnvelopeRecipient): boolean {
   if (about.envelope.sender === null || about.kind !== 'mail') return false;
   if (about.forgedSender !== undefined && kind !== 'failed') return false;
   if (recipient.notify === undefined || recipient.notify.length === 0) return kind !== 'relayed';
-  return recipient.notify.includes(WORDS[kind]);
+  return recipient.notify.includes(NOTIFY_VALUES[kind]);
 }
 
 export function createReports(writer: QueueWriter, compose: ComposeReport, originalOf: OriginalOf): Reports {
@@ -146,22 +146,22 @@ export function reportComposer(hostname: string): ComposeReport {
 
 const customTextsFor = ({ kind, about: { reports = {} } }: Report): Partial<Record<Language, NoticeText>> =>
   Object.fromEntries(
-    Object.entries(reports).flatMap(([language, words]) => (words[kind] ? [[language, words[kind]]] : [])),
+    Object.entries(reports).flatMap(([language, texts]) => (texts[kind] ? [[language, texts[kind]]] : [])),
   );
 
 function dsnRecipient(report: Report, entry: ReportedRecipient, toOutside: boolean): DsnRecipient {
   const { recipient, answer: result } = entry;
   const { nextHop = '' } = result;
   // The next hop's reply could reveal the address that is hidden from the sender.
-  const isGeneral = toOutside || recipient.knownAs !== undefined;
+  const isGeneric = toOutside || recipient.knownAs !== undefined;
   const host = nextHop.replace(/\[.*$/, '') || nextHop.replace(/:\d+$/, '');
   const text = result.text === CANCELLED_TEXTS.en ? CANCELLED_TEXTS : result.text;
   return {
     address: recipient.knownAs ?? recipient.address,
     orcpt: recipient.orcpt ?? null,
     status: result.status,
-    text: isGeneral ? translations(`summaries.${report.kind}`) : text,
-    ...(!isGeneral && result.remote && nextHop !== '' ? { remote: { mta: host, reply: result.text } } : {}),
+    text: isGeneric ? translations(`summaries.${report.kind}`) : text,
+    ...(!isGeneric && result.remote && nextHop !== '' ? { remote: { mta: host, reply: result.text } } : {}),
     ...(report.retryUntilMs === null ? {} : { retryUntilMs: report.retryUntilMs }),
   };
 }

@@ -65,7 +65,7 @@ export interface Scheduler {
   attemptOf(queueId: string): Attempt | null;
   /** Resolves when the message is no longer in progress and its outcome is durable. */
   idle(queueId: string): Promise<void>;
-  stop(withinMs: number): Promise<void>;
+  stop(timeoutMs: number): Promise<void>;
 }
 
 export function scheduler(ports: SchedulerPorts): Scheduler {
@@ -108,16 +108,16 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     const known = journal.waiting.get(queueId);
     if (known && !known.isCancelled) return; // `tick` starts it when it is due.
     if (!known && !unregistered.has(queueId)) unregistered.set(queueId, ticks);
-    if (!begun(queueId, fresh)) fenced.add(queueId);
+    if (!tryStart(queueId, fresh)) fenced.add(queueId);
   }
 
   /** Returns false if the message may not be sent now. A cancelled one is always opened, because it will not be sent. */
-  function begun(queueId: string, line: IdQueue): boolean {
+  function tryStart(queueId: string, queue: IdQueue): boolean {
     const isCancelled = journal.waiting.get(queueId)?.isCancelled;
     if (!isCancelled && (ports.isHalted() || ports.fence.verdict(spoolIdOf(queueId)) === 'wait'))
       return false;
     inFlight.set(queueId, null);
-    line.push(queueId);
+    queue.push(queueId);
     if (!opening) {
       opening = true;
       void openAll();
@@ -140,13 +140,13 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     try {
       mail = await openQueuedMessage(ports.pathOf(queueId), ports.openBox);
     } catch (error) {
-      await notOpened(queueId, error as NodeJS.ErrnoException);
-      return rest(queueId);
+      await onOpenFailed(queueId, error as NodeJS.ErrnoException);
+      return markIdle(queueId);
     }
     const waiting = journal.waiting.get(queueId);
     if (journal.hasLeft(queueId) || (waiting?.held && !waiting.isCancelled)) {
       mail.close(); // Deleted or put on hold while it was being opened.
-      return rest(queueId);
+      return markIdle(queueId);
     }
     const known = waiting ? stateOf(waiting) : null;
     const attempt = newAttempt(asRedundantCopy(mail.header, known, journal.hasLeft), known, ports.lifetimeMs);
@@ -159,14 +159,14 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     if (kept?.heldBytes === 0 || kept === null) mail.close();
     for (const { spec, indices } of groups) {
       const inMemory = kept && kept.heldBytes > 0 ? kept : null;
-      const [place, job] = [destinations.at(spec), jobs.jobOf(attempt, indices, inMemory, spec)];
-      attempt.withdrawals.push(() => place.withdraw(job));
-      place.add(job);
+      const [destination, job] = [destinations.at(spec), jobs.jobOf(attempt, indices, inMemory, spec)];
+      attempt.withdrawals.push(() => destination.withdraw(job));
+      destination.add(job);
     }
   }
 
   /** Marks the message as no longer in progress. */
-  function rest(queueId: string): void {
+  function markIdle(queueId: string): void {
     inFlight.delete(queueId);
     unregistered.delete(queueId);
     idleWaiters.get(queueId)?.resolve();
@@ -197,7 +197,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       mail.close();
       return newAttempt(mail.header, null, ports.lifetimeMs);
     } catch (error) {
-      await notOpened(queueId, error as NodeJS.ErrnoException);
+      await onOpenFailed(queueId, error as NodeJS.ErrnoException);
       return null;
     }
   }
@@ -213,7 +213,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     });
   }
 
-  async function notOpened(queueId: string, error: NodeJS.ErrnoException): Promise<void> {
+  async function onOpenFailed(queueId: string, error: NodeJS.ErrnoException): Promise<void> {
     if (journal.hasLeft(queueId)) return;
     if (error.code === 'ENOENT') {
       if (journal.waiting.has(queueId)) await settlement.removed(queueId); // Someone removed the file by hand.
@@ -233,10 +233,10 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     const dialled = eager.get(attempt.queueId);
     eager.delete(attempt.queueId);
     return groups.filter(({ spec }) => {
-      const place = destinations.at(spec);
-      if (dialled && !dialled.has(spec.key)) place.tryAgain();
+      const destination = destinations.at(spec);
+      if (dialled && !dialled.has(spec.key)) destination.tryAgain();
       dialled?.add(spec.key);
-      if (!place.isFull) return true;
+      if (!destination.isFull) return true;
       attempt.unreachable = { key: spec.key, untilMs: 0 };
       attempt.lastAnswer ||= 'waiting: many messages are queued for the same server';
       return false;
@@ -254,13 +254,13 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   }
 
   /** The connection moves on to the next message while this one is journaled. */
-  function finish(attempt: Attempt, answered: Promise<void>): void {
+  function finish(attempt: Attempt, settled: Promise<void>): void {
     const run = (async () => {
-      await answered;
+      await settled;
       attempt.openJobs -= 1;
       if (attempt.openJobs > 0) return;
       await settlement.ended(attempt);
-      rest(attempt.queueId);
+      markIdle(attempt.queueId);
       calendar.note(attempt.queueId);
     })();
     settling.add(run);
@@ -269,7 +269,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   function removeExpired(queueId: string, mail: DeferredMessage): void {
     inFlight.set(queueId, null);
-    const run = settlement.expired(stateOf(mail)).finally(() => rest(queueId));
+    const run = settlement.expired(stateOf(mail)).finally(() => markIdle(queueId));
     settling.add(run);
     void run.finally(() => settling.delete(run));
   }
@@ -278,10 +278,10 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     const nowMs = now();
     for (const [queueId, mail] of calendar.expired(nowMs))
       if (!inFlight.has(queueId)) removeExpired(queueId, mail);
-    let room = DUE_BATCH_SIZE - due.length;
+    let capacity = DUE_BATCH_SIZE - due.length;
     for (const queueId of calendar.due(nowMs)) {
-      if (room <= 0) break;
-      if (!inFlight.has(queueId) && begun(queueId, due)) room -= 1;
+      if (capacity <= 0) break;
+      if (!inFlight.has(queueId) && tryStart(queueId, due)) capacity -= 1;
     }
   }
 
@@ -301,15 +301,15 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     tryNow(select) {
       /** Resume each destination once, not once per message. */
       const dialled = new Set<string>();
-      let room = DUE_BATCH_SIZE;
+      let capacity = DUE_BATCH_SIZE;
       const isOne = typeof select === 'string';
       for (const queueId of isOne ? [select] : journal.waiting.keys()) {
         const mail = journal.waiting.get(queueId);
         if (!mail || mail.held || !(isOne || select(mail))) continue;
         makeDue(queueId, mail);
-        if (room <= 0 || inFlight.has(queueId)) continue;
+        if (capacity <= 0 || inFlight.has(queueId)) continue;
         eager.set(queueId, dialled);
-        if (begun(queueId, fresh)) room -= 1;
+        if (tryStart(queueId, fresh)) capacity -= 1;
       }
     },
     register: (queueId) => register(queueId === undefined ? [...unregistered.keys()] : [queueId]),
@@ -319,9 +319,9 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       if (!idleWaiters.has(queueId)) idleWaiters.set(queueId, Promise.withResolvers());
       await idleWaiters.get(queueId)?.promise;
     },
-    async stop(withinMs) {
+    async stop(timeoutMs) {
       stopped = true;
-      await destinations.stop(withinMs);
+      await destinations.stop(timeoutMs);
       await Promise.all(settling);
     },
   };

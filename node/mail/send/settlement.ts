@@ -73,7 +73,7 @@ export interface Settlement {
 
 export function settlement(ports: SettlementPorts): Settlement {
   const { journal, reports, now } = ports;
-  const mark = attemptCheckpoints(journal, now);
+  const checkpoint = attemptCheckpoints(journal, now);
 
   function trace(
     attempt: Attempt,
@@ -106,7 +106,7 @@ export function settlement(ports: SettlementPorts): Settlement {
     event: SendTraceRecord['event'],
     indices: readonly number[],
     results: readonly DeliveryResult[],
-    { link: connection = null, prefix = '', asked: operator = {} }: TraceDetails = {},
+    { link: connection = null, prefix = '', operator = {} }: TraceDetails = {},
   ): void {
     const groups = Map.groupBy(indices, (_, n) => `${results[n]?.nextHop ?? ''}\n${results[n]?.text}`);
     for (const [key, group] of groups) {
@@ -150,7 +150,7 @@ export function settlement(ports: SettlementPorts): Settlement {
   }
 
   /** The indices and results with this outcome. */
-  function only(
+  function withOutcome(
     indices: readonly number[],
     results: readonly DeliveryResult[],
     outcome: DeliveryResult['outcome'],
@@ -180,9 +180,9 @@ export function settlement(ports: SettlementPorts): Settlement {
         connection,
         more,
       );
-    const [done, doneResults] = only(indices, results, 'accepted');
-    const [failed, failedResults] = only(indices, results, 'refused');
-    const [later, laterResults] = only(indices, results, 'later');
+    const [done, doneResults] = withOutcome(indices, results, 'accepted');
+    const [failed, failedResults] = withOutcome(indices, results, 'refused');
+    const [later, laterResults] = withOutcome(indices, results, 'later');
     const serialOf = ([first]: readonly number[]): string => `${attempt.attempts}.${first ?? 0}`; // Unique, because a recipient has one final result per attempt.
     trace(attempt, 'delivered', addresses(attempt, done), doneResults[0]?.text ?? '', connection);
     if (connection && !connection.offer.dsn)
@@ -211,7 +211,7 @@ export function settlement(ports: SettlementPorts): Settlement {
         recordResult(attempt, index, failedResults[n] as DeliveryResult);
     }
     // While other recipients are still in progress, these results must be journaled now.
-    if ((attempt.openJobs > 1 || more) && done.length + failed.length > 0) await mark(attempt);
+    if ((attempt.openJobs > 1 || more) && done.length + failed.length > 0) await checkpoint(attempt);
   }
 
   async function ended(attempt: Attempt): Promise<void> {
@@ -238,17 +238,17 @@ export function settlement(ports: SettlementPorts): Settlement {
       if ((await giveUp(attempt, step.over, isAll ? 'x' : `x${step.over[0]}`)) && isAll)
         return leave(attempt.queueId);
     }
-    const left = waitingOf(attempt);
-    const results = lastResultsOf(attempt, left);
+    const remaining = waitingOf(attempt);
+    const results = lastResultsOf(attempt, remaining);
     const delayNotified =
       attempt.delayNotified ||
       (step.notifyDelay &&
         !attempt.isFiltered &&
-        (await queueReport(attempt, 'delayed', left, results, 'd')));
-    if (attempt.isTried) traceResults(attempt, 'deferred', left, results);
+        (await queueReport(attempt, 'delayed', remaining, results, 'd')));
+    if (attempt.isTried) traceResults(attempt, 'deferred', remaining, results);
     else attempt.attempts -= 1; // It was only waiting for capacity.
     if (delayNotified && !attempt.delayNotified) {
-      const reported = left.filter((index) =>
+      const reported = remaining.filter((index) =>
         isWanted('delayed', attempt.header, recipientAt(attempt, index)),
       );
       trace(attempt, 'delayed', addresses(attempt, reported), '', null);
@@ -258,8 +258,8 @@ export function settlement(ports: SettlementPorts): Settlement {
 
   /** Returns false when the bounce cannot be queued at the moment. */
   async function cancel(attempt: Attempt, { act, domain, text, by, reason }: Cancellation): Promise<boolean> {
-    const fits = domain === undefined ? () => true : domainPattern(domain).fits;
-    const indices = waitingOf(attempt).filter((index) => fits(recipientAt(attempt, index).address));
+    const matches = domain === undefined ? () => true : domainPattern(domain).fits;
+    const indices = waitingOf(attempt).filter((index) => matches(recipientAt(attempt, index).address));
     if (indices.length === 0 || (act === 'return' && isReport(attempt))) return true;
     const results = indices.map((index): DeliveryResult => {
       const last = text ? localResult('refused', '5.7.1', text) : lastResultOf(attempt, index);
@@ -273,7 +273,7 @@ export function settlement(ports: SettlementPorts): Settlement {
         bounced: addresses(attempt, indices),
       })
     )
-      traceResults(attempt, 'bounced', indices, results, { asked: operator });
+      traceResults(attempt, 'bounced', indices, results, { operator: operator });
     else return false;
     for (const [n, index] of indices.entries()) recordResult(attempt, index, results[n] as DeliveryResult);
     return true;
@@ -310,8 +310,8 @@ export function settlement(ports: SettlementPorts): Settlement {
     const { queueId, spoolId, traceId, attempts } = state;
     const recipients = state.recipients.map(({ address }) => address);
     const reply = `expired: ${state.lastAnswer}`;
-    const whose = { queueId, spoolId, traceId, recipients, attempts, by: 'lifetime' };
-    ports.trace({ atMs: now(), event: 'removed', nextHop: '', reply, tls: null, ...whose });
+    const fields = { queueId, spoolId, traceId, recipients, attempts, by: 'lifetime' };
+    ports.trace({ atMs: now(), event: 'removed', nextHop: '', reply, tls: null, ...fields });
     await leave(queueId);
   }
 
@@ -345,7 +345,7 @@ export function settlement(ports: SettlementPorts): Settlement {
 interface TraceDetails {
   readonly link?: Connection | null;
   readonly prefix?: string;
-  readonly asked?: Pick<SendTraceRecord, 'by' | 'reason'>;
+  readonly operator?: Pick<SendTraceRecord, 'by' | 'reason'>;
 }
 
 const FOLLOW_UP_FAILED = localResult('later', '4.3.1', 'cannot queue the follow-up message at the moment');

@@ -42,7 +42,7 @@ import { type Scheduler, scheduler } from './scheduler.ts';
 import { settlement } from './settlement.ts';
 import { daneChecks } from './tls/dane-check.ts';
 import { openTlsStatistics } from './tls/tls-statistics.ts';
-import { startCourier } from './webmail/courier.ts';
+import { startWebmailPoller } from './webmail/courier.ts';
 import { openWebmailRoutes, type WebmailRoutes, waitsForWebmail } from './webmail-routes.ts';
 
 const DRAFT_AGE_MS = 3_600_000; // Even the largest message on the slowest disk is written in minutes.
@@ -56,18 +56,18 @@ export const start: StartProcess = (context) => startSending(context, Date.now);
 export async function startSending(
   context: ProcessContext,
   now: () => number,
-  dialled?: Dial,
+  customDial?: Dial,
 ): Promise<RunningProcess> {
   const { layout, log } = context;
   const shutdown = new ShutdownStack();
   const statistics = shutdown.add(openTlsStatistics(layout, now, log));
-  const dial = dialled ?? shutdown.add(internetDialler(context, now, statistics)).dial;
+  const dial = customDial ?? shutdown.add(internetDialler(context, now, statistics)).dial;
   const noteSession = countingSessions(statistics);
   const openBox = openQueueKey(layout);
   await syncNamesIn(layout.send); // The key must be durable before any message is sealed to it.
   for (const folder of [layout.queueCommands, layout.queueRequests])
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  removeLeftDrafts(layout.queueIncoming, now());
+  removeStaleDrafts(layout.queueIncoming, now());
   const onBroken = (error: Error): void => {
     log.fatal({ error: error.message }, 'cannot write the queue journal; delivery stopped');
     // Crash the process. Only the state on disk is valid now, and the next start reads it.
@@ -110,12 +110,12 @@ export async function startSending(
   const { running, runner } = assemble(context, now, deps);
   const tryWebmail = (server?: string): void =>
     running.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
-  const courier = await startCourier({
+  const poller = await startWebmailPoller({
     ...{ layout, now, log, dial: dialHost, watch: watchedFolder, onBack: tryWebmail },
     gateway: context.settings.node,
   });
   webmail.follow((file) => {
-    courier.update(file);
+    poller.update(file);
     tryWebmail();
   });
   const ready = await watchedFolder(
@@ -128,7 +128,7 @@ export async function startSending(
   );
   const commands = await watchedFolder(layout.queueCommands, runner.notice, log);
   const onEtrn = etrnRequestHandler(layout.queueRequests, running, log);
-  const questions = await watchedFolder(layout.queueRequests, onEtrn, log);
+  const etrnRequests = await watchedFolder(layout.queueRequests, onEtrn, log);
   // Not a background job: an exception here is a bug, and must restart the process.
   const tick = setInterval(() => running.tick(), TICK_MS);
   const heartbeat = await heartbeatOf(context);
@@ -136,8 +136,8 @@ export async function startSending(
   // Stop every source of work at once, so that no delivery begins while the last ones finish.
   shutdown.add(() => {
     clearInterval(tick);
-    for (const source of [ready, commands, questions, clouds, webmail, runner]) void source.stop();
-    return Promise.all([running.stop(STOP_WITHIN_MS), courier.stop(), heartbeat?.close()]);
+    for (const source of [ready, commands, etrnRequests, clouds, webmail, runner]) void source.stop();
+    return Promise.all([running.stop(STOP_WITHIN_MS), poller.stop(), heartbeat?.close()]);
   });
   return shutdown;
 }
@@ -240,7 +240,7 @@ function assemble(
 }
 
 /** Removes partial files that a crash left in the queue's incoming folder. */
-function removeLeftDrafts(folder: string, nowMs: number): void {
+function removeStaleDrafts(folder: string, nowMs: number): void {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const name of readdirSync(folder)) {
     const path = join(folder, name);

@@ -23,16 +23,16 @@ export interface WebmailRoutes {
 export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log): Promise<WebmailRoutes> {
   let file: WebmailFile | null = null;
   const read = sealedFileReader<WebmailFile>(path, openBox);
-  const followers: ((file: WebmailFile) => void)[] = [];
+  const listeners: ((file: WebmailFile) => void)[] = [];
   /** Removed servers for which rerouting has already been logged. */
-  const left = new Set<string>();
+  const warned = new Set<string>();
 
   async function run(): Promise<void> {
     const changed = await read();
     if (changed === 'unchanged' || changed === null) return;
     file = changed;
-    left.clear();
-    for (const listener of followers) listener(file);
+    warned.clear();
+    for (const listener of listeners) listener(file);
   }
 
   await run().catch((error: Error) =>
@@ -47,9 +47,9 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
     const route = file?.servers.find(({ name }) => name === server);
     const other = file?.servers[0];
     if (route || !other) return route;
-    if (!left.has(server))
+    if (!warned.has(server))
       log.warn({ server, other: other.name }, 'rerouting messages for a removed webmail server');
-    left.add(server);
+    warned.add(server);
     return other;
   }
 
@@ -58,10 +58,10 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
       if (!header?.webmail) return others(address, requireTls, comesBack, header);
       const { server } = header.webmail;
       const route = routeFor(server);
-      return route ? specOf(route) : nowhere(server);
+      return route ? specOf(route) : unknownServer(server);
     },
     follow(listener) {
-      followers.push(listener);
+      listeners.push(listener);
       if (file) listener(file);
     },
     stop,
@@ -84,7 +84,7 @@ function specOf({ name, host, port, fingerprint, identity }: WebmailRoute): Dest
   };
 }
 
-const nowhere = (server: string): DestinationSpec => ({
+const unknownServer = (server: string): DestinationSpec => ({
   key: `${KEY}${server}`,
   way: { kind: 'host', host: server },
   port: 0,

@@ -149,14 +149,14 @@ export const ownAddresses = (): string[] =>
  * therefore share one lookup, and fall back to the previous result after a few seconds. Without one, it rejects with
  * `EAI_AGAIN`.
  */
-export function hostAddresses(ask: LookUp = system, timeoutMs = LOOKUP_TIMEOUT_MS): LookUp {
+export function hostAddresses(resolveHost: LookUp = system, timeoutMs = LOOKUP_TIMEOUT_MS): LookUp {
   const pending = new Map<string, Promise<string[]>>();
   const last = new LRUCache<string, string[]>({ max: CACHE_ENTRIES_MAX });
 
   function sharedLookup(host: string): Promise<string[]> {
     const running = pending.get(host);
     if (running) return running;
-    const result = ask(host)
+    const result = resolveHost(host)
       .then((addresses) => {
         last.set(host, addresses);
         return addresses;
@@ -168,13 +168,13 @@ export function hostAddresses(ask: LookUp = system, timeoutMs = LOOKUP_TIMEOUT_M
 
   return async (host) => {
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<string[]>((resolve, reject) => {
+    const fallback = new Promise<string[]>((resolve, reject) => {
       timer = setTimeout(() => {
         const known = last.get(host);
         if (known) resolve(known);
         else reject(Object.assign(new Error('no response from DNS'), { code: 'EAI_AGAIN' }));
       }, timeoutMs);
     });
-    return Promise.race([sharedLookup(host), late]).finally(() => clearTimeout(timer));
+    return Promise.race([sharedLookup(host), fallback]).finally(() => clearTimeout(timer));
   };
 }

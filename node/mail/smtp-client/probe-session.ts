@@ -56,13 +56,9 @@ async function dialFirst(
   timeoutMs: number,
 ): Promise<Dialled> {
   const hops = await Promise.all(
-    [spec, ...(spec.others ?? [])].map(async ({ way: encoding, port }) => {
+    [spec, ...(spec.others ?? [])].map(async ({ way: target, port }) => {
       const hosts =
-        encoding.kind === 'host'
-          ? [encoding.host]
-          : encoding.isNamed
-            ? await mxHosts(encoding.domain, ownName)
-            : [];
+        target.kind === 'host' ? [target.host] : target.isNamed ? await mxHosts(target.domain, ownName) : [];
       return hosts.map((host) => ({ host, port }));
     }),
   );

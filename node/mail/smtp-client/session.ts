@@ -75,7 +75,7 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
       if (tls === 'demanded') throw new SessionError('tls', 'the next hop offers no TLS', null, NO_STARTTLS);
       return plain.with(extensions, limits);
     }
-    const reply = await ask(plain, 'STARTTLS', limits.replyMs);
+    const reply = await command(plain, 'STARTTLS', limits.replyMs);
     if (!reply.startsWith('2')) {
       // The session continues, and the client decides whether to proceed without TLS (RFC 3207 §4).
       if (tls === 'demanded' || reply.startsWith('421'))
@@ -113,13 +113,13 @@ function sessionOver(socket: Socket): Wire {
       write: wire.write,
       offered: (extension) => extensions.get(extension) ?? null,
       logIn: (credentials) =>
-        logIn((line) => ask(wire, line, limits.replyMs), extensions.get('AUTH') ?? '', credentials),
+        logIn((line) => command(wire, line, limits.replyMs), extensions.get('AUTH') ?? '', credentials),
     }),
   };
   return wire;
 }
 
-function ask(wire: Wire, line: string, timeoutMs: number): Promise<string> {
+function command(wire: Wire, line: string, timeoutMs: number): Promise<string> {
   wire.write([line]);
   return wire.replies.next(timeoutMs);
 }
@@ -132,13 +132,13 @@ function expectSuccess(reply: string): string {
 /** Sends EHLO, falling back to HELO without extensions (RFC 5321 §3.2). */
 async function hello(wire: Wire, options: SessionOptions): Promise<Extensions> {
   const { ownName, limits, tls, isFromDns = false } = options;
-  const reply = await ask(wire, `EHLO ${ownName}`, limits.replyMs);
+  const reply = await command(wire, `EHLO ${ownName}`, limits.replyMs);
   const [, name = ''] = /^250[ -](\S+)/.exec(reply) ?? [];
   if (isFromDns && name.toLowerCase() === ownName.toLowerCase())
     throw new SessionError('reply', LOOP_TEXT, null, LOOPS_BACK);
   if (reply.startsWith('2')) return extensionsIn(reply);
   if (reply.startsWith('421') || tls === 'demanded') throw new SessionError('reply', 'EHLO refused', reply);
-  expectSuccess(await ask(wire, `HELO ${ownName}`, limits.replyMs));
+  expectSuccess(await command(wire, `HELO ${ownName}`, limits.replyMs));
   return new Map();
 }
 
@@ -186,9 +186,9 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
     done.once('secureConnect', () => {
       clearTimeout(timer);
       done.off('close', onClose);
-      const refusal = refusalOf?.(done) ?? null;
-      if (refusal === null) resolve(done);
-      else fail(refusal);
+      const rejection = refusalOf?.(done) ?? null;
+      if (rejection === null) resolve(done);
+      else fail(rejection);
     });
   });
 }
@@ -236,7 +236,7 @@ export interface Credentials {
 }
 
 /** Sends a line and returns the reply. */
-type Ask = (line: string) => Promise<string>;
+type SendCommand = (line: string) => Promise<string>;
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -244,25 +244,29 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
  * Authenticates with the first of PLAIN, LOGIN and CRAM-MD5 that the next hop offers (RFC 4954, 4616, 2195). `offered`
  * is the mechanism list from the EHLO reply. Rejects with `SessionError`.
  */
-export async function logIn(ask: Ask, offered: string, { user, password }: Credentials): Promise<void> {
+export async function logIn(
+  command: SendCommand,
+  offered: string,
+  { user, password }: Credentials,
+): Promise<void> {
   const mechanisms = offered.toUpperCase().split(/[\s=]+/);
   let reply: string;
   if (mechanisms.includes('PLAIN') || !mechanisms.some((name) => name === 'LOGIN' || name === 'CRAM-MD5')) {
-    reply = await ask(`AUTH PLAIN ${base64(`\0${user}\0${password}`)}`);
+    reply = await command(`AUTH PLAIN ${base64(`\0${user}\0${password}`)}`);
   } else if (mechanisms.includes('LOGIN')) {
-    await expectChallenge(ask, 'AUTH LOGIN');
-    await expectChallenge(ask, base64(user));
-    reply = await ask(base64(password));
+    await expectChallenge(command, 'AUTH LOGIN');
+    await expectChallenge(command, base64(user));
+    reply = await command(base64(password));
   } else {
-    const challenge = Buffer.from(await expectChallenge(ask, 'AUTH CRAM-MD5'), 'base64').toString();
-    reply = await ask(base64(`${user} ${createHmac('md5', password).update(challenge).digest('hex')}`));
+    const challenge = Buffer.from(await expectChallenge(command, 'AUTH CRAM-MD5'), 'base64').toString();
+    reply = await command(base64(`${user} ${createHmac('md5', password).update(challenge).digest('hex')}`));
   }
   if (!reply.startsWith('2')) throw new SessionError('reply', 'authentication failed', reply);
 }
 
 /** Sends a line and returns the server's challenge. */
-async function expectChallenge(ask: Ask, line: string): Promise<string> {
-  const reply = await ask(line);
+async function expectChallenge(command: SendCommand, line: string): Promise<string> {
+  const reply = await command(line);
   if (!reply.startsWith('334')) throw new SessionError('reply', 'authentication failed', reply);
   return reply.slice(4).trim();
 }

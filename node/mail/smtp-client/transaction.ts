@@ -36,14 +36,14 @@ export async function transact(
 ): Promise<Delivered> {
   const { socket } = session;
   /** Each recipient's own result; null while it is accepted. */
-  const own: (DeliveryResult | null)[] = transmission.addresses.map(() => null);
-  const all = (result: DeliveryResult): DeliveryResult[] => own.map((given) => given ?? result);
+  const perRecipient: (DeliveryResult | null)[] = transmission.addresses.map(() => null);
+  const all = (result: DeliveryResult): DeliveryResult[] => perRecipient.map((given) => given ?? result);
   let isDataAccepted = false;
   try {
-    const refusal = await offer(session, transmission, sizeBytes, limits, own);
-    isDataAccepted = refusal === null;
-    const wire = transmission.isBinary ? counted(sizeBytes) : dotStuffing();
-    const result = refusal ?? resultOfData(await sendContent(session, content, wire, limits));
+    const rejection = await sendEnvelope(session, transmission, sizeBytes, limits, perRecipient);
+    isDataAccepted = rejection === null;
+    const encoder = transmission.isBinary ? bdatEncoder(sizeBytes) : dotStuffing();
+    const result = rejection ?? resultOfData(await sendContent(session, content, encoder, limits));
     if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
     return { answers: all(result), end: socket.destroyed ? 'lost' : 'replied' };
   } catch (error) {
@@ -69,12 +69,12 @@ function lost(why: string): DeliveryResult {
  * Sends MAIL, RCPT and DATA. Returns null if the content may be sent, otherwise the result for all recipients without
  * their own.
  */
-async function offer(
+async function sendEnvelope(
   session: SmtpSession,
   transmission: Transmission,
   sizeBytes: number,
   limits: CommandLimits,
-  own: (DeliveryResult | null)[],
+  perRecipient: (DeliveryResult | null)[],
 ): Promise<DeliveryResult | null> {
   const [mail, ...recipients] = commandsFor(session, transmission, sizeBytes);
   const isPipelined = session.offered('PIPELINING') !== null;
@@ -91,11 +91,11 @@ async function offer(
   }
   for (const [index, line] of recipients.entries()) {
     const reply = await send(line, limits.replyMs);
-    if (!reply.startsWith('2')) own[index] = { ...resultOfReply(reply, true), stage: 'rcpt' };
+    if (!reply.startsWith('2')) perRecipient[index] = { ...resultOfReply(reply, true), stage: 'rcpt' };
   }
-  const isAccepted = own.includes(null);
-  if (transmission.isBinary) return isAccepted ? null : (own[0] ?? null);
-  if (!isAccepted && !isPipelined) return own[0] ?? null;
+  const isAccepted = perRecipient.includes(null);
+  if (transmission.isBinary) return isAccepted ? null : (perRecipient[0] ?? null);
+  if (!isAccepted && !isPipelined) return perRecipient[0] ?? null;
   const toData = await send('DATA', limits.dataMs);
   const isDataAccepted = /^[23]/.test(toData); // Some servers reply 250 instead of 354.
   if (isAccepted) return isDataAccepted ? null : resultOfData(toData);
@@ -103,7 +103,7 @@ async function offer(
     session.write(['.']); // It accepted DATA without a recipient, so send an empty message (RFC 2920 §3.1).
     await nextReply(session, limits.endMs);
   }
-  return own[0] ?? null;
+  return perRecipient[0] ?? null;
 }
 
 /** A 421 can answer any command and means that the next hop is closing (RFC 5321 §3.8). */
@@ -147,7 +147,7 @@ function commandsFor(
 }
 
 /** Encodes the content for transmission. */
-type Wire = ReturnType<typeof dotStuffing>;
+type ContentEncoder = ReturnType<typeof dotStuffing>;
 
 const WRONG_SIZE = 'the message size has changed';
 
@@ -155,19 +155,19 @@ const WRONG_SIZE = 'the message size has changed';
  * Sends the whole message unchanged as one BDAT chunk (RFC 3030 §2). The size is announced first, so if the content
  * ends early, the connection is closed and nothing is delivered.
  */
-function counted(sizeBytes: number): Wire {
+function bdatEncoder(sizeBytes: number): ContentEncoder {
   const command = Buffer.from(`BDAT ${sizeBytes} LAST\r\n`);
-  let left = sizeBytes;
+  let remaining = sizeBytes;
   return {
     take(piece) {
       const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
-      const isFirst = left === sizeBytes;
-      left -= octets.length;
-      if (left < 0) throw new Unreadable(WRONG_SIZE); // The rest would be read as commands.
+      const isFirst = remaining === sizeBytes;
+      remaining -= octets.length;
+      if (remaining < 0) throw new Unreadable(WRONG_SIZE); // The rest would be read as commands.
       return isFirst ? Buffer.concat([command, octets]) : octets;
     },
     end() {
-      if (left !== 0) throw new Unreadable(WRONG_SIZE);
+      if (remaining !== 0) throw new Unreadable(WRONG_SIZE);
       return sizeBytes === 0 ? command : Buffer.alloc(0);
     },
   };
@@ -177,14 +177,14 @@ function counted(sizeBytes: number): Wire {
 async function sendContent(
   session: SmtpSession,
   content: Buffer | Readable,
-  wire: Wire,
+  encoder: ContentEncoder,
   limits: CommandLimits,
 ): Promise<string> {
   const { socket, replies } = session;
   let held: Buffer | null = null; // Lets a small message go out in one write with its final dot.
   let isLong = false;
   for await (const piece of piecesOf(content)) {
-    const octets = wire.take(piece);
+    const octets = encoder.take(piece);
     for (let at = 0; at < octets.length; at += BLOCK_BYTES) {
       if (held !== null) {
         isLong = true;
@@ -194,7 +194,7 @@ async function sendContent(
     }
   }
   if (replies.isEarly) return earlyReply(session, limits);
-  socket.write(Buffer.concat([held ?? Buffer.alloc(0), wire.end()]));
+  socket.write(Buffer.concat([held ?? Buffer.alloc(0), encoder.end()]));
   const reply = await replies.next(limits.endMs);
   // A long message may have been rejected before its end. A second reply could follow and be mistaken for the next
   // command's.

@@ -62,8 +62,8 @@ export function transmissionFor(
   content: ContentFacts,
   offer: NextHopOffer,
 ): Transmission | DeliveryResult {
-  const refusal = refusalOf(envelope, content, offer);
-  if (refusal) return refusal;
+  const rejection = rejectionOf(envelope, content, offer);
+  if (rejection) return rejection;
   const encoding = chooseEncoding(envelope, content, offer);
   if ('outcome' in encoding) return encoding;
   const sender = onTheWire(envelope.sender ?? '', offer);
@@ -95,7 +95,7 @@ export function rejectionOfAddress(address: string, offer: NextHopOffer): Delive
   return onTheWire(address, offer) === null ? localResult(...NO_UTF8) : null;
 }
 
-function refusalOf(envelope: Envelope, content: ContentFacts, offer: NextHopOffer): DeliveryResult | null {
+function rejectionOf(envelope: Envelope, content: ContentFacts, offer: NextHopOffer): DeliveryResult | null {
   if (offer.sizeBytesMax > 0 && content.sizeBytes > offer.sizeBytesMax) {
     return localResult(...TOO_LARGE);
   }

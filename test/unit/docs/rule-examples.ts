@@ -7,7 +7,7 @@ import { CONDITION_KINDS, type Condition } from '#domain/policy/condition.ts';
 import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
-import type { Ask, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { runWith } from '../../support/node/admin/cli/run-with.ts';
 import { factsAbout } from '../../support/node/mail/protect/known-people.ts';
@@ -83,6 +83,6 @@ export async function decide({ book, words }: Example): Promise<{ rule: string |
 
 /** There are no other calls, because no key servers are configured. */
 const ask = (async (question: string, params: unknown) =>
-  question === 'facts' ? factsAbout(params as FactsRequest) : { sources: [], waitMs: 0 }) as Ask;
+  question === 'facts' ? factsAbout(params as FactsRequest) : { sources: [], waitMs: 0 }) as CallMain;
 
 export const CONDITION_WORDS: readonly string[] = ['all', 'any', 'not', ...Object.keys(CONDITION_KINDS)];

@@ -18,7 +18,7 @@ import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { openSecret } from '../context/context.ts';
 
-const CHECK_MS = 500; // The same interval as for mail domains.
+const POLL_MS = 500; // The same interval as for mail domains.
 
 interface Ports {
   readonly layout: Pick<Layout, 'receiveCloud' | 'queueCloud' | 'queuePublicKey'>;
@@ -38,8 +38,8 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
     const sealedTo = readFileSync(layout.queuePublicKey);
     const state = `${version} ${sealedTo.toString('base64')}`;
     if (state === published) return;
-    const ways = await Promise.all(servers.map((server) => routeOf(server, keys)));
-    const file: CloudFile = { v: 1, servers: ways };
+    const routes = await Promise.all(servers.map((server) => routeOf(server, keys)));
+    const file: CloudFile = { v: 1, servers: routes };
     replaceFile(layout.queueCloud, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
     // Written last, so that any accepted message already has a route back.
     replaceFile(layout.receiveCloud, JSON.stringify({ v: 1, servers: servers.map(peerOf) }), 0o640);
@@ -48,21 +48,21 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
 
   return {
     name: 'publish cloud mail servers',
-    intervalMs: CHECK_MS,
+    intervalMs: POLL_MS,
     run: publish,
     runAtStart: true,
     detached: true,
   };
 }
 
-const valid = (words: CloudWords | undefined) =>
-  words ? [words.now, ...(words.before ? [words.before] : [])] : [];
+const validSecrets = (secrets: CloudWords | undefined) =>
+  secrets ? [secrets.now, ...(secrets.before ? [secrets.before] : [])] : [];
 
 /** The admin API waits for `way` to change before it tests the return route. */
-function peerOf({ name, settings, words, certificate, returns }: NamedCloudServer) {
+function peerOf({ name, settings, words: secrets, certificate, returns }: NamedCloudServer) {
   const { kind, domains, tenantId, addresses, host, port } = settings;
   const { ranges, unverified } = CLOUD_ADDRESSES[kind];
-  const proofs = kind === 'google-workspace' ? valid(words.proof).map(({ digest }) => digest) : [];
+  const proofs = kind === 'google-workspace' ? validSecrets(secrets.proof).map(({ digest }) => digest) : [];
   return {
     name,
     kind,
@@ -77,13 +77,13 @@ function peerOf({ name, settings, words, certificate, returns }: NamedCloudServe
 }
 
 async function routeOf(
-  { name, settings, words, certificate, returns }: NamedCloudServer,
+  { name, settings, words: secrets, certificate, returns }: NamedCloudServer,
   keys: Pick<KeysPort, 'openToken'>,
 ): Promise<CloudRoute> {
   const { domains, host, relayHost, port, user } = settings;
   const open = (token: string): Promise<string> => openSecret(keys, token);
-  const wordsFor = (known: CloudWords | undefined): Promise<string[]> =>
-    Promise.all(valid(known).map(({ sealed }) => open(sealed)));
+  const openSecrets = (known: CloudWords | undefined): Promise<string[]> =>
+    Promise.all(validSecrets(known).map(({ sealed }) => open(sealed)));
   return {
     name,
     domains,
@@ -93,6 +93,6 @@ async function routeOf(
     port,
     user: user && { name: user.name, password: await open(user.password) },
     identity: certificate && { certificate: certificate.certificate, key: await open(certificate.key) },
-    words: { in: await wordsFor(words.incoming), out: await wordsFor(words.outgoing) },
+    words: { in: await openSecrets(secrets.incoming), out: await openSecrets(secrets.outgoing) },
   };
 }

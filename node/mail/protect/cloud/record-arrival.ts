@@ -16,12 +16,12 @@ interface Ports extends Pick<ProtectContext, 'node' | 'nowMs' | 'log'> {
 type RequestHandler = (request: string, params: unknown) => Promise<unknown>;
 
 /** Wraps a request handler and watches `facts` requests for messages from cloud mail servers. */
-export function recordingArrivals(ports: Ports, answer: RequestHandler): RequestHandler {
+export function recordingArrivals(ports: Ports, handle: RequestHandler): RequestHandler {
   const record = arrivalRecorder(ports);
   return (request, params) => {
     const origin = request === 'facts' ? (params as FactsRequest).cloud : undefined;
     if (origin) record(origin);
-    return answer(request, params);
+    return handle(request, params);
   };
 }
 

@@ -67,7 +67,7 @@ export interface DirectoryFacts {
 
 export interface DirectoryCache extends UserDirectory {
   /** The facts from each directory that is queried for this address. Directories with an up-to-date list are not queried. */
-  saidOf(address: string): readonly DirectoryFacts[];
+  factsByDirectory(address: string): readonly DirectoryFacts[];
 }
 
 export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCachePorts): DirectoryCache {
@@ -113,13 +113,13 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     const state = stateOf(settings);
     const answer = state.answers.get(address);
     const listed = listedUntil(directory, address);
-    const silent = isUnavailable(state);
-    const answerMs = lookup.answerMinutes * 60_000;
-    const countsMs = silent ? Math.max(answerMs, lookup.lastKnownHours * 3_600_000) : answerMs;
-    const counts = nowMs() - Math.max(answer?.atMs ?? 0, listed ?? 0) < countsMs;
+    const isDown = isUnavailable(state);
+    const ttlMs = lookup.answerMinutes * 60_000;
+    const validMs = isDown ? Math.max(ttlMs, lookup.lastKnownHours * 3_600_000) : ttlMs;
+    const isValid = nowMs() - Math.max(answer?.atMs ?? 0, listed ?? 0) < validMs;
     const unknown = {
       addresses: [address],
-      because: silent ? ('silent' as const) : ('not-asked' as const),
+      because: isDown ? ('silent' as const) : ('not-asked' as const),
       directory: settings.name,
       otherwise: lookup.otherwise,
       waitMs: lookup.waitMinutes * 60_000,
@@ -127,9 +127,9 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     };
     return {
       directory: settings.name,
-      person: counts ? (answer?.person ?? UNLISTED) : { ...UNLISTED, unknown },
+      person: isValid ? (answer?.person ?? UNLISTED) : { ...UNLISTED, unknown },
       atMs: answer?.atMs ?? null,
-      silence: silent ? (state.silence?.why ?? '') : '',
+      silence: isDown ? (state.silence?.why ?? '') : '',
     };
   }
 
@@ -139,10 +139,10 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     people: readonly string[],
   ): Promise<void> {
     // Messages may repeat a lookup while the first is still in flight.
-    const answerMs = (settings.lookup?.answerMinutes ?? 0) * 60_000;
-    const open = people.filter((item) => nowMs() - (state.answers.get(item)?.atMs ?? 0) >= answerMs);
+    const ttlMs = (settings.lookup?.answerMinutes ?? 0) * 60_000;
+    const open = people.filter((item) => nowMs() - (state.answers.get(item)?.atMs ?? 0) >= ttlMs);
     if (open.length === 0 || isUnavailable(state)) return;
-    let why = '';
+    let reason = '';
     for (const server of new Set([...(state.server ? [state.server] : []), ...settings.servers])) {
       try {
         const user = settings.user && {
@@ -154,21 +154,21 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
         Object.assign(state, { silence: null, server });
         return;
       } catch (error) {
-        why ||= (error as Error).message;
+        reason ||= (error as Error).message;
       }
     }
-    state.silence = { untilMs: nowMs() + BACKOFF_MS, why };
+    state.silence = { untilMs: nowMs() + BACKOFF_MS, why: reason };
   }
 
-  const saidOf = (written: string): DirectoryFacts[] => {
-    const address = known(written);
+  const factsByDirectory = (rawAddress: string): DirectoryFacts[] => {
+    const address = known(rawAddress);
     return directoriesFor(address).map(({ directory, lookup }) => factsFrom(directory, lookup, address));
   };
 
   return {
-    saidOf,
+    factsByDirectory,
     about: (address) =>
-      saidOf(address)
+      factsByDirectory(address)
         .map(({ person }) => person)
         .reduce(mergeFacts, models.directory.about(models.reach.namesOf(address))),
     async ask(addresses) {
@@ -189,7 +189,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
 function inBatches(
   sizeMax: number,
   ask: (all: readonly string[]) => Promise<void>,
-): (some: readonly string[]) => Promise<void> {
+): (addresses: readonly string[]) => Promise<void> {
   let last: Promise<void> = Promise.resolve();
   let next: { readonly all: Set<string>; readonly done: Promise<void> } | null = null;
 
@@ -198,7 +198,7 @@ function inBatches(
     for (let at = 0; at < list.length; at += sizeMax) await ask(list.slice(at, at + sizeMax));
   }
 
-  return (some) => {
+  return (addresses) => {
     if (next === null) {
       const all = new Set<string>();
       const begin = (): Promise<void> => {
@@ -208,7 +208,7 @@ function inBatches(
       last = last.then(begin, begin);
       next = { all, done: last };
     }
-    for (const item of some) next.all.add(item);
+    for (const item of addresses) next.all.add(item);
     return next.done;
   };
 }

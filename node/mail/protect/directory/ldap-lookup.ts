@@ -56,12 +56,12 @@ export async function lookUpUsers(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   server: DirectoryServer,
   addresses: readonly string[],
-  withinMs: number,
+  totalTimeoutMs: number,
 ): Promise<ReadonlyMap<string, PersonFacts | null>> {
-  const endMs = performance.now() + withinMs;
+  const deadlineMs = performance.now() + totalTimeoutMs;
   const common = (): Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'> => {
-    const timeoutMs = Math.ceil(endMs - performance.now());
-    if (timeoutMs <= 0) throw new LookupError({ detail: `no answer within ${withinMs} ms` });
+    const timeoutMs = Math.ceil(deadlineMs - performance.now());
+    if (timeoutMs <= 0) throw new LookupError({ detail: `no answer within ${totalTimeoutMs} ms` });
     return {
       server: server.server.replace(/\/$/, ''),
       startTls: server.startTls,
@@ -73,8 +73,8 @@ export async function lookUpUsers(
   };
   const base = await baseOf(server.base, common(), fetch);
   if (typeof base !== 'string') throw new LookupError(base);
-  const searchBelow = (place: string, filter: string, attributes: readonly string[]) =>
-    fetch.searchDirectory({ ...common(), base: place, scope: 'sub', filter, attributes, inPages: true });
+  const searchBelow = (baseDn: string, filter: string, attributes: readonly string[]) =>
+    fetch.searchDirectory({ ...common(), base: baseDn, scope: 'sub', filter, attributes, inPages: true });
   let groupBase = domainAbove(base);
   const searchGroups = async (filter: string, attributes: readonly string[]) => {
     const result = await searchBelow(groupBase, filter, attributes);
@@ -90,8 +90,8 @@ export async function lookUpUsers(
       `(proxyAddresses=smtp:${address})`,
       `(userPrincipalName=${address})`,
     ]);
-  const chosen = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
-  const people = await searchBelow(base, `(&${chosen}(|${names.join('')}))`, [
+  const userFilter = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
+  const people = await searchBelow(base, `(&${userFilter}(|${names.join('')}))`, [
     ...ATTRIBUTES,
     ...server.columns,
   ]);
@@ -113,9 +113,9 @@ export async function lookUpUsers(
   return found;
 }
 
-function entriesIn(end: DirectoryResult): readonly DirectoryEntry[] {
-  if (end.kind !== 'ok') throw new LookupError(end);
-  return end.entries;
+function entriesIn(result: DirectoryResult): readonly DirectoryEntry[] {
+  if (result.kind !== 'ok') throw new LookupError(result);
+  return result.entries;
 }
 
 const textsOf = ({ attributes }: DirectoryEntry, name: string): string[] =>
@@ -148,12 +148,12 @@ async function groupsOf(
 ): Promise<string[]> {
   const isGroup = textsOf(entry, 'objectClass').some((name) => GROUP_CLASSES.includes(name.toLowerCase()));
   const seen = new Map<string, string>();
-  const take = (names: readonly string[]): string[] => {
+  const addUnseen = (names: readonly string[]): string[] => {
     const fresh = names.filter((name) => !seen.has(entryKey(name)));
     for (const name of fresh) seen.set(entryKey(name), name);
     return fresh;
   };
-  let below = [entry.dn, ...take(textsOf(entry, 'memberOf').map(oneLine))];
+  let below = [entry.dn, ...addUnseen(textsOf(entry, 'memberOf').map(oneLine))];
   const accounts = textsOf(entry, 'uid').map((uid) => `(memberUid=${escapeFilterValue(uid)})`);
   for (let level = 0; below.length > 0; level += 1) {
     if (level === LEVELS_MAX)
@@ -166,7 +166,7 @@ async function groupsOf(
       const groups = await search(`(&${GROUPS}(|${[...queries, ...more].join('')}))`, ['cn']);
       above.push(...groups.map(({ dn }) => oneLine(dn)));
     }
-    below = take(above);
+    below = addUnseen(above);
   }
   return [...new Set([...(isGroup ? [entry.dn] : []), ...seen.values()].map(commonName))].sort();
 }
@@ -176,7 +176,7 @@ async function groupsOf(
  * denied. A limit or a failed referral does not count: the groups exist then, and users would silently lose their
  * memberships.
  */
-export const isAccessDenied = (end: DirectoryResult): boolean =>
-  end.kind === 'failed' &&
-  ACCESS_DENIED_CODES.includes(end.code ?? '') &&
-  !end.detail.includes('which it refers to');
+export const isAccessDenied = (result: DirectoryResult): boolean =>
+  result.kind === 'failed' &&
+  ACCESS_DENIED_CODES.includes(result.code ?? '') &&
+  !result.detail.includes('which it refers to');

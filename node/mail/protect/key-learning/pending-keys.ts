@@ -19,16 +19,16 @@ interface StoredKeyPorts {
   readonly models: ReadModels;
   readonly feed: Pick<ModelsFeed, 'reached'>;
   readonly ledger: Pick<LedgerPort, 'head'>;
-  readonly keeping: PendingKeys;
+  readonly pendingImports: PendingKeys;
 }
 
-export function storedKeyCheck({ models, feed, ledger, keeping }: StoredKeyPorts) {
+export function storedKeyCheck({ models, feed, ledger, pendingImports }: StoredKeyPorts) {
   const isStored = (id: string): boolean =>
     !isNewCertificate(models.certificates.get(id)) ||
     models.partnerKeys.get(id) !== null ||
     models.authorities.anchor(id) !== null;
   return async (ids: readonly string[]): Promise<boolean> => {
-    const inFlight = ids.flatMap((id) => keeping.get(id) ?? []);
+    const inFlight = ids.flatMap((id) => pendingImports.get(id) ?? []);
     if (inFlight.length > 0) {
       const recorded = Promise.all(inFlight).then(() => catchUp({ ledger, feed }));
       await Promise.race([recorded.catch(() => {}), wait(WAIT_MS, undefined, { ref: false })]);

@@ -23,11 +23,11 @@ interface ImportPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 
   readonly judge: Pick<CertificateValidator, 'pathToEncrypt'>;
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record'>;
-  readonly keeping: PendingKeys;
+  readonly pendingImports: PendingKeys;
 }
 
 export function certificateImporter(ports: ImportPorts): Learn {
-  const { models, judge, keeping, log } = ports;
+  const { models, judge, pendingImports, log } = ports;
 
   async function store({ address, forAnswers, isAttached = false, mail }: SignerAnnouncement): Promise<void> {
     if (forAnswers === null) return;
@@ -54,13 +54,13 @@ export function certificateImporter(ports: ImportPorts): Learn {
     // Our own users have our certificates. An incoming message with their valid signature has merely come back.
     if (forAnswers === null || models.people.domainOf(address) !== null) return;
     const { sha256 } = cachedCertificate(forAnswers.certificate);
-    if (keeping.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;
+    if (pendingImports.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;
     const pending = store(announced)
       .catch((error: Error) =>
         log.warn({ error: error.message, address }, 'cannot import the certificate from a signed message'),
       )
-      .finally(() => keeping.delete(sha256));
-    keeping.set(sha256, pending);
+      .finally(() => pendingImports.delete(sha256));
+    pendingImports.set(sha256, pending);
   };
 }
 

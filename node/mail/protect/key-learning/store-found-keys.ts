@@ -91,22 +91,22 @@ async function storeCertificate(
   const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
   // The leaf is imported last, so that it never lacks its path.
   for (const certificate of wanted.filter(isNew).reverse()) {
-    const its = factsOfCertificate(certificate, null);
+    const ownFacts = factsOfCertificate(certificate, null);
     const command = {
       type: 'ImportCertificate',
-      ...its,
+      ...ownFacts,
       origin: source.kind === 'dane' ? 'dane' : 'ldap',
-      keyKnownFor: models.certificates.addressesOfKey(its.publicKeySha256),
+      keyKnownFor: models.certificates.addressesOfKey(ownFacts.publicKeySha256),
       at: meta.atMs,
     } as const;
-    const own = { ...meta, requestId: `${meta.requestId}|${its.sha256}` };
-    await execute(ports.ledger, certificateDecider, certificateStream(its.sha256), command, own);
+    const stepMeta = { ...meta, requestId: `${meta.requestId}|${ownFacts.sha256}` };
+    await execute(ports.ledger, certificateDecider, certificateStream(ownFacts.sha256), command, stepMeta);
   }
   const currentTrust = models.certificates.get(facts.sha256)?.trust ?? 'by-path';
   if (!isVouchedFor || currentTrust !== 'by-path') return;
   const trust = { type: 'TrustCertificate', at: meta.atMs } as const;
-  const own = { ...meta, requestId: `${meta.requestId}|${facts.sha256}|trust` };
-  await execute(ports.ledger, certificateDecider, certificateStream(facts.sha256), trust, own);
+  const stepMeta = { ...meta, requestId: `${meta.requestId}|${facts.sha256}|trust` };
+  await execute(ports.ledger, certificateDecider, certificateStream(facts.sha256), trust, stepMeta);
 }
 
 async function storeOpenPgpKey(
@@ -126,15 +126,15 @@ async function storeOpenPgpKey(
     revoked,
     at: meta.atMs,
   } as const;
-  const own = { ...meta, requestId: `${meta.requestId}|${fingerprint}` };
-  const result = await execute(ports.ledger, partnerKeyDecider, stream, command, own);
+  const stepMeta = { ...meta, requestId: `${meta.requestId}|${fingerprint}` };
+  const result = await execute(ports.ledger, partnerKeyDecider, stream, command, stepMeta);
   if (result.kind === 'refused' || !mail || !source.vouches || result.state.status !== 'untrusted') return;
   // A key that arrived earlier by email may have other addresses, for which the source does not vouch.
   const names = result.state.facts.addresses.map(addressKey);
   if (names.some((name) => name !== addressKey(address))) return;
   const trust = { type: 'TrustPartnerKey', at: meta.atMs } as const;
   await execute(ports.ledger, partnerKeyDecider, stream, trust, {
-    ...own,
-    requestId: `${own.requestId}|trust`,
+    ...stepMeta,
+    requestId: `${stepMeta.requestId}|trust`,
   });
 }

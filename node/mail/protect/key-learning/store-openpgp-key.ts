@@ -13,7 +13,7 @@ import type { Outbox } from '../outbox/outbox.ts';
 import { importReason, type PendingKeys } from './pending-keys.ts';
 
 /** Anyone can generate keys and sign with them, so the number of keys awaiting review is limited. */
-const UNDECIDED_MAX = 500;
+const UNREVIEWED_MAX = 500;
 /** A lower limit for keys from unsigned messages, so that a flood of those does not block keys from signed ones. */
 const UNSIGNED_MAX = 100;
 
@@ -22,7 +22,7 @@ const UPDATES_MAX = 10_000; // Far more than the number of keys extended on any 
 
 interface ImportKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs' | 'log'> {
   readonly outbox: Pick<Outbox, 'record'>;
-  readonly keeping: PendingKeys;
+  readonly pendingImports: PendingKeys;
 }
 
 /** The caller must have verified that the key has the address and that all its new packets are self-signed. */
@@ -31,13 +31,13 @@ export type ImportOpenPgpKey = (sent: SentKey) => void;
 export function openPgpKeyImporter({
   models,
   outbox,
-  keeping,
+  pendingImports,
   node,
   log,
   nowMs,
 }: ImportKeyPorts): ImportOpenPgpKey {
   const updatedAtMs = boundedCache<number>(UPDATES_MAX);
-  const undecided = (): number => {
+  const countUnreviewed = (): number => {
     let count = 0;
     for (const { status } of models.partnerKeys.all()) if (status === 'untrusted') count += 1;
     return count;
@@ -53,7 +53,7 @@ export function openPgpKeyImporter({
       return 'a later message contained another key';
     // A signature proves possession of the key. Without one, only the first key is worth an operator's review.
     if (!signed && known.length > 0) return 'another key is known';
-    return undecided() >= (signed ? UNDECIDED_MAX : UNSIGNED_MAX)
+    return countUnreviewed() >= (signed ? UNREVIEWED_MAX : UNSIGNED_MAX)
       ? 'too many keys are awaiting review'
       : null;
   }
@@ -72,7 +72,7 @@ export function openPgpKeyImporter({
 
   return (sent) => {
     const { address, fingerprint, origin, signed, facts, revoked, mail } = sent;
-    if (keeping.has(fingerprint) || models.people.domainOf(address) !== null) return;
+    if (pendingImports.has(fingerprint) || models.people.domainOf(address) !== null) return;
     const at = nowMs();
     const known = models.partnerKeys.get(fingerprint);
     const why = known ? skipUpdateReason(known, revoked, at) : skipReason(sent);
@@ -90,7 +90,7 @@ export function openPgpKeyImporter({
       .record({ of: 'partner-key', command, meta })
       .then(() => {})
       .catch((error: Error) => log.warn({ error: error.message }, 'OpenPGP key from a message not imported'))
-      .finally(() => keeping.delete(fingerprint));
-    keeping.set(fingerprint, pending);
+      .finally(() => pendingImports.delete(fingerprint));
+    pendingImports.set(fingerprint, pending);
   };
 }

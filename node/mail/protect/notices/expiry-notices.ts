@@ -26,7 +26,7 @@ import { type InternalNotice, sendInternalNotice } from './system-mail.ts';
 
 const POLL_MS = 3_600_000;
 const PARTNER_MS = 14 * 86_400_000; // Enough time to request a new one. An active correspondent has sent it by then.
-const SHOWN_MAX = 200; // The admin UI has the full list.
+const LISTED_MAX = 200; // The admin UI has the full list.
 
 interface NoticePorts extends ExpiryDeps {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'status'>;
@@ -78,9 +78,9 @@ async function send(
   const t = noticeTexts(ports.models.people.domainOf(to)?.settings.language ?? 'en');
   const part = (title: string, rows: readonly ExpiryRow[]): string[] => {
     const lines = rows
-      .slice(0, SHOWN_MAX)
+      .slice(0, LISTED_MAX)
       .map(({ name, endsAtMs }) => `${new Date(endsAtMs).toISOString().slice(0, 10)}  ${name}`);
-    return rows.length === 0 ? [] : [title, ...lines, ...(rows.length > SHOWN_MAX ? ['…'] : []), ''];
+    return rows.length === 0 ? [] : [title, ...lines, ...(rows.length > LISTED_MAX ? ['…'] : []), ''];
   };
   await sendInternalNotice(ports, {
     to,
@@ -97,11 +97,11 @@ async function send(
 function postmasterOf({ settings, models }: NoticePorts): string | null {
   if (settings.receive.postmaster) return settings.receive.postmaster;
   const host = settings.hostname.toLowerCase();
-  const homes = [...models.people.domains()]
+  const parentDomains = [...models.people.domains()]
     .map(({ domain }) => domain)
     .filter((domain) => host === domain || host.endsWith(`.${domain}`))
     .sort((a, b) => b.length - a.length);
-  return homes[0] === undefined ? null : `postmaster@${homes[0]}`;
+  return parentDomains[0] === undefined ? null : `postmaster@${parentDomains[0]}`;
 }
 
 interface OwnerPorts extends ExpiryDeps {

@@ -140,7 +140,7 @@ const PROBLEMS: readonly string[] = [
   'too-simple',
   'names-a-person',
 ] satisfies PasswordProblem[];
-const isProblem = (word: string): word is PasswordProblem => PROBLEMS.includes(word);
+const isProblem = (value: string): value is PasswordProblem => PROBLEMS.includes(value);
 
 type Found =
   | { readonly password: PdfPassword }
@@ -165,7 +165,7 @@ async function findPassword(
   if (models.pdf.policy.delivery !== 'messenger' || password.origin !== 'made' || password.handedOver) {
     return { password };
   }
-  const done = await orderMessenger(ports, pair, password, request.sender);
+  const done = await sendToMessenger(ports, pair, password, request.sender);
   if (done) return { password };
   return { waits: { kind: 'waits', why: 'messenger', untilMs: 0, invitationLink: null } };
 }
@@ -186,7 +186,7 @@ async function makePassword(
  * Returns true once the messenger has the password. The handover is recorded, through the outbox if necessary, so that
  * no gateway repeats it.
  */
-export async function orderMessenger(
+export async function sendToMessenger(
   ports: PdfPasswordPorts,
   pair: PairName,
   password: PdfPassword,

@@ -19,7 +19,7 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type HeldMail, releaseHeld, sealedOf } from '#node/storage/spool/hold-folder.ts';
 import type { FinishSystemMail } from '../notices/system-mail.ts';
-import { orderMessenger, type PdfPasswordPorts } from './pdf-passwords.ts';
+import { type PdfPasswordPorts, sendToMessenger } from './pdf-passwords.ts';
 import { type PdfMailings, pdfMailings } from './pdf-reminders.ts';
 
 const POLL_MS = 1000; // Short, so that the message arrives right after registration.
@@ -93,7 +93,7 @@ async function isReady(
       if (!password || password.handedOver || pdf.policy.delivery !== 'messenger') return true;
       const key = `${pair.sender}/${pair.recipient}`;
       if (!messengerBackOff.isDue(key)) return false;
-      return orderMessenger(ports, pair, password, wait.sender);
+      return sendToMessenger(ports, pair, password, wait.sender);
     }
   }
 }

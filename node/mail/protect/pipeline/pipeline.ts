@@ -34,11 +34,11 @@ import type {
 } from './contracts/ports.ts';
 import { type MailReport, quarantineReport } from './contracts/report.ts';
 import {
-  type Ask,
-  type AskFacts,
+  type CallMain,
   type PolicyContext,
   type PolicySnapshot,
-  ruleBookOf,
+  type RequestFacts,
+  ruleSetRefOf,
 } from './contracts/requests.ts';
 import { decryptMail } from './decrypt/decrypt.ts';
 import { type Enqueued, enqueueMail } from './enqueue/enqueue.ts';
@@ -65,12 +65,12 @@ export interface Pipeline {
   run(job: SpooledJob): Promise<PipelineResult>;
 }
 
-export function createPipeline(settings: PipelineSettings, ask: Ask, makePdf: MakePdf): Pipeline {
+export function createPipeline(settings: PipelineSettings, callMain: CallMain, makePdf: MakePdf): Pipeline {
   const keys = keysClient(settings.layout);
   const openBox = spoolKeyCache(keys);
   const pdfKeys = pdfKeysClient(settings.layout);
   const authentication = mailAuthentication({
-    signing: cachedSigning((version) => ask('mailSigning', { version })),
+    signing: cachedSigning((version) => callMain('mailSigning', { version })),
     keys,
     fetch: fetchClient(settings.layout),
     hostname: settings.hostname,
@@ -78,7 +78,7 @@ export function createPipeline(settings: PipelineSettings, ask: Ask, makePdf: Ma
     hidesInternalHosts: settings.hidesInternalHosts,
   });
   let queue: OutgoingQueue | null = null; // Created lazily: `send` may still be generating the queue key.
-  const askFacts = ruleSetCache(ask);
+  const requestFacts = ruleSetCache(callMain);
 
   return {
     async run(job) {
@@ -86,7 +86,7 @@ export function createPipeline(settings: PipelineSettings, ask: Ask, makePdf: Ma
       const done = readDone(settings.layout, job.spoolId);
       const ports: PipelinePorts = {
         settings,
-        ask,
+        callMain,
         keys,
         pdfKeys,
         makePdf,
@@ -106,7 +106,10 @@ export function createPipeline(settings: PipelineSettings, ask: Ask, makePdf: Ma
         const mail = { header, octets };
         const { report, record } = header.sendBack
           ? { report: await bounceMail(mail, header.sendBack, ports), record: null }
-          : await runStages(mail, job.again ?? false, ports, { askFacts, check: authentication.check });
+          : await runStages(mail, job.again ?? false, ports, {
+              askFacts: requestFacts,
+              check: authentication.check,
+            });
         return { report: { ...withBounced(report, bounce), zone }, record };
       } finally {
         file.close();
@@ -122,14 +125,14 @@ function withBounced(report: MailReport, bounce: MailReport | null): MailReport 
 }
 
 interface Lookups extends Pick<MailAuthentication, 'check'> {
-  readonly askFacts: AskFacts<PolicySnapshot>;
+  readonly askFacts: RequestFacts<PolicySnapshot>;
 }
 
 async function runStages(
   received: ReceivedMail,
   isRetry: boolean,
   ports: PipelinePorts,
-  { askFacts, check }: Lookups,
+  { askFacts: requestFacts, check }: Lookups,
 ): Promise<PipelineResult> {
   const timer = stageTimer();
 
@@ -138,7 +141,7 @@ async function runStages(
   if (parsed.kind === 'failed')
     return quarantineUnparsed(received, `${parsed.name}: ${parsed.detail}`, ports, timer);
 
-  const known = await classifyWithKeys(parsed.mail, askFacts, ports);
+  const known = await classifyWithKeys(parsed.mail, requestFacts, ports);
   const { facts, policy } = known;
   const passedThrough = received.header.session.cloud && (await passUnchanged(known.mail, facts, ports));
   if (passedThrough) return { report: passedThrough, record: null };
@@ -182,7 +185,7 @@ function buildReport(
     ruleBookPosition: policy.position,
     verdict: worstVerdict(mail),
     ...(mail.checked && { checks: mail.checked.words }),
-    recipients: queued.recipients.map((r) => ({ ...r, ruleBook: ruleBookOf(facts, r.recipient) })),
+    recipients: queued.recipients.map((r) => ({ ...r, ruleBook: ruleSetRefOf(facts, r.recipient) })),
     ...(queued.reports.length > 0 ? { reports: queued.reports } : {}),
     stages,
   };

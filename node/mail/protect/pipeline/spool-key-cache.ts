@@ -10,21 +10,21 @@ const CACHE_TTL_MS = 5000; // Messages that are processed later than this reques
 
 export function spoolKeyCache(
   keys: Pick<KeysPort, 'sealedKeySecret'>,
-  keptMs: number = CACHE_TTL_MS,
+  ttlMs: number = CACHE_TTL_MS,
 ): (box: Uint8Array) => Promise<Uint8Array> {
   const secrets = new Map<string, Promise<BoxSecret>>();
 
-  function ask(box: Uint8Array): Promise<BoxSecret> {
+  function requestSecret(box: Uint8Array): Promise<BoxSecret> {
     const name = ephemeralOf(box);
     const pending = keys.sealedKeySecret({ box });
     secrets.set(name, pending);
     const forget = (): void => void secrets.delete(name);
     pending.then(({ shared }) => {
-      const end = (): void => {
+      const expire = (): void => {
         forget();
         shared.fill(0);
       };
-      setTimeout(end, keptMs).unref();
+      setTimeout(expire, ttlMs).unref();
     }, forget);
     return pending;
   }
@@ -32,7 +32,7 @@ export function spoolKeyCache(
   return async (box) => {
     for (;;) {
       const known = secrets.get(ephemeralOf(box));
-      const secret = await (known ? known.catch(ignoreMalformed) : ask(box));
+      const secret = await (known ? known.catch(ignoreMalformed) : requestSecret(box));
       if (secret) return openWithSecret(secret, box);
     }
   };

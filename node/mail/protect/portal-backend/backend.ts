@@ -137,12 +137,12 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
         const until = await addressLockedUntil(ledger, address, pair, nowMs());
         if (until > 0) return lockedUntil(until);
         const meta = metaOf('code', 'portal');
-        const end = await checkCode(deps, pending, code, meta);
-        if (end.kind === 'locked') return lockedUntil(end.untilMs);
-        if (end.kind === 'expired') return { kind: 'expired' };
-        await recordAddress(ledger, address, end.kind === 'in' ? 'right' : 'wrong', meta);
-        if (end.kind === 'wrong') return { kind: 'wrong' };
-        return signedIn(end.session);
+        const result = await checkCode(deps, pending, code, meta);
+        if (result.kind === 'locked') return lockedUntil(result.untilMs);
+        if (result.kind === 'expired') return { kind: 'expired' };
+        await recordAddress(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
+        if (result.kind === 'wrong') return { kind: 'wrong' };
+        return signedIn(result.session);
       });
     },
 

@@ -103,8 +103,8 @@ export async function checkCode(
   const attempted = await execute(deps.ledger, pdfAccessDecider, stream, attempt, own('attempt'));
   if (attempted.kind === 'refused') return { kind: 'locked', untilMs: before.lockedUntil };
   const given = digestOf(code.replace(/[\s-]/g, ''), session);
-  const wanted = Buffer.from(pending.code, 'base64url');
-  if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) return { kind: 'wrong' };
+  const expected = Buffer.from(pending.code, 'base64url');
+  if (given.length !== expected.length || !timingSafeEqual(given, expected)) return { kind: 'wrong' };
   const complete = { type: 'CompletePdfLogin', at: meta.atMs } as const;
   await execute(deps.ledger, pdfAccessDecider, stream, complete, own('success'));
   return { kind: 'in', session };

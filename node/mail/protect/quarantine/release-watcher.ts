@@ -81,8 +81,8 @@ async function isReady(
   holdId: string,
 ): Promise<boolean> {
   const request = readReleaseRequest(layout, holdId);
-  const isToReturn = heldMail(layout, holdId)?.held?.reason === BEING_RETURNED;
-  if (request.pastRule === null && !request.sendBack && !isToReturn) return true;
+  const isBeingBounced = heldMail(layout, holdId)?.held?.reason === BEING_RETURNED;
+  if (request.pastRule === null && !request.sendBack && !isBeingBounced) return true;
   try {
     await applyReleaseRequest(holdId, request);
     return true;
@@ -126,14 +126,14 @@ function release({ layout, log }: ReleasePorts, holdId: string, why: string): bo
 export const availableMethods =
   (
     { webmail }: Pick<ReadModels, 'webmail'>,
-    answer: (request: string, params: unknown) => Promise<unknown>,
+    handle: (request: string, params: unknown) => Promise<unknown>,
   ): ReleasePorts['possible'] =>
   async (address, toClient, { sender: writer, heldAtMs: receivedAtMs }): Promise<readonly Method[]> => {
     const sender = webmail.hasServers() ? writer : null;
     const base = { sender, claim: plainClaim(null), zone: 'inside', receivedAtMs } as const;
     const request: FactsRequest = { ...base, recipients: [address], ruleBooks: [] };
     // The message keeps waiting while a certificate's revocation status is unavailable.
-    const facts = (await answer('facts', request).catch(nothingWhenUnavailable)) as FactsResponse | null;
+    const facts = (await handle('facts', request).catch(nothingWhenUnavailable)) as FactsResponse | null;
     const [known] = facts?.recipients ?? [];
     const keys = toClient ? known?.client : known;
     return [

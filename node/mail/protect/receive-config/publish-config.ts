@@ -11,7 +11,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-const CHECK_MS = 500; // An operator's change takes effect within half a second.
+const POLL_MS = 500; // An operator's change takes effect within half a second.
 
 export function receiveConfigJob(
   layout: Layout,
@@ -52,7 +52,7 @@ export function receiveConfigJob(
   }
   return {
     name: 'publish configuration for receive',
-    intervalMs: CHECK_MS,
+    intervalMs: POLL_MS,
     run,
     runAtStart: true,
     publishRecipients,
@@ -115,15 +115,15 @@ function recipientPolicyOf({
 function devicesFileOf({ devices, certificates: known }: ReadModels): DevicesFile {
   const isRevoked = (item: DeviceCertificate): boolean =>
     item.by === 'fingerprint' && known.get(item.sha256)?.status === 'revoked';
-  const on = devices.all().filter(({ isOn }) => isOn);
-  const authorities = on.flatMap(({ certificates }) =>
+  const enabled = devices.all().filter(({ isOn }) => isOn);
+  const authorities = enabled.flatMap(({ certificates }) =>
     certificates.flatMap((item) =>
       item.by === 'name' && item.authority !== 'public' ? [item.authority] : [],
     ),
   );
   return {
     v: 1,
-    devices: on.map(({ name, settings, passwords, certificates }) => ({
+    devices: enabled.map(({ name, settings, passwords, certificates }) => ({
       name,
       senders: settings.senders,
       peers: settings.peers,

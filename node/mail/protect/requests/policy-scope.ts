@@ -7,10 +7,10 @@
 import { organisationOfMail } from '#domain/mail/author.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type {
-  DecidingBook,
   FactsRequest,
   FactsResponse,
-  SentRuleBook,
+  RuleSetRef,
+  SentRuleSet,
 } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -23,9 +23,9 @@ export const listenersOf =
 
 export interface PolicyScope {
   /** The rule set for the message as a whole. */
-  readonly ruleBook: DecidingBook;
-  readonly newRuleBooks: readonly SentRuleBook[];
-  of(recipient: string): DecidingBook;
+  readonly ruleBook: RuleSetRef;
+  readonly newRuleBooks: readonly SentRuleSet[];
+  of(recipient: string): RuleSetRef;
   /** Whether the address belongs to the sending organisation or, for incoming mail, to any organisation. */
   isOurs(address: string): boolean;
   readonly owners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'>;
@@ -59,18 +59,19 @@ export function policyScopeOf(
   const writer = inside
     ? (boundTo ?? organisationOfMail(claim, sender, organisationOf) ?? FIRST_ORGANISATION)
     : null;
-  const used = new Map<string, SentRuleBook>();
-  const bookFor = (organisation: string): DecidingBook => {
+  const used = new Map<string, SentRuleSet>();
+  const ruleSetFor = (organisation: string): RuleSetRef => {
     const book = models.policy.inForce(organisation);
     if (!book) throw Object.assign(new Error('no rule set has been published yet'), { code: 'unavailable' });
     const position = book.position.toString();
     used.set(position, { owner: book.owner, position, book: book.book });
     return { organisation, position };
   };
-  const decides = (recipient: string): string => writer ?? organisationOf(recipient) ?? FIRST_ORGANISATION;
-  const deciding = new Map(recipients.map((address) => [address, bookFor(decides(address))]));
+  const organisationFor = (recipient: string): string =>
+    writer ?? organisationOf(recipient) ?? FIRST_ORGANISATION;
+  const deciding = new Map(recipients.map((address) => [address, ruleSetFor(organisationFor(address))]));
   const [first] = deciding.values();
-  const ruleBook = writer === null ? (first ?? bookFor(FIRST_ORGANISATION)) : bookFor(writer);
+  const ruleBook = writer === null ? (first ?? ruleSetFor(FIRST_ORGANISATION)) : ruleSetFor(writer);
   const from = sender === null ? null : organisationOf(sender);
   return {
     ruleBook,

@@ -159,8 +159,8 @@ function restrictToProfile({ certificate }: EncryptionKeys, profile: ProfileName
   const openPgp = none('profileSmimeOnly');
   if (!certificate.found) return { certificate, openPgp };
   const key = readCertificate(certificate.found).publicKey;
-  const isRight = key?.asymmetricKeyType === 'rsa' && keyStrength(key).strength === 'fine';
-  return { certificate: isRight ? certificate : none('profileNeedsRsa'), openPgp };
+  const isAllowed = key?.asymmetricKeyType === 'rsa' && keyStrength(key).strength === 'fine';
+  return { certificate: isAllowed ? certificate : none('profileNeedsRsa'), openPgp };
 }
 
 /** The delegates of an absent user, with their keys. Returns undefined if the user is not absent. */
@@ -178,11 +178,13 @@ export async function absenceOf(
   );
   // A delegate's mail domain may since have been removed or moved to another organisation.
   const organisation = people.organisationOf(address);
-  const here = readers.filter((reader) => people.organisationOf(reader.address) === organisation);
-  if (here.length === 0) return undefined;
+  const eligible = readers.filter((reader) => people.organisationOf(reader.address) === organisation);
+  if (eligible.length === 0) return undefined;
   return {
     alone,
-    readers: await Promise.all(here.map(async (reader) => ({ ...(await keys(reader.address)), ...reader }))),
+    readers: await Promise.all(
+      eligible.map(async (reader) => ({ ...(await keys(reader.address)), ...reader })),
+    ),
   };
 }
 
@@ -206,7 +208,7 @@ function addressesOfOwner(
   const listed = directory.addressesOf(address);
   const { present, former } = directory.addressesOfAccount(address);
   // An operator may have reassigned it to someone who is in no list.
-  const isGiven = (item: string): boolean => people.person(item)?.byOperator === true;
-  if (former.includes(entryKey(address)) && isGiven(address)) return listed;
-  return [...new Set([...listed, ...present, ...former.filter((item) => !isGiven(item))])];
+  const isReassigned = (item: string): boolean => people.person(item)?.byOperator === true;
+  if (former.includes(entryKey(address)) && isReassigned(address)) return listed;
+  return [...new Set([...listed, ...present, ...former.filter((item) => !isReassigned(item))])];
 }

@@ -36,7 +36,7 @@ import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
 import { absenceOf, languageOf, partnerKeysOf, recipientKeys } from './recipient-facts.ts';
 
 const ALERTS_MAX = 20;
-const COUNTED_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
+const COUNTERS_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
 
 export interface HandlerPorts {
   readonly models: ReadModels;
@@ -156,9 +156,9 @@ function policyFacts(
   nowMs: number,
 ): Omit<FactsResponse, 'recipients' | 'knowledge' | 'senderPerson'> {
   const { sender, claim, zone } = request;
-  const mayBeBy = isUserOfCloud(models, request.cloud);
+  const isTenantUser = isUserOfCloud(models, request.cloud);
   const people: LocalUsers = {
-    isOurs: (address) => scope.isOurs(address) && mayBeBy(address),
+    isOurs: (address) => scope.isOurs(address) && isTenantUser(address),
     isPerson: (address) => models.people.person(address) !== null,
   };
   const author = zone === 'inside' ? authorOf(claim, sender, people) : NOT_FROM_INSIDE;
@@ -199,13 +199,13 @@ async function availableMethods(ports: HandlerPorts, address: string): Promise<S
   ];
 }
 
-const fieldsOfBooks = new WeakMap<RuleSet, readonly string[]>();
+const fieldsCache = new WeakMap<RuleSet, readonly string[]>();
 
 /** The header fields that a rule set tests. Cached, because scanning a large set is slow. */
 function fieldsOf(book: RuleSet | undefined): readonly string[] {
   if (!book) return [];
-  const known = fieldsOfBooks.get(book) ?? [...referencedFields(book)];
-  fieldsOfBooks.set(book, known);
+  const known = fieldsCache.get(book) ?? [...referencedFields(book)];
+  fieldsCache.set(book, known);
   return known;
 }
 
@@ -216,14 +216,14 @@ function fieldsOf(book: RuleSet | undefined): readonly string[] {
  * The counters are in memory, so a restart resets them.
  */
 function alertRateLimiter(nowMs: () => number): (to: string, rules: string) => AlertQuota {
-  const counted = boundedCache<{ readonly sinceMs: number; count: number }>(COUNTED_MAX);
+  const counters = boundedCache<{ readonly sinceMs: number; count: number }>(COUNTERS_MAX);
   return (to, rules) => {
     const key = `${to}\n${rules}`;
     const atMs = nowMs();
-    let hour = counted.get(key);
+    let hour = counters.get(key);
     if (!hour || atMs - hour.sinceMs >= HOUR_MS) {
       hour = { sinceMs: atMs, count: 0 };
-      counted.set(key, hour);
+      counters.set(key, hour);
     }
     hour.count += 1;
     if (hour.count < ALERTS_MAX) return { kind: 'tell' };

@@ -26,7 +26,7 @@ export const isSmallMail = ({ sizeBytes = Infinity }: SpooledJob): boolean => si
 
 export interface DispatchPorts<R> {
   readonly pool: Pick<WorkerPool<SpooledJob, R>, 'run' | 'drain'> & {
-    dequeue(isMeant: (job: object) => boolean): void;
+    dequeue(matches: (job: object) => boolean): void;
   };
   /** Records the result and removes the message from the spool. */
   settle(job: SpooledJob, report: R): Promise<void>;
@@ -87,8 +87,10 @@ export function dispatcher<R>(
       }
       const together = crashes === 0 && !suspects.has(job.spoolId);
       marked ||= !together;
-      const tried = again ? { ...job, again } : job;
-      const result = await (together ? ports.pool.run(tried, 'together') : alone(tried, crashes + 1));
+      const attemptJob = again ? { ...job, again } : job;
+      const result = await (together
+        ? ports.pool.run(attemptJob, 'together')
+        : runAlone(attemptJob, crashes + 1));
       again = true;
       // Settle even while stopping: the copies are queued, and the next start would queue them again.
       if (result.kind === 'done') {
@@ -96,7 +98,7 @@ export function dispatcher<R>(
         if (marked) rmSync(markOf(job), { force: true });
         return;
       }
-      if (result.kind === 'later') forget(job, crashes);
+      if (result.kind === 'later') uncountAttempt(job, crashes);
       if (stopped) return;
       if (result.kind === 'later' && !ports.isHere(job)) {
         ports.log.info({ spoolId: job.spoolId }, 'message is no longer in the spool');
@@ -131,13 +133,13 @@ export function dispatcher<R>(
   }
 
   /** Restores the counter, because this attempt does not count. */
-  function forget(job: SpooledJob, crashes: number): void {
+  function uncountAttempt(job: SpooledJob, crashes: number): void {
     if (crashes === 0) rmSync(markOf(job), { force: true });
     else writeFileSync(markOf(job), String(crashes));
   }
 
   /** Runs one message at a time in its own worker, so that a crash identifies the culprit. */
-  function alone(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
+  function runAlone(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
     const next = aloneChain.then(async (): Promise<JobResult<R>> => {
       if (stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
       writeFileSync(markOf(job), String(attempt));

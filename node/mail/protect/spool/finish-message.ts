@@ -29,8 +29,8 @@ export function messageFinisher(layout: Layout, spares: SpareKeeper, log: Log): 
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'cannot read the cluster spool policy'),
   );
-  const isCopied = (): boolean => (policy.current()?.shadow ?? 'off') !== 'off';
-  const progress = progressClient(layout, isCopied);
+  const isReplicated = (): boolean => (policy.current()?.shadow ?? 'off') !== 'off';
+  const progress = progressClient(layout, isReplicated);
 
   async function keep({ spoolId, path }: SpooledJob): Promise<void> {
     const kept = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
@@ -44,7 +44,7 @@ export function messageFinisher(layout: Layout, spares: SpareKeeper, log: Log): 
 
   return {
     async end(job, { recipients, reports }) {
-      if (!isCopied()) return spares.end(job.path);
+      if (!isReplicated()) return spares.end(job.path);
       await keep(job);
       forgetDone(layout, job.spoolId);
       const copies = recipients.flatMap((recipient) => recipient.copies.map(({ queueId }) => queueId));

@@ -9,7 +9,7 @@
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 
-const LINE_OCTETS = 128; // A spool id is a node name of up to 80 bytes, plus 43.
+const LINE_BYTES = 128; // A spool id is a node name of up to 80 bytes, plus 43.
 
 export interface InFlight {
   /** The messages that were in progress at the last unclean exit. */
@@ -25,10 +25,10 @@ export function openInFlight(path: string): InFlight {
   const suspects = new Set(before.map((line) => line.trim()).filter((line) => line !== ''));
   const fd = openSync(path, 'w', FILE_MODE);
   const free: number[] = [];
-  let places = 0;
-  const write = (place: number, text: string): void => {
+  let slotCount = 0;
+  const write = (slot: number, text: string): void => {
     try {
-      writeSync(fd, `${text.padEnd(LINE_OCTETS - 1)}\n`, place * LINE_OCTETS, 'latin1');
+      writeSync(fd, `${text.padEnd(LINE_BYTES - 1)}\n`, slot * LINE_BYTES, 'latin1');
     } catch {
       // The disk is full. This file is only a hint, and the spool and the queue report the problem.
     }
@@ -36,11 +36,11 @@ export function openInFlight(path: string): InFlight {
   return {
     suspects,
     begin(spoolId) {
-      const place = free.pop() ?? places++;
-      write(place, spoolId);
+      const slot = free.pop() ?? slotCount++;
+      write(slot, spoolId);
       return () => {
-        write(place, '');
-        free.push(place);
+        write(slot, '');
+        free.push(slot);
       };
     },
     close() {

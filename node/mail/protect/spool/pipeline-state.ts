@@ -36,8 +36,8 @@ export function pipelineStateWriter({
   let facts = 0;
   let written = '';
 
-  function count(reason: string, more: 1 | -1): void {
-    const mails = (counts.get(reason) ?? 0) + more;
+  function count(reason: string, delta: 1 | -1): void {
+    const mails = (counts.get(reason) ?? 0) + delta;
     if (mails > 0) counts.set(reason, mails);
     else counts.delete(reason);
   }

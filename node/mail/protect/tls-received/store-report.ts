@@ -83,11 +83,11 @@ export function storedTlsReports(layout: Layout, sinceMs: number): StoredReport[
 
 const text = z
   .string()
-  .transform((written) => written.replace(/[\x00-\x1f\x7f-\x9f]+/g, ' ').slice(0, 255))
+  .transform((value) => value.replace(/[\x00-\x1f\x7f-\x9f]+/g, ' ').slice(0, 255))
   .catch('');
 const count = z.coerce.number().int().nonnegative().catch(0);
-const moment = z.string().transform((written, context) => {
-  const atMs = Date.parse(written);
+const timestamp = z.string().transform((value, context) => {
+  const atMs = Date.parse(value);
   if (!Number.isNaN(atMs)) return atMs;
   context.addIssue({ code: 'custom', message: 'a time' });
   return z.NEVER;
@@ -96,7 +96,7 @@ const moment = z.string().transform((written, context) => {
 const reportSchema = z.object({
   'organization-name': text,
   'report-id': text,
-  'date-range': z.object({ 'start-datetime': moment, 'end-datetime': moment }),
+  'date-range': z.object({ 'start-datetime': timestamp, 'end-datetime': timestamp }),
   policies: z.array(
     z.object({
       policy: z.object({ 'policy-type': text, 'policy-domain': text }),
@@ -135,8 +135,8 @@ export interface TlsReport {
 /** Parses an untrusted TLS report (RFC 8460 §4.4), truncating its texts and lists. Returns null if it is invalid. */
 export function readTlsReport(file: Uint8Array): TlsReport | null {
   try {
-    const isPacked = file[0] === 0x1f && file[1] === 0x8b;
-    const octets = isPacked ? gunzipSync(file, { maxOutputLength: REPORT_BYTES_MAX }) : Buffer.from(file);
+    const isGzipped = file[0] === 0x1f && file[1] === 0x8b;
+    const octets = isGzipped ? gunzipSync(file, { maxOutputLength: REPORT_BYTES_MAX }) : Buffer.from(file);
     const report = reportSchema.parse(JSON.parse(octets.toString()));
     return {
       organisation: report['organization-name'],

@@ -54,15 +54,15 @@ export async function sendTlsReports(ports: TlsReportPorts): Promise<void> {
   const dueMs = boundsOf(day).toMs + delayOf(settings.node, day);
   if (nowMs() < dueMs || nowMs() >= dueMs + RETRY_WINDOW_MS) return;
   const done = readDone(layout, day);
-  const left = Object.entries(readTlsResults(layout, day)).filter(
+  const pending = Object.entries(readTlsResults(layout, day)).filter(
     ([domain]) => HOST_NAME.test(domain) && !done.has(domain),
   );
-  for (let at = 0; at < left.length; at += CONCURRENCY) {
-    const some = left.slice(at, at + CONCURRENCY);
+  for (let at = 0; at < pending.length; at += CONCURRENCY) {
+    const batch = pending.slice(at, at + CONCURRENCY);
     const sent = await Promise.all(
-      some.map(([domain, results]) => report(ports, { ...ownFacts(settings), domain, day, results })),
+      batch.map(([domain, results]) => report(ports, { ...ownFacts(settings), domain, day, results })),
     );
-    for (const [n, [domain]] of some.entries()) if (sent[n]) done.add(domain);
+    for (const [n, [domain]] of batch.entries()) if (sent[n]) done.add(domain);
     if (sent.includes(true)) {
       writeDurable(layout.tlsReported, JSON.stringify({ day, domains: [...done] }));
     }

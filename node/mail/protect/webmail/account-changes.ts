@@ -72,8 +72,8 @@ export async function publishAccountChanges(ports: ChangePorts): Promise<void> {
     return what === null ? [] : [{ account, what }];
   });
   if (due.length === 0 || !(await ledger.status()).writable || !(await leads())) return;
-  const acts = due.map((item) => () => handleDue(ports, item));
-  await runAll(acts, isLogReadOnly);
+  const tasks = due.map((item) => () => handleDue(ports, item));
+  await runAll(tasks, isLogReadOnly);
 }
 
 async function handleDue(ports: ChangePorts, { account, what }: DueAccount): Promise<void> {

@@ -50,21 +50,21 @@ export function noteHandler(ports: Ports): NoteHandler {
       case 'closed':
         return change({ type: 'CloseWebmailAccount', by: 'partner', at: note.atMs });
     }
-    const about = await openMetadata(note, (box) => keys.openSealedKey({ box }));
-    const letter = { item: note.item, recipient: address, atMs: note.atMs, about };
+    const metadata = await openMetadata(note, (box) => keys.openSealedKey({ box }));
+    const message = { item: note.item, recipient: address, atMs: note.atMs, about: metadata };
     switch (note.note) {
       case 'waiting':
       case 'ending':
-        return notifyRecipient(ports, note, account, about);
+        return notifyRecipient(ports, note, account, metadata);
       case 'read':
-        if (about && wantsReceipt(about, models)) await notifySender(ports, letter, 'read');
+        if (metadata && wantsReceipt(metadata, models)) await notifySender(ports, message, 'read');
         return trace(ports, note, address);
       case 'ended':
         // The sender believes that the message arrived, so this is sent unconditionally, like a bounce.
-        await notifySender(ports, letter, 'ended');
+        await notifySender(ports, message, 'ended');
         return trace(ports, note, address);
       case 'recalled':
-        await answerRecall(ports, letter, note);
+        await answerRecall(ports, message, note);
         return trace(ports, note, address);
       case 'answered':
         return trace(ports, note, address);

@@ -83,7 +83,7 @@ async function notifyOwner(
   });
 }
 
-const namesOnly = (addresses: readonly string[], address: string): boolean =>
+const hasOnlyAddress = (addresses: readonly string[], address: string): boolean =>
   addresses.length > 0 && addresses.every((item) => addressKey(item) === addressKey(address));
 
 async function importCertificates(
@@ -100,8 +100,8 @@ async function importCertificates(
   for (const item of facts.toSorted(
     (a, b) => Number(b.usages.includes('ca')) - Number(a.usages.includes('ca')),
   )) {
-    const isAuthority = item.usages.includes('ca');
-    if (!isAuthority && !hasAddress(item.addresses)) continue;
+    const isCa = item.usages.includes('ca');
+    if (!isCa && !hasAddress(item.addresses)) continue;
     const stream = certificateStream(item.sha256);
     const meta = metaOf(item.sha256);
     const keyKnownFor = models.certificates.addressesOfKey(item.publicKeySha256);
@@ -113,7 +113,7 @@ async function importCertificates(
       at: meta.atMs,
     };
     const result = await execute(ledger, certificateDecider, stream, command, meta);
-    if (result.kind === 'refused' || isAuthority || !namesOnly(item.addresses, address)) continue;
+    if (result.kind === 'refused' || isCa || !hasOnlyAddress(item.addresses, address)) continue;
     if (result.state.status !== 'known' || result.state.trust !== 'by-path') continue;
     const trust = { type: 'TrustCertificate', at: meta.atMs } as const;
     await execute(ledger, certificateDecider, stream, trust, metaOf(`${item.sha256}|trust`));
@@ -147,7 +147,7 @@ async function importOpenPgpKeys(
     };
     const result = await execute(ledger, partnerKeyDecider, stream, command, meta);
     if (result.kind === 'refused' || result.state.status !== 'untrusted') continue;
-    if (key.status !== 'valid' || !namesOnly(key.addresses, address)) continue;
+    if (key.status !== 'valid' || !hasOnlyAddress(key.addresses, address)) continue;
     const trust = { type: 'TrustPartnerKey', at: meta.atMs } as const;
     await execute(ledger, partnerKeyDecider, stream, trust, metaOf(`${fingerprint}|trust`));
   }

@@ -41,7 +41,7 @@ import { importUploadedKey } from './import-uploaded-key.ts';
 const WEBMAIL_LISTENER = 'webmail';
 
 const POLL_MS = 500;
-const UNKNOWN_MS = 86_400_000; // A partitioned gateway does not know about accounts that another has created.
+const UNKNOWN_MAILBOX_GRACE_MS = 86_400_000; // A partitioned gateway does not know about accounts that another has created.
 /** Errors of the `keys` process, the disk or replication. */
 const TRANSIENT_CODES = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);
 /** Notifications that are handled without the event log. A sign-in code would have expired by the time it is back. */
@@ -53,7 +53,7 @@ export interface PostPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'm
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly spool: SpoolWriter;
   readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'naming'>;
-  readonly obey: NoteHandler;
+  readonly handleNote: NoteHandler;
   readonly write: WriteSystemMail;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
@@ -62,7 +62,7 @@ export interface PostPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'm
 export function startPostImport(ports: PostPorts): () => Promise<void> {
   const folder = ports.layout.webmailPosts;
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  let lastFault = '';
+  let lastError = '';
 
   /** Items known to need the event log, which are skipped while it is not writable. */
   const needLog = new Set<string>();
@@ -71,22 +71,22 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
     let isUnavailable = false;
     for (const name of readdirSync(folder).sort()) {
       if (stopped.aborted) return;
-      const written = parseSubmissionName(name.replace(/\.sgf$/, ''));
-      if ((!written && !NOTE.test(name)) || (isUnavailable && needLog.has(name))) continue;
+      const submission = parseSubmissionName(name.replace(/\.sgf$/, ''));
+      if ((!submission && !NOTE.test(name)) || (isUnavailable && needLog.has(name))) continue;
       const path = join(folder, name);
-      let end = 'taken';
+      let suffix = 'taken';
       try {
-        if (written?.kind === 'a') await importReply(ports, written, path);
-        else if (!written) await importNote(ports, path, isUnavailable);
+        if (submission?.kind === 'a') await importReply(ports, submission, path);
+        else if (!submission) await importNote(ports, path, isUnavailable);
         else if (isUnavailable) throw new LogUnavailable();
-        else await importUploadedKey(ports, accountOf(ports, written.mailbox, path), written.id, path);
+        else await importUploadedKey(ports, accountOf(ports, submission.mailbox, path), submission.id, path);
       } catch (error) {
         const { code = '', message, syscall } = error as NodeJS.ErrnoException;
         if (code === 'too-early') continue;
         // The item is not at fault, so it is retried.
         if (isLogUnavailable(error) || TRANSIENT_CODES.has(code) || syscall !== undefined) {
-          if (message !== lastFault) ports.log.warn({ name, error: message }, 'import from webmail deferred');
-          lastFault = message;
+          if (message !== lastError) ports.log.warn({ name, error: message }, 'import from webmail deferred');
+          lastError = message;
           if (isLogUnavailable(error)) {
             isUnavailable = true;
             needLog.add(name);
@@ -94,10 +94,10 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
           continue; // Only this file may be affected, and replies do not need the event log.
         }
         ports.log.error({ name, error: message }, 'import from webmail rejected');
-        end = 'refused';
+        suffix = 'refused';
       }
       needLog.delete(name);
-      renameSync(path, `${path}.${end}`);
+      renameSync(path, `${path}.${suffix}`);
       syncFolder(folder);
     }
   }
@@ -111,8 +111,8 @@ export function startPostImport(ports: PostPorts): () => Promise<void> {
 function accountOf({ models, nowMs }: PostPorts, mailbox: string, path: string): WebmailAccount {
   const account = models.webmail.accountNamed(mailbox);
   if (account) return account;
-  const isYoung = nowMs() - statSync(path).mtimeMs < UNKNOWN_MS;
-  throw Object.assign(new Error('unknown mailbox'), isYoung && { code: 'too-early' });
+  const isRecent = nowMs() - statSync(path).mtimeMs < UNKNOWN_MAILBOX_GRACE_MS;
+  throw Object.assign(new Error('unknown mailbox'), isRecent && { code: 'too-early' });
 }
 
 class LogUnavailable extends Error {
@@ -125,7 +125,7 @@ async function importNote(ports: PostPorts, path: string, isUnavailable: boolean
   file.close();
   const note = noteSchema.parse(file.header.told); // legacy name
   if (isUnavailable && !WITHOUT_LOG.has(note.note)) throw new LogUnavailable();
-  await ports.obey(note, accountOf(ports, note.mailbox, path));
+  await ports.handleNote(note, accountOf(ports, note.mailbox, path));
 }
 
 async function importReply(
@@ -136,9 +136,9 @@ async function importReply(
   const { models, nowMs } = ports;
   return withSealedFile(path, ports.keys, async (file: OpenedFile<SubmissionHeader>) => {
     const { address } = accountOf(ports, mailbox, path);
-    const { header: written, octets } = file;
+    const { header: submission, octets } = file;
     if (!isWrittenBy(octets, address)) throw new Error('the author is not the owner of the mailbox');
-    const recipients = written.recipients.filter((item) => models.people.domainOf(item) !== null);
+    const recipients = submission.recipients.filter((item) => models.people.domainOf(item) !== null);
     if (recipients.length === 0) throw new Error('no recipient is in a hosted domain');
     const spoolId = partnerSpoolId(ports.secondCopy, id);
     const header: SpoolHeader = {
@@ -150,7 +150,7 @@ async function importReply(
         ...{
           tls: null,
           authenticatedAs: address,
-          peerAddress: written.peerAddress,
+          peerAddress: submission.peerAddress,
           peerPort: 0,
           localPort: 0,
         },

@@ -78,8 +78,8 @@ async function accountFor(
     return account;
   }
   // If self-registration has been turned off, an invited user gets a generated password instead.
-  const isOver = known.invitedUntil !== null && !policy.selfRegistration;
-  if ((!reset && !isOver) || known.spoolId === spoolId) return known;
+  const isInvitationObsolete = known.invitedUntil !== null && !policy.selfRegistration;
+  if ((!reset && !isInvitationObsolete) || known.spoolId === spoolId) return known;
   const why = reset ? 'asked for by the sender' : 'partners do not register any more';
   const request = { by: 'sender', spoolId, sender, reopen: false } as const;
   const result = await resetPassword(ports, recipient, policy, request, metaOf(why));

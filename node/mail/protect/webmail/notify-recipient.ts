@@ -65,14 +65,14 @@ export async function notifyRecipient(
   ports: SenderPorts,
   note: Reminder,
   account: WebmailAccount,
-  about: MessageMetadata | null,
+  metadata: MessageMetadata | null,
 ): Promise<void> {
   const { models, write, nowMs } = ports;
   const { policy } = models.webmail;
-  if (about === null || policy.url === null || account.status !== 'open') return;
+  if (metadata === null || policy.url === null || account.status !== 'open') return;
   if (!(await claimNotification(ports, note, account))) return;
   const { address } = account;
-  const { sender } = about;
+  const { sender } = metadata;
   const language = partnerLanguageOf(models, account, sender);
   const link = `${policy.url.replace(/\/+$/, '')}/`;
   const endsAtMs = note.note === 'ending' ? note.endsAtMs : null;

@@ -47,25 +47,25 @@ export const wantsReceipt = (about: MessageMetadata, { webmail }: Pick<ReadModel
 
 export async function notifySender(
   ports: SenderPorts,
-  letter: WebmailMessage,
+  message: WebmailMessage,
   what: SenderNotification,
 ): Promise<void> {
   const { node, nowMs } = ports;
-  if (letter.about === null) return;
-  const state = await change(ports, letter, { type: 'TellOfLetter', what, node, at: nowMs() });
-  if (state.notifiedBy[what] === node) await notify(ports, letter, letter.about.sender, what);
+  if (message.about === null) return;
+  const state = await change(ports, message, { type: 'TellOfLetter', what, node, at: nowMs() });
+  if (state.notifiedBy[what] === node) await notify(ports, message, message.about.sender, what);
 }
 
 export async function answerRecall(
   ports: SenderPorts,
-  letter: WebmailMessage,
+  message: WebmailMessage,
   { server, found }: Recalled,
 ): Promise<void> {
   const { node, nowMs } = ports;
   const command = { type: 'AnswerForLetter', server, found, node, at: nowMs() } as const;
-  const { recall } = await change(ports, letter, command);
+  const { recall } = await change(ports, message, command);
   if (recall && recall.end !== null && recall.node === node)
-    await notify(ports, letter, recall.sender, RECALL_RESULTS[recall.end]);
+    await notify(ports, message, recall.sender, RECALL_RESULTS[recall.end]);
 }
 
 async function change(
@@ -89,14 +89,20 @@ async function notify(
   { models, write, hostname, node, nowMs }: SenderPorts,
   { item, recipient, atMs, about }: WebmailMessage,
   to: string,
-  news: ReceiptKind,
+  kind: ReceiptKind,
 ): Promise<void> {
   const domain = models.people.domainOf(to);
   if (domain === null) return; // Only local users are notified.
   const language = domain.settings.language;
-  const notice = { news, recipient, atMs, subject: about?.subject ?? '', writtenAtMs: about?.atMs ?? atMs };
+  const notice = {
+    news: kind,
+    recipient,
+    atMs,
+    subject: about?.subject ?? '',
+    writtenAtMs: about?.atMs ?? atMs,
+  };
   await write({
-    id: `webmail ${item} ${news}`,
+    id: `webmail ${item} ${kind}`,
     spoolId: spoolIdIn(item.slice('m.'.length)) ?? `${node}.0.webmail-letter`,
     kind: 'notice',
     sender: null,

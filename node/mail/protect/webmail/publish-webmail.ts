@@ -21,7 +21,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { NamedWebmailServer } from '#projections/webmail.ts';
 import { openSecret } from '../context/context.ts';
 
-const CHECK_MS = 500; // The same interval as for mail domains.
+const POLL_MS = 500; // The same interval as for mail domains.
 
 interface Ports {
   readonly layout: Pick<Layout, 'queueWebmail' | 'queuePublicKey' | 'spoolPublicKey'>;
@@ -59,7 +59,7 @@ export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job
 
   return {
     name: 'publish webmail servers',
-    intervalMs: CHECK_MS,
+    intervalMs: POLL_MS,
     run: publish,
     runAtStart: true,
     detached: true,
@@ -70,14 +70,14 @@ function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8
   const { webmail, people, pdf } = models;
   const { policy } = webmail;
   const domains = [...people.domains()].map(({ domain }) => domain).sort();
-  const lookDomain = policy.look ?? domains[0] ?? '';
-  const looks = LANGUAGES.map(
-    (language) => [language, brandingOfDomain(models, lookDomain, language)] as const,
+  const brandingDomain = policy.look ?? domains[0] ?? '';
+  const brandings = LANGUAGES.map(
+    (language) => [language, brandingOfDomain(models, brandingDomain, language)] as const,
   );
   return {
     v: 1,
     url: policy.url ?? '',
-    looks: Object.fromEntries(looks) as SharedSettings['looks'],
+    looks: Object.fromEntries(brandings) as SharedSettings['looks'],
     nameKey: toBase64Url(nameKey),
     spoolKey: toBase64Url(spoolKey),
     charactersMin: pdf.policy.chosenCharactersMin,

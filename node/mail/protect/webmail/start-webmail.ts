@@ -39,9 +39,9 @@ export async function startWebmail(
   const { node, hostname } = settings;
   const copies = secondCopy(layout, node, log);
   const write = systemMailWriter({ layout, hostname, nowMs, finish });
-  const obey = noteHandler({ ledger, journal, keys, models, write, hostname, node, nowMs });
+  const handleNote = noteHandler({ ledger, journal, keys, models, write, hostname, node, nowMs });
   const stopImport = startPostImport({
-    ...{ layout, models, keys, ledger, spool, obey, write, node, hostname, nowMs, log },
+    ...{ layout, models, keys, ledger, spool, handleNote, write, node, hostname, nowMs, log },
     secondCopy: copies,
   });
   const shutdown = new ShutdownStack();

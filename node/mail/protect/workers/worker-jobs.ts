@@ -1,31 +1,31 @@
 /** The worker side of `worker-pool.ts`: receives jobs, sends requests to the main thread and reports results. */
 import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
-import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
 import { faultOf, mayBePermanent, waitReason } from './fault.ts';
 import type { FromWorker, ToWorker } from './worker-pool.ts';
 
-export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknown>): void {
+export function serveJobs<Job>(begin: (callMain: CallMain) => (job: Job) => Promise<unknown>): void {
   const port = parentPort;
   if (!port) throw new Error('serveJobs must run in a worker thread');
   const post = batchPerTick<FromWorker>((messages) => port.postMessage(messages));
 
   let nextRequestId = 1;
   const pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
-  const ask: Ask = (request, params) =>
+  const callMain: CallMain = (request, params) =>
     new Promise((resolve, reject) => {
       const id = nextRequestId++;
       pending.set(id, { resolve: resolve as (value: unknown) => void, reject });
-      post({ ask: id, question: request, params });
+      post({ call: id, method: request, params });
     });
-  const run = begin(ask);
+  const run = begin(callMain);
 
   port.on('message', (first: ToWorker[]) => {
     for (let all: ToWorker[] | undefined = first; all; all = receiveMessageOnPort(port)?.message)
-      all.forEach(take);
+      all.forEach(handleMessage);
   });
 
-  function take(message: ToWorker): void {
+  function handleMessage(message: ToWorker): void {
     if ('job' in message) {
       run(message.input as Job).then(
         (report) => post({ done: message.job, report }),

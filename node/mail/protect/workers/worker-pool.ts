@@ -51,14 +51,14 @@ export interface WorkerPool<J, R> {
   /** Stops starting jobs. Queued ones end as `later`; running ones continue. */
   drain(): void;
   /** Ends a queued job as `later`. */
-  dequeue(isMeant: (job: J) => boolean): void;
+  dequeue(matches: (job: J) => boolean): void;
   stop(): Promise<void>;
 }
 
 /** Worker to main thread. In both directions, messages are batched per event loop turn. */
 export type FromWorker =
   | { done: number; report: unknown }
-  | { ask: number; question: string; params: unknown }
+  | { call: number; method: string; params: unknown }
   | { later: number; reason: string; doubtful: boolean; forEver?: boolean }
   | { failed: number; reason: string };
 /** Main thread to worker. */
@@ -117,12 +117,12 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
   }
 
   function receive(slot: Slot, message: FromWorker): void {
-    if ('ask' in message) {
+    if ('call' in message) {
       const { post } = slot;
-      options.answer(message.question, message.params).then(
-        (value) => post({ answer: message.ask, value }),
+      options.answer(message.method, message.params).then(
+        (value) => post({ answer: message.call, value }),
         ({ code, message: text }: Error & { code?: string }) =>
-          post({ answer: message.ask, error: { code, text } }),
+          post({ answer: message.call, error: { code, text } }),
       );
     } else if ('later' in message) {
       slot.jobs.get(message.later)?.({
@@ -162,7 +162,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
   }
 
   /** Resolves to null if the pool is draining or the job is dequeued. */
-  async function place(job: J, mode: 'together' | 'alone', isSmall: boolean): Promise<Slot | null> {
+  async function acquireSlot(job: J, mode: 'together' | 'alone', isSmall: boolean): Promise<Slot | null> {
     if (draining) return null;
     if (mode === 'alone') return open(true);
     return new Promise((enter) => {
@@ -206,7 +206,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
 
   async function run(job: J, mode: 'together' | 'alone'): Promise<JobResult<R>> {
     const isSmall = options.isSmall?.(job) ?? false;
-    const slot = await place(job, mode, isSmall);
+    const slot = await acquireSlot(job, mode, isSmall);
     if (!slot || stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
     busy += 1;
     const leave = options.onEnter?.(job);
@@ -228,8 +228,8 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
       draining = true;
       for (const { enter } of waiting.splice(0)) enter(null);
     },
-    dequeue(isMeant) {
-      const at = waiting.findIndex(({ job }) => isMeant(job));
+    dequeue(matches) {
+      const at = waiting.findIndex(({ job }) => matches(job));
       if (at >= 0) waiting.splice(at, 1)[0]?.enter(null);
     },
     async stop() {
@@ -247,7 +247,7 @@ export interface WorkerLoad {
   quickAtMs: number;
 }
 
-interface Wanted {
+interface PlacementOptions {
   readonly isSmall: boolean;
   /** The limit for large messages, and for all messages in a worker that is not quick. */
   readonly perWorkerMax: number;
@@ -265,7 +265,7 @@ interface Wanted {
  */
 export function chooseWorker(
   workers: readonly (WorkerLoad | null)[],
-  { isSmall, perWorkerMax, nowMs }: Wanted,
+  { isSmall, perWorkerMax, nowMs }: PlacementOptions,
 ): number | null {
   let best: number | null = null;
   let least = perWorkerMax;

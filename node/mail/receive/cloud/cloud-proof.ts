@@ -124,20 +124,20 @@ export type CloudRecognition =
 export function recogniseCloud(peers: readonly CloudPeer[], session: Peer): CloudRecognition {
   if (peers.length === 0) return NONE;
   const family = isIPv6(session.peerAddress) ? 'ipv6' : 'ipv4';
-  const isVerified = peers.filter(({ ranges }) => ranges.check(session.peerAddress, family));
-  const near =
-    isVerified.length > 0
-      ? isVerified
+  const verifiedPeers = peers.filter(({ ranges }) => ranges.check(session.peerAddress, family));
+  const candidates =
+    verifiedPeers.length > 0
+      ? verifiedPeers
       : peers.filter(({ unverified }) => unverified.check(session.peerAddress, family));
-  const [first] = near;
+  const [first] = candidates;
   if (!first) return NONE;
-  const proven = near.filter(({ kind }) => whyNot(kind, session) === null);
+  const proven = candidates.filter(({ kind }) => connectionProblem(kind, session) === null);
   if (proven.length > 0)
-    return { kind: 'cloud', connection: { peers: proven, isUnverified: isVerified.length === 0 } };
-  return { kind: 'doubtful', server: first.name, problem: whyNot(first.kind, session) ?? '' };
+    return { kind: 'cloud', connection: { peers: proven, isUnverified: verifiedPeers.length === 0 } };
+  return { kind: 'doubtful', server: first.name, problem: connectionProblem(first.kind, session) ?? '' };
 }
 
-function whyNot(kind: CloudPeer['kind'], { tls, clientCertificate }: Peer): string | null {
+function connectionProblem(kind: CloudPeer['kind'], { tls, clientCertificate }: Peer): string | null {
   if (tls === null) return 'no TLS'; // The message could be read and altered in transit.
   if (kind === 'google-workspace') return null;
   if (!clientCertificate) return 'no client certificate';

@@ -4,12 +4,12 @@
 export function ipv6Groups(address: string): string[] {
   const { hostname } = new URL(`http://[${address.replace(/%.*$/, '')}]/`); // Canonical, without an embedded IPv4 address.
   const [head = '', tail] = hostname.slice(1, -1).split('::');
-  const [before, behind] = [head, tail ?? ''].map((part) => part.split(':').filter(Boolean)) as [
+  const [before, after] = [head, tail ?? ''].map((part) => part.split(':').filter(Boolean)) as [
     string[],
     string[],
   ];
-  const zeros = Array<string>(8 - before.length - behind.length).fill('0');
-  return [...before, ...zeros, ...behind].map((group) => group.padStart(4, '0'));
+  const zeros = Array<string>(8 - before.length - after.length).fill('0');
+  return [...before, ...zeros, ...after].map((group) => group.padStart(4, '0'));
 }
 
 /** Whether a name is safe in a Received field and cannot be mistaken for an IP address. */

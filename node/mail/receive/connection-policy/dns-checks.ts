@@ -22,12 +22,12 @@ const CACHE_TTL_MS = 300_000;
 const FAILURE_TTL_MS = 30_000; // An unresponsive resolver must not delay every message of a client.
 const CACHE_ENTRIES_MAX = 20_000;
 
-type Answer = 'yes' | 'no' | 'unsure';
+type CheckResult = 'yes' | 'no' | 'unsure';
 type PeerName = { readonly names: readonly string[] } | 'no' | 'unsure';
 
 export interface DnsChecker {
   /** `subject` is an IP address for `peerName`, otherwise a domain. */
-  ask(check: DnsCheck, about: string): Promise<Answer>;
+  ask(check: DnsCheck, subject: string): Promise<CheckResult>;
   /** The name of an address, if it resolves to that address again (forward-confirmed reverse DNS). */
   nameOf(address: string): Promise<string | null>;
 }
@@ -35,45 +35,45 @@ export interface DnsChecker {
 /** `server` is a resolver's `address` or `address:port`. Without an IP address, the system's resolvers are used. */
 export function createDnsChecker(server?: string): DnsChecker {
   const resolver = new Resolver({ timeout: QUERY_MS, tries: TRIES });
-  const own = server === undefined ? null : parseHost(server);
-  if (own && isIP(own.host) !== 0) {
-    const host = isIP(own.host) === 6 ? `[${own.host}]` : own.host;
-    resolver.setServers([`${host}:${own.port ?? 53}`]);
+  const configured = server === undefined ? null : parseHost(server);
+  if (configured && isIP(configured.host) !== 0) {
+    const host = isIP(configured.host) === 6 ? `[${configured.host}]` : configured.host;
+    resolver.setServers([`${host}:${configured.port ?? 53}`]);
   }
-  const answers = cache<Answer>(0);
+  const results = cache<CheckResult>(0);
   const peerNames = cache<PeerName>(FAILURE_TTL_MS);
 
   async function confirmedNames(address: string): Promise<PeerName> {
     if (isIP(address) === 0) return 'unsure';
-    const names = await found(resolver.resolvePtr(reverseName(address)));
+    const names = await recordsOf(resolver.resolvePtr(reverseName(address)));
     if (!Array.isArray(names)) return names;
     const addresses = names.slice(0, NAMES_MAX).map(async (name) => {
-      const all = await found(isIP(address) === 6 ? resolver.resolve6(name) : resolver.resolve4(name));
+      const all = await recordsOf(isIP(address) === 6 ? resolver.resolve6(name) : resolver.resolve4(name));
       return Array.isArray(all) ? (all.some((item) => isSame(item, address)) ? 'yes' : 'no') : all;
     });
     const confirmed = await Promise.all(addresses);
-    const answer = firstYes(confirmed);
-    return answer === 'yes' ? { names: names.filter((_, i) => confirmed[i] === 'yes') } : answer;
+    const result = firstYes(confirmed);
+    return result === 'yes' ? { names: names.filter((_, i) => confirmed[i] === 'yes') } : result;
   }
 
-  const hasAddress = async (name: string): Promise<Answer> =>
+  const hasAddress = async (name: string): Promise<CheckResult> =>
     firstYes(await Promise.all([resolver.resolve4(name), resolver.resolve6(name)].map(isPresent)));
 
   /** RFC 5321 §5.1. A domain with a null MX accepts no mail (RFC 7505 §3). */
-  async function acceptsMail(domain: string): Promise<Answer> {
-    const servers = await found(resolver.resolveMx(domain));
+  async function acceptsMail(domain: string): Promise<CheckResult> {
+    const servers = await recordsOf(resolver.resolveMx(domain));
     if (servers === 'no') return hasAddress(domain);
     if (servers === 'unsure') return 'unsure';
     return servers.some(({ exchange }) => exchange !== '' && exchange !== '.') ? 'yes' : 'no';
   }
 
-  async function runCheck(check: DnsCheck, about: string): Promise<Answer> {
+  async function runCheck(check: DnsCheck, subject: string): Promise<CheckResult> {
     if (check === 'peerName') {
-      const name = await confirmedNames(about);
+      const name = await confirmedNames(subject);
       return typeof name === 'string' ? name : 'yes';
     }
-    if (about.startsWith('[')) return 'yes'; // An address literal needs no DNS.
-    const name = domainToASCII(about);
+    if (subject.startsWith('[')) return 'yes'; // An address literal needs no DNS.
+    const name = domainToASCII(subject);
     if (name === '') return 'no';
     return check === 'heloName'
       ? firstYes([await hasAddress(name), await acceptsMail(name)])
@@ -81,11 +81,11 @@ export function createDnsChecker(server?: string): DnsChecker {
   }
 
   return {
-    ask: (check, about) =>
-      answers(`${check} ${about.toLowerCase()}`, () => withTimeout(runCheck(check, about), TIMEOUT_MS)),
+    ask: (check, subject) =>
+      results(`${check} ${subject.toLowerCase()}`, () => withTimeout(runCheck(check, subject), TIMEOUT_MS)),
     async nameOf(address) {
       // The system's resolvers are elsewhere, and know nothing about this machine's loopback address.
-      if (own === null && (address === '127.0.0.1' || address === '::1')) return null;
+      if (configured === null && (address === '127.0.0.1' || address === '::1')) return null;
       const name = await peerNames(address, () => withTimeout(confirmedNames(address), NAME_MS));
       return typeof name === 'string' ? null : (name.names.find(isHostName) ?? null);
     },
@@ -107,7 +107,7 @@ function cache<T>(failureMs: number): (key: string, lookUp: () => Promise<T>) =>
   };
 }
 
-async function found<T>(records: Promise<T[]>): Promise<T[] | 'no' | 'unsure'> {
+async function recordsOf<T>(records: Promise<T[]>): Promise<T[] | 'no' | 'unsure'> {
   try {
     return await records;
   } catch (error) {
@@ -116,14 +116,14 @@ async function found<T>(records: Promise<T[]>): Promise<T[] | 'no' | 'unsure'> {
   }
 }
 
-async function isPresent(records: Promise<unknown[]>): Promise<Answer> {
-  const all = await found(records);
+async function isPresent(records: Promise<unknown[]>): Promise<CheckResult> {
+  const all = await recordsOf(records);
   return Array.isArray(all) ? (all.length > 0 ? 'yes' : 'no') : all;
 }
 
-function firstYes(answers: readonly Answer[]): Answer {
-  if (answers.includes('yes')) return 'yes';
-  return answers.includes('unsure') ? 'unsure' : 'no';
+function firstYes(results: readonly CheckResult[]): CheckResult {
+  if (results.includes('yes')) return 'yes';
+  return results.includes('unsure') ? 'unsure' : 'no';
 }
 
 const isSame = (a: string, b: string): boolean => a === b || reverseName(a) === reverseName(b);
@@ -134,13 +134,13 @@ function reverseName(address: string): string {
   return `${[...ipv6Groups(address).join('')].reverse().join('.')}.ip6.arpa`;
 }
 
-async function withTimeout<T>(answer: Promise<T>, limitMs: number): Promise<T | 'unsure'> {
+async function withTimeout<T>(result: Promise<T>, limitMs: number): Promise<T | 'unsure'> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<'unsure'>((resolve) => {
+  const timeout = new Promise<'unsure'>((resolve) => {
     timer = setTimeout(() => resolve('unsure'), limitMs);
   });
   try {
-    return await Promise.race([answer.catch(() => 'unsure' as const), late]);
+    return await Promise.race([result.catch(() => 'unsure' as const), timeout]);
   } finally {
     clearTimeout(timer);
   }

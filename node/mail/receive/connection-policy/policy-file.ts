@@ -41,7 +41,7 @@ export function openPolicyFile(
   settings: Settings,
   log: Log,
 ): PolicySource {
-  const without: PublishedPolicy = { ruleFor: null, limits: {}, settings };
+  const defaults: PublishedPolicy = { ruleFor: null, limits: {}, settings };
   const read = (text: string): PublishedPolicy => {
     const { rules, limits } = policyFileSchema.parse(JSON.parse(text));
     const ruleFor = rules.length === 0 ? null : compileRules(rules, peersIn);
@@ -59,5 +59,5 @@ export function openPolicyFile(
     },
     log,
   );
-  return { current: () => published() ?? without, isUnreadable: () => isUnreadable && published() === null };
+  return { current: () => published() ?? defaults, isUnreadable: () => isUnreadable && published() === null };
 }

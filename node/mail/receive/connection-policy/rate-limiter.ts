@@ -21,15 +21,15 @@ export class RateLimiter {
   }
 
   /** Takes a token, or returns false if none is left. `limitName` identifies the bucket. */
-  take(what: string, peer: string, perMinute: number): boolean {
-    const key = `${what} ${networkOf(peer)}`;
+  take(limitName: string, peer: string, perMinute: number): boolean {
+    const key = `${limitName} ${networkOf(peer)}`;
     const atMs = this.#nowMs();
     const known = this.#allowances.get(key);
-    const grown = known ? known.left + ((atMs - known.atMs) * perMinute) / MINUTE_MS : perMinute;
-    const left = Math.min(perMinute, grown);
-    const isTaken = left >= 1;
-    this.#allowances.set(key, { left: isTaken ? left - 1 : left, atMs });
-    return isTaken;
+    const refilled = known ? known.left + ((atMs - known.atMs) * perMinute) / MINUTE_MS : perMinute;
+    const left = Math.min(perMinute, refilled);
+    const isAllowed = left >= 1;
+    this.#allowances.set(key, { left: isAllowed ? left - 1 : left, atMs });
+    return isAllowed;
   }
 }
 

@@ -14,8 +14,8 @@ export class SessionLog {
   readonly #session: string;
   readonly #hasCommands: boolean;
   readonly #startedMs = performance.now();
-  #mails = 0;
-  #refused = 0;
+  #accepted = 0;
+  #rejected = 0;
 
   constructor(log: Log, session: string, kind: 'sessions' | 'commands') {
     this.#log = log;
@@ -32,15 +32,15 @@ export class SessionLog {
   }
 
   reply(code: number, text: string): void {
-    if (code >= 400) this.#refused += 1;
-    if (code === 250 && text.startsWith('Ok: queued as ')) this.#mails += 1;
+    if (code >= 400) this.#rejected += 1;
+    if (code === 250 && text.startsWith('Ok: queued as ')) this.#accepted += 1;
     if (this.#hasCommands) this.#log.info({ session: this.#session, reply: `${code} ${text}` }, 'smtp');
   }
 
   ended(facts: { readonly peerAddress: string; readonly listener: string; readonly helo: string }): void {
     const { peerAddress: peer, listener, helo } = facts;
     const seconds = Math.round((performance.now() - this.#startedMs) / 1000);
-    const fields = { peer, listener, helo, mails: this.#mails, refused: this.#refused, seconds };
+    const fields = { peer, listener, helo, mails: this.#accepted, refused: this.#rejected, seconds };
     this.#log.info({ session: this.#session, ...fields }, 'session ended');
   }
 }

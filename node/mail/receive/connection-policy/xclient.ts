@@ -30,7 +30,7 @@ export function readXclient(line: string): NamedClient | null {
     const at = word.indexOf('=');
     const name = word.slice(0, at).toUpperCase();
     const value = at === -1 ? undefined : xtextIn(word.slice(at + 1));
-    if (value === undefined || seen.has(name) || !take(client, name, value)) return null;
+    if (value === undefined || seen.has(name) || !setAttribute(client, name, value)) return null;
     seen.add(name);
   }
   return seen.size === 0 ? null : client;
@@ -38,7 +38,7 @@ export function readXclient(line: string): NamedClient | null {
 
 type Draft = { -readonly [K in keyof NamedClient]: NamedClient[K] };
 
-function take(client: Draft, name: string, value: string | null): boolean {
+function setAttribute(client: Draft, name: string, value: string | null): boolean {
   switch (name) {
     case 'NAME':
       client.name = value !== null && isHostName(value) ? value : null;

@@ -15,17 +15,17 @@ const MODULUS_BITS_MIN = 2048;
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
 
-interface Authority {
+interface TrustedCa {
   readonly certificate: X509Certificate;
   /** `public`, or the CA's fingerprint. */
   readonly name: string;
 }
 
 /** Indexed by subject when the first client certificate arrives. */
-let authorities: Map<string, Authority[]> | null = null;
+let authorities: Map<string, TrustedCa[]> | null = null;
 /** The public CAs: Node's defaults before ours were added. */
-let publicOnes: readonly string[] | null = null;
-let ownOnes: readonly string[] = [];
+let publicCas: readonly string[] | null = null;
+let customCas: readonly string[] = [];
 
 /**
  * Trusts additional CAs (PEM) in TLS contexts created from now on.
@@ -34,32 +34,32 @@ let ownOnes: readonly string[] = [];
  * whose CA is not listed would then send no certificate.
  */
 export function trustAuthorities(own: readonly string[]): void {
-  if (own.join() === ownOnes.join()) return;
-  publicOnes ??= getCACertificates('default');
-  setDefaultCACertificates([...publicOnes, ...own]);
-  ownOnes = own;
+  if (own.join() === customCas.join()) return;
+  publicCas ??= getCACertificates('default');
+  setDefaultCACertificates([...publicCas, ...own]);
+  customCas = own;
   authorities = null;
 }
 
 /** A different array means that the TLS contexts are out of date. */
-export const trustedAuthorities = (): readonly string[] => ownOnes;
+export const trustedAuthorities = (): readonly string[] => customCas;
 
 /** Returns null without TLS or without a client certificate. */
 export function clientCertificateOf(socket: unknown): ClientCertificate | null {
   if (!(socket instanceof TLSSocket)) return null;
-  const shown = socket.getPeerX509Certificate();
-  if (!shown) return null;
+  const presented = socket.getPeerX509Certificate();
+  if (!presented) return null;
   // Set by smtp-server from OpenSSL's result. It is a string, despite the types.
   const problem = socket.authorized ? '' : String(socket.authorizationError ?? 'not verified');
-  const isProven = (problem === '' || problem === 'INVALID_PURPOSE') && isForTls(shown);
+  const isProven = (problem === '' || problem === 'INVALID_PURPOSE') && isForTls(presented);
   const nowMs = Date.now();
   return {
-    sha256: plainHex(shown),
-    keySha256: sha256(shown.publicKey.export({ type: 'spki', format: 'der' })).toString('hex'),
-    isInTime: shown.validFromDate.getTime() <= nowMs && nowMs <= shown.validToDate.getTime(),
-    names: namesOf(shown),
-    issuer: shown.issuer.replaceAll('\n', ', '),
-    authority: isProven ? authorityOf(shown) : null,
+    sha256: plainHex(presented),
+    keySha256: sha256(presented.publicKey.export({ type: 'spki', format: 'der' })).toString('hex'),
+    isInTime: presented.validFromDate.getTime() <= nowMs && nowMs <= presented.validToDate.getTime(),
+    names: namesOf(presented),
+    issuer: presented.issuer.replaceAll('\n', ', '),
+    authority: isProven ? rootCaOf(presented) : null,
   };
 }
 
@@ -80,9 +80,9 @@ function namesOf({ subjectAltName = '', subject }: X509Certificate): string[] {
 }
 
 /** Walks up the chain, verifying each link. Known CAs are tried first, because clients also send outdated paths. */
-function authorityOf(shown: X509Certificate): string | null {
+function rootCaOf(presented: X509Certificate): string | null {
   authorities ??= bySubject();
-  let certificate = shown;
+  let certificate = presented;
   for (let step = 0; step <= ISSUERS_MAX; step += 1) {
     const known = authorities.get(certificate.issuer) ?? [];
     const found = known.find((authority) => isIssuedBy(certificate, authority.certificate));
@@ -108,14 +108,14 @@ function hasStrongKey({ publicKey }: X509Certificate): boolean {
   return modulusLength >= MODULUS_BITS_MIN && !/\D1\d\d/.test(namedCurve); // Curves below 200 bits.
 }
 
-function bySubject(): Map<string, Authority[]> {
-  const found = new Map<string, Authority[]>();
+function bySubject(): Map<string, TrustedCa[]> {
+  const found = new Map<string, TrustedCa[]>();
   const add = (pem: string, name: string | null): void => {
     const certificate = new X509Certificate(pem);
     const same = found.get(certificate.subject) ?? [];
     found.set(certificate.subject, [...same, { certificate, name: name ?? plainHex(certificate) }]);
   };
-  for (const pem of ownOnes) add(pem, null); // Configured CAs take precedence.
-  for (const pem of publicOnes ?? getCACertificates('default')) add(pem, 'public');
+  for (const pem of customCas) add(pem, null); // Configured CAs take precedence.
+  for (const pem of publicCas ?? getCACertificates('default')) add(pem, 'public');
   return found;
 }

@@ -63,12 +63,12 @@ export interface DeviceActivityLog {
 }
 
 export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
-  const marks = parseDeviceActivity(readTextIfExists(path)) ?? { v: 1, devices: {}, refused: [] };
+  const activity = parseDeviceActivity(readTextIfExists(path)) ?? { v: 1, devices: {}, refused: [] };
   let timer: NodeJS.Timeout | null = null;
   const write = (): void => {
     timer = null;
     try {
-      writeFileSync(path, JSON.stringify(marks));
+      writeFileSync(path, JSON.stringify(activity));
     } catch (error) {
       log.error({ error: (error as Error).message }, 'cannot write device activity');
     }
@@ -77,20 +77,20 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
     timer ??= setTimeout(write, WRITE_MS);
   };
   return {
-    lastPeer: (device) => marks.devices[device]?.peer ?? null,
+    lastPeer: (device) => activity.devices[device]?.peer ?? null,
     submitted(device, peer, by) {
-      marks.devices[device] = { atMs: Date.now(), peer, by };
+      activity.devices[device] = { atMs: Date.now(), peer, by };
       changed();
     },
     refused(item) {
-      const at = marks.refused.findIndex(({ peer, device, why: because }) => {
+      const at = activity.refused.findIndex(({ peer, device, why: because }) => {
         return peer === item.peer && device === item.device && because === item.why;
       });
-      const [before] = at === -1 ? [] : marks.refused.splice(at, 1);
+      const [before] = at === -1 ? [] : activity.refused.splice(at, 1);
       // Once: a device with an outdated password keeps trying for weeks.
       if (!before) log.warn(item, 'device rejected');
-      marks.refused.push({ ...item, atMs: Date.now(), count: (before?.count ?? 0) + 1 });
-      if (marks.refused.length > REFUSED_MAX) marks.refused.shift();
+      activity.refused.push({ ...item, atMs: Date.now(), count: (before?.count ?? 0) + 1 });
+      if (activity.refused.length > REFUSED_MAX) activity.refused.shift();
       changed();
     },
     close() {
@@ -107,11 +107,11 @@ export function recordTlsFailure(
     readonly meta?: { readonly message?: string };
     readonly remoteAddress?: string;
   },
-  marks: DeviceActivityLog,
+  activity: DeviceActivityLog,
 ): void {
   const description = `${error.code ?? ''} ${error.meta?.message ?? ''} ${error.message}`;
   const why = TOO_OLD.test(description) ? 'old-tls' : NO_TRUST.test(description) ? 'no-trust' : null;
   const peer = error.remoteAddress ?? (error.meta as { remoteAddress?: string } | undefined)?.remoteAddress;
   // A plain disconnect is a port scan or a device that was switched off.
-  if (why !== null && peer) marks.refused({ peer, device: null, why, detail: '' });
+  if (why !== null && peer) activity.refused({ peer, device: null, why, detail: '' });
 }

@@ -58,7 +58,7 @@ export interface DeviceRegistry {
   named(name: string, peer: string): RegisteredDevice | null;
   /** For operators: why authentication failed. */
   whyNot(name: string, peer: string): { device?: RegisteredDevice; why: 'elsewhere' | 'ended' | 'password' };
-  withCertificate(shown: ClientCertificate, peer: string): RegisteredDevice | null;
+  withCertificate(presented: ClientCertificate, peer: string): RegisteredDevice | null;
   withAddress(peer: string): RegisteredDevice | null;
   /** Whether any device authenticates with a certificate. */
   wantCertificates(): boolean;
@@ -75,34 +75,35 @@ const NO_DEVICES: Snapshot = { devices: new Map(), withCertificates: [], withAdd
 export function openDeviceRegistry(path: string, log: Log): DeviceRegistry {
   const file = publishedFile(path, read, log);
   const current = (): Snapshot => file() ?? NO_DEVICES;
-  const hasEnded = ({ endsAtMs }: RegisteredDevice): boolean => endsAtMs !== null && Date.now() >= endsAtMs;
-  const isPresent = (device: RegisteredDevice, peer: string): boolean =>
-    device.isAllowedFrom(peer) && !hasEnded(device);
+  const isExpired = ({ endsAtMs }: RegisteredDevice): boolean => endsAtMs !== null && Date.now() >= endsAtMs;
+  const isAdmitted = (device: RegisteredDevice, peer: string): boolean =>
+    device.isAllowedFrom(peer) && !isExpired(device);
   return {
     named(name, peer) {
       const device = current().devices.get(name.toLowerCase());
-      return device && isPresent(device, peer) ? device : null;
+      return device && isAdmitted(device, peer) ? device : null;
     },
     whyNot(name, peer) {
       const device = current().devices.get(name.toLowerCase());
       if (!device) return { why: 'password' };
-      if (hasEnded(device)) return { device, why: 'ended' };
+      if (isExpired(device)) return { device, why: 'ended' };
       return { device, why: device.isAllowedFrom(peer) ? 'password' : 'elsewhere' };
     },
-    withCertificate: (shown, peer) =>
-      current().withCertificates.find((device) => isPresent(device, peer) && isProvenBy(device, shown)) ??
-      null,
-    withAddress: (peer) => current().withAddresses.find((device) => isPresent(device, peer)) ?? null,
+    withCertificate: (presented, peer) =>
+      current().withCertificates.find(
+        (device) => isAdmitted(device, peer) && isProvenBy(device, presented),
+      ) ?? null,
+    withAddress: (peer) => current().withAddresses.find((device) => isAdmitted(device, peer)) ?? null,
     wantCertificates: () => current().withCertificates.length > 0,
   };
 }
 
 /** A pinned fingerprint needs no CA, but the validity period still applies. */
-const isProvenBy = ({ certificates }: RegisteredDevice, shown: ClientCertificate): boolean =>
+const isProvenBy = ({ certificates }: RegisteredDevice, presented: ClientCertificate): boolean =>
   certificates.some((item) =>
     item.by === 'fingerprint'
-      ? shown.isInTime && (item.sha256 === shown.sha256 || item.sha256 === shown.keySha256)
-      : item.authority === shown.authority && shown.names.includes(item.name),
+      ? presented.isInTime && (item.sha256 === presented.sha256 || item.sha256 === presented.keySha256)
+      : item.authority === presented.authority && presented.names.includes(item.name),
   );
 
 function read(text: string): Snapshot {

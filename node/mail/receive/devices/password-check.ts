@@ -37,7 +37,7 @@ export interface PasswordCheck {
   byPassword(name: string, password: string, peer: string): Promise<Checked>;
   saltFor(name: string, peer: string): Salted;
   /** `matches` tests the client's proof against a verifier. */
-  byProof(name: string, peer: string, fits: (verifier: ScramVerifier) => boolean): Checked;
+  byProof(name: string, peer: string, matches: (verifier: ScramVerifier) => boolean): Checked;
 }
 
 /** `usualPeer` returns the address of a device's last submission, including before a restart. */
@@ -45,51 +45,51 @@ export function passwordCheck(
   devices: DeviceRegistry,
   usualPeer: (device: string) => string | null,
 ): PasswordCheck {
-  const guard = createLockout();
+  const lockout = createLockout();
   const secret = randomBytes(32);
   /** Digests of successful sign-ins: device, network and password. An empty password stands for any success. */
-  const right = boundedCache<true>(CACHE_ENTRIES_MAX);
+  const successes = boundedCache<true>(CACHE_ENTRIES_MAX);
   const inFlight = new Map<string, Promise<Checked>>();
   const limit = concurrencyLimit(RUNNING_MAX);
   /** Hashes that are running or waiting. */
   let pending = 0;
 
-  const placeOf = (name: string, peer: string): string => `${name.toLowerCase()} ${networkOf(peer)}`;
+  const deviceKeyOf = (name: string, peer: string): string => `${name.toLowerCase()} ${networkOf(peer)}`;
   /**
    * Failures count against the device on this network and against the whole network. A device on its usual network is
    * exempt from the latter, or one printer with an old password would lock out a whole branch office.
    */
-  const guarded = (name: string, peer: string): [string, string] => {
-    const place = placeOf(name, peer);
+  const lockoutKeys = (name: string, peer: string): [string, string] => {
+    const deviceKey = deviceKeyOf(name, peer);
     const usual = usualPeer(name.toLowerCase());
-    return [place, usual !== null && networkOf(usual) === networkOf(peer) ? place : peer];
+    return [deviceKey, usual !== null && networkOf(usual) === networkOf(peer) ? deviceKey : peer];
   };
   const digestOf = (device: RegisteredDevice, peer: string, password: string): string => {
     // Includes the verifiers, so that a password change invalidates the entry.
     const keys = validVerifiers(device).map(({ storedKey }) => storedKey.toString('hex'));
-    return hmac(secret, [placeOf(device.name, peer), ...keys, password].join('\n')).toString('hex');
+    return hmac(secret, [deviceKeyOf(device.name, peer), ...keys, password].join('\n')).toString('hex');
   };
 
   function succeeded(device: RegisteredDevice, peer: string, password: string): RegisteredDevice {
-    guard.succeeded(...guarded(device.name, peer));
-    for (const item of [password, '']) right.set(digestOf(device, peer, item), true);
+    lockout.succeeded(...lockoutKeys(device.name, peer));
+    for (const item of [password, '']) successes.set(digestOf(device, peer, item), true);
     return device;
   }
 
-  async function tried(
+  async function verify(
     device: RegisteredDevice | null,
     verifiers: readonly ScramVerifier[],
     password: string,
     peer: string,
   ): Promise<Checked> {
     for (const verifier of verifiers.length > 0 ? verifiers : [DUMMY_VERIFIER]) {
-      if ((await whenFree(() => passwordMatches(password, verifier))) && device)
+      if ((await throttled(() => passwordMatches(password, verifier))) && device)
         return succeeded(device, peer, password);
     }
     return 'wrong';
   }
 
-  function whenFree<T>(run: () => Promise<T>): Promise<T> {
+  function throttled<T>(run: () => Promise<T>): Promise<T> {
     pending += 1;
     return limit(run).finally(() => {
       pending -= 1;
@@ -101,13 +101,13 @@ export function passwordCheck(
       const device = devices.named(name, peer);
       const verifiers = device ? validVerifiers(device) : [];
       const digest = device && digestOf(device, peer, password);
-      if (digest && right.has(digest)) return device;
+      if (digest && successes.has(digest)) return device;
       // Concurrent attempts with the same password count once.
       const same = digest && inFlight.get(digest);
       if (same) return same;
-      if (pending >= RUNNING_MAX + WAITING_MAX || guard.attempt(...guarded(name, peer), Date.now()) > 0)
+      if (pending >= RUNNING_MAX + WAITING_MAX || lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0)
         return 'wait';
-      const checking = tried(device, verifiers, password, peer);
+      const checking = verify(device, verifiers, password, peer);
       if (digest) inFlight.set(digest, checking);
       return checking.finally(() => digest && inFlight.delete(digest));
     },
@@ -118,12 +118,12 @@ export function passwordCheck(
       const salt = hmac(secret, name.toLowerCase()).subarray(0, SALT_BYTES);
       return verifier ?? { salt, rounds: ROUNDS };
     },
-    byProof(name, peer, fits) {
+    byProof(name, peer, matches) {
       const device = devices.named(name, peer);
-      const isRight = device !== null && validVerifiers(device).some(fits);
-      if (isRight && right.has(digestOf(device, peer, ''))) return device;
-      if (guard.attempt(...guarded(name, peer), Date.now()) > 0) return 'wait';
-      return isRight ? succeeded(device, peer, '') : 'wrong';
+      const isCorrect = device !== null && validVerifiers(device).some(matches);
+      if (isCorrect && successes.has(digestOf(device, peer, ''))) return device;
+      if (lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0) return 'wait';
+      return isCorrect ? succeeded(device, peer, '') : 'wrong';
     },
   };
 }

@@ -31,9 +31,9 @@ const plain =
     const [authzid, name, password, ...more] = response.toString('utf8').split('\0');
     if (password === undefined || more.length > 0) return 'malformed';
     // Some devices send only the authorisation identity. Acting as another identity is not allowed.
-    const own = name || authzid || '';
-    if (authzid !== '' && authzid !== own) return { name: own, checked: 'wrong' };
-    return { name: own, checked: await check.byPassword(own, password, peer) };
+    const identity = name || authzid || '';
+    if (authzid !== '' && authzid !== identity) return { name: identity, checked: 'wrong' };
+    return { name: identity, checked: await check.byPassword(identity, password, peer) };
   };
 
 function login(check: PasswordCheck, peer: string): Exchange {
@@ -76,14 +76,14 @@ function scram(check: PasswordCheck, peer: string): Exchange {
     if (repeated !== nonce || Buffer.from(binding, 'base64').toString() !== header) return 'malformed';
     const authMessage = `${first},${withoutProof}`;
     let serverProof = '';
-    const fits = ({ storedKey, serverKey }: ScramVerifier): boolean => {
+    const matches = ({ storedKey, serverKey }: ScramVerifier): boolean => {
       const signature = hmac(storedKey, authMessage);
       const clientKey = Buffer.from(proof, 'base64').map((octet, i) => octet ^ signature[i]!);
       if (!timingSafeEqual(sha256(clientKey), storedKey)) return false;
       serverProof = hmac(serverKey, authMessage).toString('base64');
       return true;
     };
-    const checked = check.byProof(name, peer, fits);
+    const checked = check.byProof(name, peer, matches);
     if (typeof checked === 'string') return { name, checked };
     done = { name, checked };
     return { challenge: `v=${serverProof}` };

@@ -94,7 +94,7 @@ export function stateAfter(
   change: Pick<QueuedState, 'nextAtMs' | 'held' | 'heldUntilMs'> & Pick<Attempt, 'delayNotified'>,
 ): QueuedState {
   const { header } = attempt;
-  const others = othersOf(header);
+  const others = relatedIdsOf(header);
   return {
     queueId: attempt.queueId,
     spoolId: header.spoolId,
@@ -123,7 +123,7 @@ export function stateDuring(attempt: Attempt, nowMs: number): QueuedState {
 }
 
 /** The follow-ups and sibling copies whose delivery the journal must remember for as long as this message waits, even for weeks. */
-const othersOf = ({ then = [], webmail }: QueueHeader): string[] => [
+const relatedIdsOf = ({ then = [], webmail }: QueueHeader): string[] => [
   ...then.map(({ header }) => header.queueId),
   ...(webmail?.beside ?? []),
 ];

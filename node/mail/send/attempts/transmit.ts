@@ -15,7 +15,7 @@ const RECIPIENTS_PER_TRANSACTION = 100; // The minimum that every server must ac
 
 /** Records the results for the recipients at `positions`. `more`: further results will follow. */
 export type Settle = (
-  places: readonly number[],
+  positions: readonly number[],
   results: readonly DeliveryResult[],
   more: boolean,
 ) => Promise<void>;
@@ -31,28 +31,28 @@ export async function transmitMail(
   recipients: readonly EnvelopeRecipient[],
   settle: Settle,
 ): Promise<'done' | 'again' | 'unreadable'> {
-  let open = recipients.map((_, place) => place);
+  let remaining = recipients.map((_, position) => position);
   // Do not reconnect immediately if a new connection delivered nothing.
   let mayReconnect = !fresh;
-  while (open.length > 0) {
+  while (remaining.length > 0) {
     if (!connection.usable) {
       if (mayReconnect) return 'again';
-      await settle(open, toAll(open, localResult('later', '4.4.2', 'lost connection')), false);
+      await settle(remaining, toAll(remaining, localResult('later', '4.4.2', 'lost connection')), false);
       break;
     }
-    const batch = open.slice(0, RECIPIENTS_PER_TRANSACTION);
-    const batchRecipients = batch.map((place) => recipients[place] as EnvelopeRecipient);
+    const batch = remaining.slice(0, RECIPIENTS_PER_TRANSACTION);
+    const batchRecipients = batch.map((position) => recipients[position] as EnvelopeRecipient);
     const { answers: results, end } = await transmitBatch(connection, mail, batchRecipients);
     if (end === 'unreadable') return end;
     if (end === 'lost-unused' && mayReconnect) return 'again';
     mayReconnect = results.some(({ outcome }) => outcome === 'accepted');
     const next = mayReconnect ? results.map(needsNewTransaction) : [];
     const settled = batch.flatMap((_, n) => (next[n] ? [] : [n]));
-    open = [...batch.filter((_, n) => next[n]), ...open.slice(batch.length)];
+    remaining = [...batch.filter((_, n) => next[n]), ...remaining.slice(batch.length)];
     await settle(
       settled.map((n) => batch[n] as number),
       settled.map((n) => results[n] as DeliveryResult),
-      open.length > 0,
+      remaining.length > 0,
     );
   }
   return 'done';
@@ -76,12 +76,12 @@ async function transmitBatch(
   mail: QueuedMessage,
   batch: readonly EnvelopeRecipient[],
 ): Promise<Delivered> {
-  const refusals = batch.map(({ address }) => rejectionOfAddress(address, connection.offer));
-  const sendable = batch.filter((_, n) => refusals[n] === null);
+  const rejections = batch.map(({ address }) => rejectionOfAddress(address, connection.offer));
+  const sendable = batch.filter((_, n) => rejections[n] === null);
   /** `results` covers only the sendable recipients, in order. */
   const forBatch = (results: readonly DeliveryResult[]): DeliveryResult[] => {
     let next = 0;
-    return refusals.map((refusal) => refusal ?? (results[next++] as DeliveryResult));
+    return rejections.map((rejection) => rejection ?? (results[next++] as DeliveryResult));
   };
   if (sendable.length === 0) return { answers: forBatch([]), end: 'replied' };
   const transmission = unlessDamaged(() =>

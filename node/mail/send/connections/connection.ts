@@ -220,8 +220,8 @@ function connectionOver(
     quit() {
       replies.wake = null;
       socket.end('QUIT\r\n');
-      const cut = setTimeout(() => socket.destroy(), CLOSE_WAIT_MS).unref();
-      socket.once('close', () => clearTimeout(cut));
+      const timer = setTimeout(() => socket.destroy(), CLOSE_WAIT_MS).unref();
+      socket.once('close', () => clearTimeout(timer));
     },
     drop: () => void socket.destroy(),
   };

@@ -178,9 +178,9 @@ export function dialWithFailover(dial: Dial, now: () => number): Dial {
   function inOrder({ way: route, port, others = [], spread }: DestinationSpec): Hop[] {
     const all: Hop[] = [{ way: route, port }, ...others];
     const from = spread ? turn++ % all.length : 0;
-    const turned = [...all.slice(from), ...all.slice(0, from)];
-    const isResting = (hop: Hop): boolean => now() < (backOffUntilMs.get(nameOf(hop)) ?? 0);
-    return [...turned.filter((hop) => !isResting(hop)), ...turned.filter(isResting)];
+    const rotated = [...all.slice(from), ...all.slice(0, from)];
+    const isBackedOff = (hop: Hop): boolean => now() < (backOffUntilMs.get(nameOf(hop)) ?? 0);
+    return [...rotated.filter((hop) => !isBackedOff(hop)), ...rotated.filter(isBackedOff)];
   }
 
   return async (spec, options) => {

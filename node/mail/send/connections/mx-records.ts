@@ -57,17 +57,17 @@ export function mxRecords(
   /** The other names that a host's certificate may have; null if the MX records are not DNSSEC-signed. */
   let nextHop: readonly string[] | null = null;
 
-  async function ask(name: string, type: string): Promise<unknown[]> {
+  async function query(name: string, type: string): Promise<unknown[]> {
     if (dns === null) return resolve(name, type);
     const { records, isSecure, owner } = await dns(name, type as 'MX' | 'A' | 'AAAA');
-    if (type === 'MX') nextHop = isSecure ? [...new Set([folded(name), owner])] : null;
+    if (type === 'MX') nextHop = isSecure ? [...new Set([normalised(name), owner])] : null;
     if (records.length === 0) throw Object.assign(new Error(`no ${type} record`), { code: 'ENODATA' });
     return [...records];
   }
 
   async function lookUp(name: string, type: string): Promise<unknown[]> {
     try {
-      return await ask(name, type);
+      return await query(name, type);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code !== 'ENOTFOUND' && code !== 'ENODATA') hasFailed = true;
@@ -78,7 +78,7 @@ export function mxRecords(
 
   /** One DNS query serves both the loop check and the connection. */
   function addressesOf(host: string, type: string): Promise<string[]> {
-    const key = `${type} ${folded(host)}`;
+    const key = `${type} ${normalised(host)}`;
     const result = lookups.get(key) ?? (lookUp(host, type) as Promise<string[]>);
     lookups.set(key, result);
     return result;
@@ -91,7 +91,7 @@ export function mxRecords(
     const isOwn = await Promise.all(
       records.map(async ({ exchange }) => {
         if (!exchange || isIP(exchange)) return local.has(exchange ?? '');
-        if (folded(exchange) === folded(own.name)) return true;
+        if (normalised(exchange) === normalised(own.name)) return true;
         const found = await Promise.all(
           ['A', 'AAAA'].map((type) => addressesOf(exchange, type).catch(() => [])),
         );
@@ -107,10 +107,10 @@ export function mxRecords(
 
   async function usableAddresses(host: string, type: string): Promise<string[]> {
     const all = await addressesOf(host, type);
-    const kept = all.filter((address) => isUsable(address, source));
-    hasExcluded ||= kept.length < all.length;
-    for (const address of kept) usable.add(address);
-    return kept;
+    const filtered = all.filter((address) => isUsable(address, source));
+    hasExcluded ||= filtered.length < all.length;
+    for (const address of filtered) usable.add(address);
+    return filtered;
   }
 
   async function allowed(hosts: readonly string[]): Promise<Set<string>> {
@@ -122,12 +122,12 @@ export function mxRecords(
           hasFailed = true;
           return null;
         });
-        if (requirement !== null) requirements.set(folded(host), requirement);
+        if (requirement !== null) requirements.set(normalised(host), requirement);
         return requirement === null ? [] : [host];
       }),
     );
-    const fit = new Set(found.flat());
-    if (fit.size > 0 || hosts.length === 0) return fit;
+    const allowedHosts = new Set(found.flat());
+    if (allowedHosts.size > 0 || hosts.length === 0) return allowedHosts;
     const detail = (fault as Error | null)?.message ?? 'no MX host is in the policy';
     throw Object.assign(new Error(detail), { detail, code: fault === null ? NOT_IN_POLICY : NO_TLSA });
   }
@@ -140,8 +140,8 @@ export function mxRecords(
       const records = await beforeOwn(found);
       const hosts = records.flatMap(({ exchange }) => (exchange ? [exchange] : []));
       // Without MX records, the domain itself is the host.
-      const fit = await allowed(records.length === 0 ? [name] : hosts);
-      return shuffled(records.filter(({ exchange }) => !exchange || fit.has(exchange)));
+      const allowedHosts = await allowed(records.length === 0 ? [name] : hosts);
+      return shuffled(records.filter(({ exchange }) => !exchange || allowedHosts.has(exchange)));
     },
     get hasFailed() {
       return hasFailed;
@@ -153,12 +153,12 @@ export function mxRecords(
       return usable.size;
     },
     // An address literal is not looked up.
-    requirementAt: (host) => requirements.get(folded(host)) ?? (isIP(host) === 0 ? null : byPolicy),
+    requirementAt: (host) => requirements.get(normalised(host)) ?? (isIP(host) === 0 ? null : byPolicy),
     byPolicy,
   };
 }
 
-const folded = (host: string): string => host.toLowerCase().replace(/\.$/, '');
+const normalised = (host: string): string => host.toLowerCase().replace(/\.$/, '');
 
 function best(records: readonly MxRecord[]): MxRecord[] {
   return [...records].sort((a, b) => (a.priority ?? 0) - (b.priority ?? 0)).slice(0, HOSTS_MAX);

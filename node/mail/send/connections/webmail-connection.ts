@@ -14,8 +14,8 @@ import { securedSocket } from '../webmail/webmail-tls.ts';
 import { type Connection, ConnectionError, type ConnectionSettings } from './connection.ts';
 
 const END_MS = 600_000; // As for the final dot of SMTP (RFC 5321 §4.5.3.2.6).
-const ANSWER_CHARS_MAX = 300;
-const FRONT_BYTES_MAX = 64 * 1024; // Room for the metadata that precedes the message.
+const RESPONSE_CHARS_MAX = 300;
+const PREFIX_BYTES_MAX = 64 * 1024; // Room for the metadata that precedes the message.
 
 /** Maps the server's HTTP statuses to SMTP replies. */
 const REPLIES: Readonly<Record<number, string>> = {
@@ -73,7 +73,7 @@ export async function openWebmailConnection(
       binaryMime: true,
       smtpUtf8: true,
       requireTls: true,
-      sizeBytesMax: DELIVERY_BYTES_MAX - FRONT_BYTES_MAX,
+      sizeBytesMax: DELIVERY_BYTES_MAX - PREFIX_BYTES_MAX,
     },
     get usable() {
       return !socket.destroyed && socket.writable;
@@ -89,7 +89,7 @@ export async function openWebmailConnection(
       try {
         const { response, isWhole } = await post(content, sizeBytes);
         const { statusCode = 0 } = response;
-        const responseText = (await text(response)).slice(0, ANSWER_CHARS_MAX);
+        const responseText = (await text(response)).slice(0, RESPONSE_CHARS_MAX);
         if (!isWhole()) socket.destroy(); // Rejected before the end: the remaining data would not be a valid request.
         const reply =
           REPLIES[statusCode] ?? `451 4.3.0 the webmail server returned ${statusCode}: ${responseText}`;

@@ -20,13 +20,13 @@ export interface DestinationSet {
   known(key: string): Destination | null;
   /** Starts all runnable jobs and drops idle destinations. */
   pump(): void;
-  stop(withinMs: number): Promise<void>;
+  stop(timeoutMs: number): Promise<void>;
 }
 
 export function destinationSet(
   shared: SharedPorts,
   retry: RetrySettings,
-  ties: Pick<DestinationPorts, 'mayCarry' | 'onReachable'>,
+  hooks: Pick<DestinationPorts, 'mayCarry' | 'onReachable'>,
 ): DestinationSet {
   const destinations = new Map<string, Destination>();
 
@@ -44,7 +44,7 @@ export function destinationSet(
       if (known) return known;
       const result = destination(spec, {
         ...shared,
-        ...ties,
+        ...hooks,
         waitAfter: (failures) => Math.min(waitAfter(failures, retry), SUSPEND_MS_MAX),
         mayOpen,
       });
@@ -58,8 +58,8 @@ export function destinationSet(
         if (item.forgettable) destinations.delete(key);
       }
     },
-    async stop(withinMs) {
-      await Promise.all([...destinations.values()].map((item) => item.stop(withinMs)));
+    async stop(timeoutMs) {
+      await Promise.all([...destinations.values()].map((item) => item.stop(timeoutMs)));
     },
   };
 }

@@ -21,7 +21,7 @@ const SERVERS_FEW = 2; // When other servers will probably give the same reply, 
 const WAITING_MAX = 2000; // Jobs in memory, a few MB. The rest wait on disk.
 const WAITING_SLOW_MAX = 100; // For a rate-limited destination, so that operators can see the backlog on disk.
 const PROBES_MAX = 10; // Messages that probe whether a failed destination is back.
-const FAILURES_KEPT_MS = 300_000; // Keeps the backoff growing while a server stays down.
+const FAILURE_MEMORY_MS = 300_000; // Keeps the backoff growing while a server stays down.
 
 /** A connection for one message. */
 export interface Slot {
@@ -75,7 +75,7 @@ export interface Destination {
   /** Lifts the suspension, on an operator's request. */
   tryAgain(): void;
   /** Stops starting jobs. Resolves when running deliveries have ended or were cut off after `timeoutMs`. */
-  stop(withinMs: number): Promise<void>;
+  stop(timeoutMs: number): Promise<void>;
 }
 
 export function destination(spec: DestinationSpec, ports: DestinationPorts): Destination {
@@ -98,10 +98,10 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
 
   function pump(): void {
     while (mayStart()) {
-      const kept = idle.pop();
-      if (kept) {
-        clearTimeout(kept.timer);
-        track(transmit(kept.at, false, false));
+      const cached = idle.pop();
+      if (cached) {
+        clearTimeout(cached.timer);
+        track(transmit(cached.at, false, false));
       } else if (dialling < waiting.length && limits.mayOpen(open()) && ports.mayOpen(open()))
         void connectAndSend();
       else return;
@@ -138,8 +138,8 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     const at = await connect([], () => waiting.some((job) => job.failedHandshake));
     dialling -= 1;
     if (stopped) return;
-    if (at instanceof DialError) return notReached(at.answer);
-    reached();
+    if (at instanceof DialError) return onConnectFailed(at.answer);
+    onConnected();
     track(transmit(at, true, isCounted));
   }
 
@@ -161,20 +161,20 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     connection.onEnd(() => {
       limits.closed();
       live.delete(connection);
-      const place = idle.findIndex((kept) => kept.at === at);
-      if (place >= 0) clearTimeout(idle.splice(place, 1)[0]?.timer);
+      const index = idle.findIndex((cached) => cached.at === at);
+      if (index >= 0) clearTimeout(idle.splice(index, 1)[0]?.timer);
     });
     if (stopped) connection.drop();
     return at;
   }
 
-  function reached(): void {
+  function onConnected(): void {
     failures = 0;
     suspended = null;
     ports.onReachable(spec.key);
   }
 
-  function notReached(result: DeliveryResult): void {
+  function onConnectFailed(result: DeliveryResult): void {
     if (live.size > 0 && result.outcome === 'later') {
       limits.noMoreThan(live.size);
       return;
@@ -222,8 +222,8 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
         const isShared =
           !spec.others && deferrals.every((result) => result.stage === 'rcpt' || isThrottling(result));
         // A server that did not reply to the content may have delivered it, and so may each further one.
-        const mayHaveIt = deferrals.some(({ stage, remote }) => stage === 'data' && !remote);
-        return hasOthers && !spec.webmail && nth < (isShared || mayHaveIt ? SERVERS_FEW : SERVERS_MAX);
+        const mayBeDelivered = deferrals.some(({ stage, remote }) => stage === 'data' && !remote);
+        return hasOthers && !spec.webmail && nth < (isShared || mayBeDelivered ? SERVERS_FEW : SERVERS_MAX);
       },
     };
   }
@@ -268,8 +268,8 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       return;
     }
     const timer = setTimeout(() => {
-      const place = idle.findIndex((kept) => kept.at === at);
-      if (place >= 0) idle.splice(place, 1);
+      const index = idle.findIndex((cached) => cached.at === at);
+      if (index >= 0) idle.splice(index, 1);
       quit(at.link);
     }, IDLE_KEEP_MS);
     idle.push({ at, timer });
@@ -291,8 +291,8 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       else if (moving.delete(job)) job.withdrawn();
     },
     get isFull() {
-      const most = failures > 0 ? PROBES_MAX : limits.isSlow ? WAITING_SLOW_MAX : WAITING_MAX;
-      return waiting.length >= most;
+      const limit = failures > 0 ? PROBES_MAX : limits.isSlow ? WAITING_SLOW_MAX : WAITING_MAX;
+      return waiting.length >= limit;
     },
     get suspendedUntilMs() {
       return suspended !== null && now() < suspended.untilMs ? suspended.untilMs : 0;
@@ -301,25 +301,25 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       return open();
     },
     get forgettable() {
-      const isOver = suspended === null || now() >= suspended.untilMs + FAILURES_KEPT_MS;
-      return waiting.length === 0 && open() === 0 && isOver && limits.isAtRest && servers.isAtRest;
+      const isBackoffOver = suspended === null || now() >= suspended.untilMs + FAILURE_MEMORY_MS;
+      return waiting.length === 0 && open() === 0 && isBackoffOver && limits.isAtRest && servers.isAtRest;
     },
     pump,
     tryAgain() {
       suspended = null;
     },
-    async stop(withinMs) {
+    async stop(timeoutMs) {
       stopped = true;
       waiting.length = 0; // The messages stay in the queue and are found at the next start.
-      for (const kept of idle.splice(0)) {
-        clearTimeout(kept.timer);
-        kept.at.link.quit();
+      for (const cached of idle.splice(0)) {
+        clearTimeout(cached.timer);
+        cached.at.link.quit();
       }
-      const cut = setTimeout(() => {
+      const timer = setTimeout(() => {
         for (const connection of live) connection.drop();
-      }, withinMs);
+      }, timeoutMs);
       await Promise.all(runs);
-      clearTimeout(cut);
+      clearTimeout(timer);
       for (const connection of live) connection.drop();
     },
   };

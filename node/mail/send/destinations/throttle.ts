@@ -12,7 +12,7 @@ import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ResolveRecords } from '../connections/mx-records.ts';
 
-const GRAIN_MS = 250; // The scheduler's tick (start.ts). Messages that become due between two ticks are sent together.
+const TICK_MS = 250; // The scheduler's tick (start.ts). Messages that become due between two ticks are sent together.
 const SLOW_FIRST_MS = 1000;
 const SLOW_MAX_MS = 60_000;
 const REMEMBERED_MS = 600_000; // How long a slowdown is remembered while no mail is sent.
@@ -36,9 +36,9 @@ export interface Throttle {
 
 /** `now` returns epoch milliseconds. */
 function createThrottle(limits: HopLimits, connectionsMax: number, now: () => number): Throttle {
-  const most = limits.connectionsMax ?? connectionsMax;
+  const ceiling = limits.connectionsMax ?? connectionsMax;
   const gapMs = limits.mailsPerMinute === undefined ? 0 : MINUTE_MS / limits.mailsPerMinute;
-  let limit = most;
+  let limit = ceiling;
   let successes = 0;
   /** The interval imposed by throttling replies. */
   let slowMs = 0;
@@ -52,7 +52,7 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
     if (now() < reactedUntilMs && reactedUntilMs - now() <= SLOW_MAX_MS) return;
     limit = Math.max(1, Math.floor(limit / 2));
     slowMs = Math.min(SLOW_MAX_MS, Math.max(SLOW_FIRST_MS, slowMs * 2));
-    freeAtMs = now() + slowMs + GRAIN_MS;
+    freeAtMs = now() + slowMs + TICK_MS;
     reactedUntilMs = now() + slowMs;
     successes = 0;
   }
@@ -61,7 +61,7 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
     slowMs = slowMs <= SLOW_FIRST_MS ? 0 : slowMs / 2;
     if (++successes < RAISE_AFTER) return;
     successes = 0;
-    limit = Math.min(most, limit + 1);
+    limit = Math.min(ceiling, limit + 1);
   }
 
   return {
@@ -77,8 +77,8 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
     mayBegin() {
       if (gap() === 0) return true;
       // A clock that was set back must not stall delivery.
-      freeAtMs = Math.min(freeAtMs, now() + gap() + GRAIN_MS);
-      return now() >= freeAtMs - GRAIN_MS;
+      freeAtMs = Math.min(freeAtMs, now() + gap() + TICK_MS);
+      return now() >= freeAtMs - TICK_MS;
     },
     begins() {
       if (gap() > 0) freeAtMs = Math.max(freeAtMs, now()) + gap();
@@ -97,14 +97,14 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
 /** At any stage: `421 4.7.x` (other 421 announce a shutdown), Microsoft's 4.7.500 to 4.7.899, and Google's 4.7.28. */
 const THROTTLED = /^(?:421[ -]4\.7\.|45[012][ -]4\.7\.(?:[5-8]\d\d|28)\b)/;
 /** Some servers have no enhanced code for throttling. */
-const IN_WORDS = /^4\d\d[ -](?:4\.7\.|(?!4\.)).*(?:too (?:many|much|fast)|\brate|throttl|slow down)/i;
-const ABOUT_ONE = /gr[ae]y.?list|(?:recipient|sender) address rejected/i;
+const THROTTLED_TEXT = /^4\d\d[ -](?:4\.7\.|(?!4\.)).*(?:too (?:many|much|fast)|\brate|throttl|slow down)/i;
+const NOT_THROTTLING = /gr[ae]y.?list|(?:recipient|sender) address rejected/i;
 
 export function isThrottling({ outcome, remote, text, stage }: DeliveryResult): boolean {
-  if (outcome !== 'later' || !remote || ABOUT_ONE.test(text)) return false;
+  if (outcome !== 'later' || !remote || NOT_THROTTLING.test(text)) return false;
   if (THROTTLED.test(text)) return true;
   if (stage === 'rcpt') return false;
-  return IN_WORDS.test(text) || (stage === undefined && /^450[ -]4\.7\./.test(text));
+  return THROTTLED_TEXT.test(text) || (stage === undefined && /^450[ -]4\.7\./.test(text));
 }
 
 /** Shared by all destinations that the provider serves. */

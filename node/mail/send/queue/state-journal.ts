@@ -142,7 +142,7 @@ export async function openStateJournal(
       waiters = [];
       try {
         await commit(lines);
-        for (const onFile of committed) onFile();
+        for (const resolve of committed) resolve();
         const needed = waiting.size + Math.min(left.size, leftKept);
         if (fileLines > Math.max(COMPACT_LINES_MIN, 2 * needed)) await compact();
       } catch (error) {
@@ -177,10 +177,10 @@ export async function openStateJournal(
   /** Appends wait during compaction, so concurrent changes end up after the snapshot. */
   async function compact(): Promise<void> {
     await syncNamesIn(layout.queueReady); // The removal of their files must be durable before ids are forgotten.
-    const askedFor = new Set([...waiting.values()].flatMap(({ asksFor }) => asksFor));
+    const referenced = new Set([...waiting.values()].flatMap(({ asksFor }) => asksFor));
     for (const id of left) {
       if (left.size <= GONE_IDS_MAX) break;
-      if (!askedFor.has(id)) left.delete(id);
+      if (!referenced.has(id)) left.delete(id);
     }
     leftKept = Math.max(GONE_IDS_MAX, left.size);
     const draft = `${path}.tmp`;

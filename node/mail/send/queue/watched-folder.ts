@@ -37,17 +37,17 @@ export async function watchedFolder(
     }
   }
 
-  function again(): void {
+  function scheduleScan(): void {
     if (stopped) return;
     timer = setTimeout(() => {
       scan(true)
         .catch((error: Error) => log.error({ folder, error: error.message }, 'folder cannot be read'))
-        .finally(again);
+        .finally(scheduleScan);
     }, SCAN_MS);
   }
 
   await scan(false);
-  again();
+  scheduleScan();
   return {
     stop() {
       stopped = true;

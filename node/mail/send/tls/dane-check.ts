@@ -45,8 +45,8 @@ export function daneChecks(): DaneChecks {
   const anchors = new LRUCache<string, X509Certificate>({ max: ANCHORS_MAX });
 
   function anchorOf(record: Tlsa): X509Certificate | null {
-    const isWhole = record.selector === 0 && record.matching === 0;
-    return isWhole ? certificateIn(record.data) : (anchors.get(textOf(record)) ?? null);
+    const isFullCertificate = record.selector === 0 && record.matching === 0;
+    return isFullCertificate ? certificateIn(record.data) : (anchors.get(textOf(record)) ?? null);
   }
 
   function hasLearned(records: readonly Tlsa[], issuers: readonly X509Certificate[]): boolean {
@@ -61,8 +61,8 @@ export function daneChecks(): DaneChecks {
   }
 
   return ({ usable, names }) => {
-    const authorities = usable.filter(({ usage }) => usage === DANE_TA);
-    const ca = authorities.flatMap((record) => anchorOf(record)?.toString() ?? []);
+    const caRecords = usable.filter(({ usage }) => usage === DANE_TA);
+    const ca = caRecords.flatMap((record) => anchorOf(record)?.toString() ?? []);
     return {
       options: {
         secureContext: createSecureContext({ ...MODERN, ca, allowPartialTrustChain: true }),
@@ -70,10 +70,11 @@ export function daneChecks(): DaneChecks {
         checkServerIdentity: (_host, certificate) => identityFault(names, certificate),
       },
       verdictOn(socket) {
-        const [own, ...issuers] = chainOf(socket);
-        if (own && usable.some((record) => record.usage === DANE_EE && matches(record, own))) return 'right';
+        const [leaf, ...issuers] = chainOf(socket);
+        if (leaf && usable.some((record) => record.usage === DANE_EE && matches(record, leaf)))
+          return 'right';
         if (ca.length > 0 && socket.authorized) return 'right';
-        if (hasLearned(authorities, issuers)) return 'learned';
+        if (hasLearned(caRecords, issuers)) return 'learned';
         const code = ca.length > 0 ? String(socket.authorizationError) : TLSA_MISMATCH;
         return { code, text: 'the server certificate does not match the TLSA records' };
       },

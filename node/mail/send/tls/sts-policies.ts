@@ -47,19 +47,19 @@ export interface StsPolicies {
 
 export function stsPolicies(ports: StsPorts): StsPolicies {
   const { now, log } = ports;
-  const kept = openPolicyStore(ports.path, now, log);
+  const cache = openPolicyStore(ports.path, now, log);
   const lookups = new Map<string, { atMs: number; policy: Promise<StoredPolicy | null> }>();
   const notBeforeMs = boundedCache<number>(FAILURES_MAX);
   const isOld = ({ fetchedAtMs, maxAgeS }: StoredPolicy): boolean =>
     now() - fetchedAtMs >= Math.min(RENEW_MS, maxAgeS * 500); // Half of its max_age.
 
   async function current(domain: string): Promise<StoredPolicy | null> {
-    const known = kept.valid(domain);
-    if (known) kept.use(domain);
+    const known = cache.valid(domain);
+    if (known) cache.use(domain);
     const id = await announcedId(domain);
     if (id === null) return known;
-    if (known?.id !== id) return (await fetched(domain, id)) ?? known;
-    if (isOld(known)) void fetched(domain, id);
+    if (known?.id !== id) return (await fetchPolicy(domain, id)) ?? known;
+    if (isOld(known)) void fetchPolicy(domain, id);
     return known;
   }
 
@@ -67,7 +67,7 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
     ports.txt(`_mta-sts.${domain}`).then(stsIdIn, () => null);
 
   /** Returns null on failure or during the backoff, leaving any cached policy in place. */
-  async function fetched(domain: string, id: string): Promise<StoredPolicy | null> {
+  async function fetchPolicy(domain: string, id: string): Promise<StoredPolicy | null> {
     if (now() < (notBeforeMs.get(domain) ?? 0)) return null;
     notBeforeMs.set(domain, now() + FETCH_AGAIN_MS);
     const result = await ports.get(`https://mta-sts.${domain}/.well-known/mta-sts.txt`);
@@ -76,13 +76,13 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
     const policy = isText ? parseStsPolicy(Buffer.from(result.bytes).toString()) : null;
     if (policy === null) {
       const why = result.kind === 'ok' ? 'not a valid policy' : result.detail;
-      if (kept.valid(domain)?.mode !== 'none') log.warn({ domain, why }, 'MTA-STS policy cannot be read');
+      if (cache.valid(domain)?.mode !== 'none') log.warn({ domain, why }, 'MTA-STS policy cannot be read');
       ports.onFault?.(domain, faultTypeOf(result));
       return null;
     }
     notBeforeMs.delete(domain);
     const renewed = { id, ...policy, mx: [...policy.mx], fetchedAtMs: now(), usedAtMs: now() };
-    kept.put(domain, renewed);
+    cache.put(domain, renewed);
     return renewed;
   }
 
@@ -99,18 +99,18 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
       return policy?.mode === 'none' ? null : policy;
     },
     async renew() {
-      for (const [domain, policy] of kept.all()) {
+      for (const [domain, policy] of cache.all()) {
         if (!isOld(policy) || now() - (policy.usedAtMs ?? policy.fetchedAtMs) >= USED_MS) continue;
         const id = await announcedId(domain);
-        if (id !== null) await fetched(domain, id);
+        if (id !== null) await fetchPolicy(domain, id);
       }
     },
   };
 }
 
-function faultTypeOf(end: FetchResult): string {
-  if (end.kind === 'ok') return 'sts-policy-invalid';
-  const isCertificate = /certificate|self.signed|altname/i.test(end.detail);
+function faultTypeOf(result: FetchResult): string {
+  if (result.kind === 'ok') return 'sts-policy-invalid';
+  const isCertificate = /certificate|self.signed|altname/i.test(result.detail);
   return isCertificate ? 'sts-webpki-invalid' : 'sts-policy-fetch-error';
 }
 
@@ -140,22 +140,22 @@ export interface PolicyStore {
 
 /** Stores MTA-STS policies on disk until they expire. */
 export function openPolicyStore(path: string, now: () => number, log: Log): PolicyStore {
-  const kept = new Map<string, StoredPolicy>(Object.entries(readStore(path, log)));
+  const cache = new Map<string, StoredPolicy>(Object.entries(readStore(path, log)));
 
   function valid(domain: string): StoredPolicy | null {
-    const known = kept.get(domain);
+    const known = cache.get(domain);
     return known && now() < known.fetchedAtMs + known.maxAgeS * 1000 ? known : null;
   }
 
   function put(domain: string, policy: StoredPolicy): void {
-    kept.delete(domain); // Moves it to the end, as the newest.
-    kept.set(domain, policy);
-    for (const [old] of kept) {
-      if (valid(old) !== null && kept.size <= POLICIES_MAX) continue;
-      kept.delete(old);
+    cache.delete(domain); // Moves it to the end, as the newest.
+    cache.set(domain, policy);
+    for (const [old] of cache) {
+      if (valid(old) !== null && cache.size <= POLICIES_MAX) continue;
+      cache.delete(old);
     }
     try {
-      replaceFile(path, JSON.stringify(Object.fromEntries(kept)), FILE_MODE);
+      replaceFile(path, JSON.stringify(Object.fromEntries(cache)), FILE_MODE);
     } catch (error) {
       log.warn(
         { error: (error as Error).message },
@@ -168,11 +168,11 @@ export function openPolicyStore(path: string, now: () => number, log: Log): Poli
     valid,
     put,
     use(domain) {
-      const known = kept.get(domain);
+      const known = cache.get(domain);
       if (known && now() - (known.usedAtMs ?? known.fetchedAtMs) >= USE_NOTED_MS)
         put(domain, { ...known, usedAtMs: now() });
     },
-    all: () => [...kept],
+    all: () => [...cache],
   };
 }
 

@@ -26,7 +26,7 @@ import type { DialServer, ServerError } from './server-client.ts';
 
 const FREE_DIGITS = 2; // Free space is rounded, so that small fluctuations do not rewrite the status file.
 
-export interface CourierPorts {
+export interface PollerPorts {
   readonly layout: Pick<Layout, 'webmailPosts' | 'webmailState'>;
   /** This gateway's name. */
   readonly gateway: string;
@@ -43,7 +43,7 @@ export interface CourierPorts {
   readonly log: Log;
 }
 
-export interface Courier {
+export interface WebmailPoller {
   /** Call when the servers or their settings change. */
   update(file: WebmailFile | null): void;
   stop(): Promise<void>;
@@ -55,21 +55,21 @@ interface Server {
   listed: ReadonlySet<string> | null;
 }
 
-export async function startCourier(ports: CourierPorts): Promise<Courier> {
+export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPoller> {
   const { layout, gateway, dial, watch, now, onBack, log } = ports;
   const posts = await openPostsFolder(layout.webmailPosts);
   const servers = new Map<string, Server>();
   const states = new Map<string, Omit<WebmailServerState, 'behindSinceMs'>>();
   let refusedPosts = 0;
   let written = readTextIfExists(layout.webmailState) ?? '';
-  const copies = createReplicator({ gateway, now, onChange: () => write(), log });
+  const replicator = createReplicator({ gateway, now, onChange: () => write(), log });
   const stopping = new Set<Promise<void>>();
 
   function write(): void {
     const rows = [...states.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
     const state: WebmailState = {
       ...NO_WEBMAIL,
-      servers: rows.map((row) => ({ ...row, behindSinceMs: copies.behindSinceMs(row.name) })),
+      servers: rows.map((row) => ({ ...row, behindSinceMs: replicator.behindSinceMs(row.name) })),
       refusedPosts,
     };
     const text = JSON.stringify(state);
@@ -79,17 +79,17 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
   }
 
   function onResponse(server: Server, response: PollResponse): void {
-    const { line: client } = server.followed;
-    const { name } = client.way;
+    const { client } = server.followed;
+    const { name } = client.route;
     const isBack = server.listed === null;
     const before = states.get(name);
     server.listed = new Set(response.posts.map((post) => post.name));
     const { freeBytes, freeBytesMin } = response.counts;
     const problem = problemOf(response);
-    const isOld = problem && before?.problem?.kind === problem.kind;
+    const isOngoing = problem && before?.problem?.kind === problem.kind;
     states.set(name, {
       name,
-      problem: problem && { ...problem, sinceMs: isOld ? (before.problem?.sinceMs ?? now()) : now() },
+      problem: problem && { ...problem, sinceMs: isOngoing ? (before.problem?.sinceMs ?? now()) : now() },
       seenAtMs: isBack ? now() : (before?.seenAtMs ?? now()),
       counts: { ...response.counts, freeBytes: Number(freeBytes.toPrecision(FREE_DIGITS)), freeBytesMin },
     });
@@ -97,12 +97,12 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
     if (all.every(({ listed }) => listed !== null))
       refusedPosts = posts.tidy((post) => all.some(({ listed }) => listed?.has(post)), now());
     write();
-    copies.onResults(client, response);
+    replicator.onResults(client, response);
     if (isBack) onBack(name);
   }
 
-  function failed(server: Server, { kind, message }: ServerError): void {
-    const { name } = server.followed.line.way;
+  function onError(server: Server, { kind, message }: ServerError): void {
+    const { name } = server.followed.client.route;
     const before = states.get(name);
     const isNew = before?.problem?.kind !== kind;
     if (isNew) log.warn({ server: name, error: message }, 'webmail server');
@@ -116,7 +116,7 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
       counts: before?.counts ?? null,
     });
     server.listed = null;
-    copies.away(name);
+    replicator.away(name);
     write();
   }
 
@@ -126,22 +126,22 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
       followed: followServer(route, file, {
         ...{ gateway, posts, dial, log },
         onNews: (response) => onResponse(server, response),
-        onFault: (fault) => failed(server, fault),
+        onFault: (fault) => onError(server, fault),
       }),
     };
     servers.set(route.name, server);
   }
 
-  function leave(name: string): void {
+  function removeServer(name: string): void {
     const stopped = servers.get(name)?.followed.stop() ?? Promise.resolve();
     servers.delete(name);
     states.delete(name);
-    copies.away(name);
+    replicator.away(name);
     stopping.add(stopped);
     void stopped.finally(() => stopping.delete(stopped));
   }
 
-  const marks = await watch(
+  const watcher = await watch(
     layout.webmailPosts,
     (file) => {
       const name = endedPost(file);
@@ -155,18 +155,18 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
     update(file) {
       const routes = new Map((file?.servers ?? []).map((route) => [route.name, route]));
       for (const [name, { followed }] of servers)
-        if (JSON.stringify(routes.get(name)) !== JSON.stringify(followed.line.way)) leave(name);
+        if (JSON.stringify(routes.get(name)) !== JSON.stringify(followed.client.route)) removeServer(name);
       for (const route of routes.values()) {
         const known = servers.get(route.name);
-        if (known) known.followed.tell(file as WebmailFile);
+        if (known) known.followed.update(file as WebmailFile);
         else follow(route, file as WebmailFile);
       }
       write();
     },
     async stop() {
-      marks.stop();
+      watcher.stop();
       await Promise.all([
-        copies.stop(),
+        replicator.stop(),
         ...[...servers.values()].map(({ followed }) => followed.stop()),
         ...stopping,
       ]);

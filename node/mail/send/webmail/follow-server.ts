@@ -26,9 +26,9 @@ export interface FollowPorts {
 }
 
 export interface FollowedServer {
-  readonly line: ServerClient;
+  readonly client: ServerClient;
   /** Sends changed settings to the server. */
-  tell(shared: SharedState): void;
+  update(shared: SharedState): void;
   /** Call when `protect` has finished with this item. */
   ended(name: string): void;
   stop(): Promise<void>;
@@ -41,24 +41,24 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   /** The state that the server has; null if it must be sent again. */
   let known: SharedState | null = null;
   /** The items whose receipt has been acknowledged to the server. */
-  const kept = new Set<string>();
+  const acknowledged = new Set<string>();
   let stopped = false;
   let wake = (): void => {};
 
   async function register(): Promise<void> {
     const next = shared;
     if (known === null)
-      await client.tell('POST', '/pair', { secret: route.secret, owner: ownerOf(next.settings) });
-    if (!isSame(known?.settings, next.settings)) await client.tell('PUT', '/settings', next.settings);
+      await client.send('POST', '/pair', { secret: route.secret, owner: ownerOf(next.settings) });
+    if (!isSame(known?.settings, next.settings)) await client.send('PUT', '/settings', next.settings);
     known = next;
   }
 
-  async function take(name: string): Promise<void> {
+  async function fetchItem(name: string): Promise<void> {
     const state = posts.stateOf(name);
     const path = `/posts/${name}`;
     if (state === 'taken' || state === 'refused') {
-      await client.tell('DELETE', path);
-      kept.delete(name);
+      await client.send('DELETE', path);
+      acknowledged.delete(name);
       posts.done(name);
       return;
     }
@@ -72,15 +72,15 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       if (found === null) return;
       await posts.save(name, found.octets);
     }
-    if (kept.has(name)) return;
-    await client.tell('PUT', path);
-    kept.add(name);
+    if (acknowledged.has(name)) return;
+    await client.send('PUT', path);
+    acknowledged.add(name);
   }
 
-  async function takeAll({ posts: listed }: PollResponse): Promise<void> {
+  async function fetchItems({ posts: listed }: PollResponse): Promise<void> {
     for (const { name } of listed) {
       if (stopped) return;
-      await take(name).catch((error: Error) => {
+      await fetchItem(name).catch((error: Error) => {
         if (error instanceof ServerError && error.kind !== 'other') throw error;
         log.error(
           { server: route.name, name, error: error.message },
@@ -90,16 +90,16 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
     }
   }
 
-  async function pollServer(onAnswer: () => void): Promise<void> {
+  async function pollServer(onResponse: () => void): Promise<void> {
     for (let mark = ''; !stopped; ) {
       if (known !== shared) await register();
       const query = new URLSearchParams({ gateway, mark });
-      const response = await client.ask('GET', `/news?${query}`, pollResponseSchema);
+      const response = await client.call('GET', `/news?${query}`, pollResponseSchema);
       if (stopped) return;
-      onAnswer();
+      onResponse();
       mark = response.mark;
       onNews(response);
-      await takeAll(response);
+      await fetchItems(response);
     }
   }
 
@@ -127,18 +127,18 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   }
 
   const running = run();
-  const beside = (what: () => Promise<void>): void => {
-    what()
-      .catch(() => wait(RETRY_MIN_MS).then(what))
+  const inBackground = (task: () => Promise<void>): void => {
+    task()
+      .catch(() => wait(RETRY_MIN_MS).then(task))
       .catch(() => {}); // The next poll fails too, and reports the error.
   };
   return {
-    line: client,
-    tell(next) {
+    client: client,
+    update(next) {
       shared = next;
-      if (known !== null) beside(register);
+      if (known !== null) inBackground(register);
     },
-    ended: (name) => beside(() => take(name)),
+    ended: (name) => inBackground(() => fetchItem(name)),
     async stop() {
       stopped = true;
       wake();

@@ -40,16 +40,16 @@ export async function openPostsFolder(folder: string): Promise<PostsFolder> {
   for (const file of readdirSync(folder))
     if (file.endsWith('.tmp')) rmSync(join(folder, file), { force: true });
   const sync = await FolderSync.open(folder);
-  const at = (name: string, end = ''): string => join(folder, `${name}${SUFFIX}${end}`);
+  const pathOf = (name: string, state = ''): string => join(folder, `${name}${SUFFIX}${state}`);
   const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
   return {
     stateOf(name) {
-      if (exists(at(name, '.taken'))) return 'taken';
-      if (exists(at(name, '.refused'))) return 'refused';
-      return exists(at(name)) ? 'waits' : 'absent';
+      if (exists(pathOf(name, '.taken'))) return 'taken';
+      if (exists(pathOf(name, '.refused'))) return 'refused';
+      return exists(pathOf(name)) ? 'waits' : 'absent';
     },
     async save(name, octets) {
-      const draft = at(name, '.tmp');
+      const draft = pathOf(name, '.tmp');
       const file = await open(draft, 'w', FILE_MODE);
       try {
         for await (const piece of octets as AsyncIterable<Buffer>) await file.writeFile(piece);
@@ -60,20 +60,21 @@ export async function openPostsFolder(folder: string): Promise<PostsFolder> {
       } finally {
         await file.close();
       }
-      renameSync(draft, at(name));
+      renameSync(draft, pathOf(name));
       await sync.sync();
     },
-    done: (name) => rmSync(at(name, '.taken'), { force: true }),
+    done: (name) => rmSync(pathOf(name, '.taken'), { force: true }),
     tidy(isListed, nowMs) {
       let refused = 0;
       for (const file of readdirSync(folder)) {
-        const [, name = '', end] = ENDED.exec(file) ?? [];
-        if (end === undefined) continue;
+        const [, name = '', state] = ENDED.exec(file) ?? [];
+        if (state === undefined) continue;
         const path = join(folder, file);
         const ageMs = nowMs - (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? nowMs);
-        const isOver = end === 'taken' ? !isListed(name) && ageMs > MARK_KEPT_MS : ageMs > REFUSED_KEPT_MS;
-        if (isOver) rmSync(path, { force: true });
-        else if (end === 'refused') refused += 1;
+        const isExpired =
+          state === 'taken' ? !isListed(name) && ageMs > MARK_KEPT_MS : ageMs > REFUSED_KEPT_MS;
+        if (isExpired) rmSync(path, { force: true });
+        else if (state === 'refused') refused += 1;
       }
       return refused;
     },

@@ -21,8 +21,8 @@ export interface Replicator {
 }
 
 interface OnlineServer {
-  readonly line: ServerClient;
-  readonly news: PollResponse;
+  readonly client: ServerClient;
+  readonly response: PollResponse;
 }
 
 export function createReplicator(ports: {
@@ -43,13 +43,15 @@ export function createReplicator(ports: {
   let isWaiting = false;
   let stopped = false;
 
-  const versionOf = ({ news: response }: OnlineServer): string => `${response.store} ${response.last}`;
+  const versionOf = ({ response }: OnlineServer): string => `${response.store} ${response.last}`;
   const pairOf = (from: OnlineServer, to: OnlineServer): string =>
-    `${from.line.way.name} ${to.line.way.name} ${to.news.store}`;
-  const open = (): [OnlineServer, OnlineServer][] =>
+    `${from.client.route.name} ${to.client.route.name} ${to.response.store}`;
+  const pendingPairs = (): [OnlineServer, OnlineServer][] =>
     [...online.values()].flatMap((from) =>
       [...online.values()]
-        .filter((to) => to !== from && (done.get(pairOf(from, to)) !== versionOf(from) || to.news.lost > 0))
+        .filter(
+          (to) => to !== from && (done.get(pairOf(from, to)) !== versionOf(from) || to.response.lost > 0),
+        )
         .map((to): [OnlineServer, OnlineServer] => [from, to]),
     );
 
@@ -60,18 +62,18 @@ export function createReplicator(ports: {
   }
 
   async function copy(from: OnlineServer, to: OnlineServer): Promise<void> {
-    const { name } = to.line.way;
+    const { name } = to.client.route;
     const slow = setTimeout(markBehind, LONG_MS, name);
     try {
-      if (to.news.lost > 0) await replaceLost(from.line, to.line);
-      const { isOurs, last } = await copyMailboxes(from.line, to.line, gateway);
-      if (isOurs) done.set(pairOf(from, to), `${from.news.store} ${last}`);
+      if (to.response.lost > 0) await replaceLost(from.client, to.client);
+      const { isOurs, last } = await copyMailboxes(from.client, to.client, gateway);
+      if (isOurs) done.set(pairOf(from, to), `${from.response.store} ${last}`);
       if (behind.delete(name)) onChange();
       if (isOurs) await copyFailures(from, to);
     } catch (error) {
       const { message } = error as Error;
       if (!behind.has(name))
-        log.warn({ from: from.line.way.name, to: name, error: message }, 'cannot replicate mailboxes');
+        log.warn({ from: from.client.route.name, to: name, error: message }, 'cannot replicate mailboxes');
       markBehind(name);
       throw error;
     } finally {
@@ -83,8 +85,8 @@ export function createReplicator(ports: {
   async function copyFailures(from: OnlineServer, to: OnlineServer): Promise<void> {
     const pair = pairOf(from, to);
     const mark = failedMarks.get(pair) ?? '';
-    const next = await copyFailedSignIns(from.line, to.line, mark).catch((error: Error) => {
-      log.warn({ to: to.line.way.name, error: error.message }, 'cannot replicate failed sign-ins');
+    const next = await copyFailedSignIns(from.client, to.client, mark).catch((error: Error) => {
+      log.warn({ to: to.client.route.name, error: error.message }, 'cannot replicate failed sign-ins');
       return mark;
     });
     failedMarks.set(pair, next);
@@ -92,7 +94,7 @@ export function createReplicator(ports: {
 
   async function copyAll(): Promise<number> {
     let pauseMs = PAUSE_MS;
-    for (const [from, to] of open()) {
+    for (const [from, to] of pendingPairs()) {
       if (stopped) return 0;
       await copy(from, to).catch(() => {
         pauseMs = AFTER_FAULT_MS;
@@ -102,7 +104,7 @@ export function createReplicator(ports: {
   }
 
   function schedule(): void {
-    if (isWaiting || stopped || open().length === 0) return;
+    if (isWaiting || stopped || pendingPairs().length === 0) return;
     isWaiting = true;
     running = copyAll().then((pauseMs) => {
       timer = setTimeout(resume, pauseMs);
@@ -118,8 +120,8 @@ export function createReplicator(ports: {
 
   return {
     onResults(client, response) {
-      const isBack = !online.has(client.way.name);
-      online.set(client.way.name, { line: client, news: response });
+      const isBack = !online.has(client.route.name);
+      online.set(client.route.name, { client: client, response: response });
       if (isBack && timer)
         resume(); // The pause may have been caused by this server.
       else schedule();
@@ -161,12 +163,12 @@ interface CopiedUntil {
  * `ServerError`.
  */
 async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopiedUntil> {
-  const ask = () => from.ask('POST', '/copying', copyingSchema, { holder });
-  const { granted, store, last } = await ask();
+  const acquireLease = () => from.call('POST', '/copying', copyingSchema, { holder });
+  const { granted, store, last } = await acquireLease();
   if (!granted) return { isOurs: false, last };
-  let { number } = await to.ask('GET', `/seen/${store}`, seenSchema);
+  let { number } = await to.call('GET', `/seen/${store}`, seenSchema);
   while (number < last) {
-    const { changes } = await from.ask('GET', `/changes?after=${number}`, changesSchema);
+    const { changes } = await from.call('GET', `/changes?after=${number}`, changesSchema);
     const [newest] = changes.slice(-1);
     if (!newest) break;
     await copyRows(
@@ -175,8 +177,8 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
       changes.map(({ key, row }) => ({ key, row })),
     );
     number = newest.number;
-    await to.tell('PUT', `/seen/${store}`, { number });
-    await ask(); // Renews the lease.
+    await to.send('PUT', `/seen/${store}`, { number });
+    await acquireLease(); // Renews the lease.
   }
   return { isOurs: true, last };
 }
@@ -187,32 +189,32 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
  */
 async function copyFailedSignIns(from: ServerClient, to: ServerClient, mark: string): Promise<string> {
   const path = `/failed-sign-ins?after=${encodeURIComponent(mark)}`;
-  const { mark: next, failures, right } = await from.ask('GET', path, failedSchema);
+  const { mark: next, failures, right } = await from.call('GET', path, failedSchema);
   if (failures.length > 0 || Object.keys(right).length > 0)
-    await to.tell('PUT', '/failed-sign-ins', { failures, right });
+    await to.send('PUT', '/failed-sign-ins', { failures, right });
   return next;
 }
 
 /** Restores content that is missing from the disk of `to`. */
 async function replaceLost(from: ServerClient, to: ServerClient): Promise<void> {
-  const { rows } = await to.ask('GET', '/lost', lostSchema);
-  await each(rows, (row) => copyOctets(from, to, row));
+  const { rows } = await to.call('GET', '/lost', lostSchema);
+  await each(rows, (row) => copyContent(from, to, row));
 }
 
 async function copyRows(from: ServerClient, to: ServerClient, rows: readonly Row[]): Promise<void> {
-  const { wanted } = await to.ask('POST', '/rows', wantedSchema, { rows });
+  const { wanted } = await to.call('POST', '/rows', wantedSchema, { rows });
   const wantedKeys = new Set(wanted);
   await each(
     rows.filter(({ key }) => wantedKeys.has(key)),
-    (row) => copyOctets(from, to, row),
+    (row) => copyContent(from, to, row),
   );
 }
 
-async function copyOctets(from: ServerClient, to: ServerClient, { key, row }: Row): Promise<void> {
+async function copyContent(from: ServerClient, to: ServerClient, { key, row }: Row): Promise<void> {
   const path = key.replace(/^item\//, '/items/');
   try {
     const content = await from.fetch(path);
-    await to.give(`${path}?row=${encodeURIComponent(JSON.stringify(row))}`, content);
+    await to.upload(`${path}?row=${encodeURIComponent(JSON.stringify(row))}`, content);
   } catch (error) {
     if (error instanceof ServerError && error.status === 404) return; // Deleted in the meantime. The next run copies its updated row.
     throw error;
@@ -220,9 +222,9 @@ async function copyOctets(from: ServerClient, to: ServerClient, { key, row }: Ro
 }
 
 async function each(rows: readonly Row[], run: (row: Row) => Promise<void>): Promise<void> {
-  const left = [...rows];
+  const remaining = [...rows];
   const next = async (): Promise<void> => {
-    for (let row = left.shift(); row; row = left.shift()) await run(row);
+    for (let row = remaining.shift(); row; row = remaining.shift()) await run(row);
   };
   await Promise.all(Array.from({ length: CONCURRENCY }, next));
 }

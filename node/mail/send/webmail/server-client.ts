@@ -49,13 +49,13 @@ export interface Octets {
 }
 
 export interface ServerClient {
-  readonly way: WebmailRoute;
+  readonly route: WebmailRoute;
   /** `body` is sent as JSON. */
-  tell(method: Method, path: string, body?: object): Promise<void>;
-  ask<T>(method: Method, path: string, form: ZodType<T>, body?: object): Promise<T>;
+  send(method: Method, path: string, body?: object): Promise<void>;
+  call<T>(method: Method, path: string, schema: ZodType<T>, body?: object): Promise<T>;
   /** The stream must be read to its end or destroyed. */
   fetch(path: string): Promise<Octets>;
-  give(path: string, content: Octets): Promise<void>;
+  upload(path: string, content: Octets): Promise<void>;
   close(): void;
 }
 
@@ -71,16 +71,17 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
     return undefined;
   };
 
-  function put(method: Method, path: string, content: Buffer | Octets | null): Promise<IncomingMessage> {
+  function send(method: Method, path: string, content: Buffer | Octets | null): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const headers = { [TIME_HEADER]: Date.now() };
       const httpRequest = request({ agent, method, path, headers, timeout: RESPONSE_TIMEOUT_MS });
       httpRequest.once('response', resolve);
       httpRequest.on('error', (error: Error) => {
-        const isOld = !isClosed && httpRequest.reusedSocket && (content === null || Buffer.isBuffer(content));
+        const isRetryable =
+          !isClosed && httpRequest.reusedSocket && (content === null || Buffer.isBuffer(content));
         // The server has just closed the keep-alive connection.
-        if (isOld && STALE.has((error as NodeJS.ErrnoException).code ?? ''))
-          put(method, path, content).then(resolve, reject);
+        if (isRetryable && STALE.has((error as NodeJS.ErrnoException).code ?? ''))
+          send(method, path, content).then(resolve, reject);
         else reject(error instanceof ServerError ? error : new ServerError('away', error.message));
       });
       httpRequest.once('timeout', () => httpRequest.destroy(new Error('no answer in time')));
@@ -108,24 +109,24 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
     body === undefined ? null : Buffer.from(JSON.stringify(body));
 
   return {
-    way: route,
-    async tell(method, path, body) {
-      (await checked(put(method, path, jsonOf(body)))).resume();
+    route: route,
+    async send(method, path, body) {
+      (await checked(send(method, path, jsonOf(body)))).resume();
     },
-    async ask(method, path, form, body) {
-      const text = await textOf(await checked(put(method, path, jsonOf(body))), JSON_BYTES_MAX);
+    async call(method, path, schema, body) {
+      const text = await textOf(await checked(send(method, path, jsonOf(body))), JSON_BYTES_MAX);
       try {
-        return form.parse(JSON.parse(text));
+        return schema.parse(JSON.parse(text));
       } catch {
         throw new ServerError('other', 'invalid response');
       }
     },
     async fetch(path) {
-      const octets = await checked(put('GET', path, null));
+      const octets = await checked(send('GET', path, null));
       return { octets, sizeBytes: Number(octets.headers['content-length'] ?? 0) };
     },
-    async give(path, content) {
-      (await checked(put('PUT', path, content))).resume();
+    async upload(path, content) {
+      (await checked(send('PUT', path, content))).resume();
     },
     close() {
       isClosed = true;

@@ -46,10 +46,10 @@ export function certificateIn(der: Uint8Array): X509Certificate | null {
 
 /** Whether a usable record matches this certificate or its key. */
 export function matches({ selector, matching, data }: Tlsa, certificate: X509Certificate): boolean {
-  const whole =
+  const selected =
     selector === CERTIFICATE
       ? certificate.raw
       : certificate.publicKey.export({ type: 'spki', format: 'der' });
   const digest = DIGESTS[matching];
-  return Buffer.from(data).equals(digest ? createHash(digest.name).update(whole).digest() : whole);
+  return Buffer.from(data).equals(digest ? createHash(digest.name).update(selected).digest() : selected);
 }

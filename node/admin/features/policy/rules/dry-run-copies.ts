@@ -13,7 +13,7 @@ import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import type { Ask, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import type { TriedCopy, TriedKey } from './policy-types.ts';
@@ -23,7 +23,7 @@ export interface TriedDeps {
   readonly mail: ClassifiedMail;
   readonly facts: FactsResponse;
   readonly book: RuleSet;
-  readonly ask: Ask;
+  readonly callMain: CallMain;
 }
 
 export async function dryRunCopies(plan: RecipientPlan, deps: TriedDeps): Promise<TriedCopy[]> {
@@ -60,11 +60,11 @@ function recipientKey(address: string, { protection }: Copy, facts: FactsRespons
 }
 
 /** Null also of one that would be made. */
-async function signerKey({ protection }: Copy, { mail, ask }: TriedDeps): Promise<TriedKey | null> {
+async function signerKey({ protection }: Copy, { mail, callMain }: TriedDeps): Promise<TriedKey | null> {
   const { sign: method, signAs } = protection;
   const { author: address } = mail.facts;
   if (method === null || address === null) return null;
-  const keys = await ask('signingKeys', { address, method, signAs });
+  const keys = await callMain('signingKeys', { address, method, signAs });
   if (method === 'smime') return keys.smime && smimeKey(keys.smime.certificate);
   return keys.openpgp && openPgpKey(address, keys.openpgp.fingerprint);
 }
@@ -73,7 +73,7 @@ async function signerKey({ protection }: Copy, { mail, ask }: TriedDeps): Promis
 async function headerOutside(
   copy: Copy,
   { recipient }: RecipientPlan,
-  { mail, book, ask }: TriedDeps,
+  { mail, book, callMain }: TriedDeps,
 ): Promise<TriedCopy['header']> {
   const { sign, encrypt, headers } = copy.protection;
   if (copy.verify || encrypt === 'pdf' || encrypt === 'webmail') return null;
@@ -94,7 +94,7 @@ async function headerOutside(
   const planned: PlannedMail = { ...mail, versions: new Map([[recipient, version]]), plans: [] };
   const commands = new Set(Object.values(effectiveCommands(book.commands)).flat());
   const settings = { commands, autocrypt: null, detachKeys: false, language: 'en', files: [] } as const;
-  const stamped = await rewriteVersion(group, planned, settings, { ask, keys: { mac: noStatus } });
+  const stamped = await rewriteVersion(group, planned, settings, { callMain, keys: { mac: noStatus } });
   const method = encrypt ?? sign;
   if (method === null) return fieldsOf(stamped.entity.header);
   const { outerFields } = innerEntity(stamped, method, encrypt !== null, headers);

@@ -17,7 +17,7 @@ import { wantsKeys } from '#domain/policy/plan-keys.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
 import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
-import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
@@ -94,14 +94,17 @@ export type DryRunResult =
     };
 
 /** `ask` must answer without making or recording anything. */
-export async function dryRunMessage({ mail, tried, hostname, atMs }: Trial, ask: Ask): Promise<DryRunResult> {
+export async function dryRunMessage(
+  { mail, tried, hostname, atMs }: Trial,
+  callMain: CallMain,
+): Promise<DryRunResult> {
   const arrived = 'bytes' in mail ? arrivedFile(mail) : arrivedStated(mail, hostname);
   if (typeof arrived === 'string') return { kind: 'refused', reason: arrived };
   const parsed = parseMail(asSpooled(arrived, mail, hostname, mail.receivedAtMs ?? atMs));
   if (parsed.kind === 'failed')
     return { kind: 'held', reason: `${parsed.name}: ${parsed.detail}`, recipients: arrived.recipients };
-  const found = await classify(parsed.mail, dryRunRuleSets(tried, ask), (addresses) =>
-    ask('people', { addresses }),
+  const found = await classify(parsed.mail, dryRunRuleSets(tried, callMain), (addresses) =>
+    callMain('people', { addresses }),
   );
   const results = mail.zone === 'outside' ? writtenResults(parsed.mail.entity.header, hostname) : null;
   const classified = results ? { ...found, mail: withResults(found.mail, results) } : found;
@@ -109,8 +112,8 @@ export async function dryRunMessage({ mail, tried, hostname, atMs }: Trial, ask:
   const { facts, recipientFacts } = classified.mail;
   const looksAt = new Map<string, readonly string[]>();
   for (const [address, methods] of keysToFind(classified.mail, bookOf))
-    looksAt.set(address, (await ask('keySources', { address, methods })).sources);
-  const deps = { mail: classified.mail, facts: classified.facts, ask };
+    looksAt.set(address, (await callMain('keySources', { address, methods })).sources);
+  const deps = { mail: classified.mail, facts: classified.facts, callMain };
   const recipients = planMail(classified.mail, bookOf).map(async (plan) => {
     const { book } = bookOf(plan.recipient);
     const recipient = recipientFacts.get(plan.recipient);

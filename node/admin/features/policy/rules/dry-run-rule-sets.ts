@@ -1,7 +1,7 @@
 /** The rule books of a dry run: those in force, and the one that is tried in the place of its owner's. */
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import type { Ask, AskFacts, DecidingBook } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
 export interface CandidateRuleSet {
   /** The organisation whose book it is; null: the common one. */
@@ -11,12 +11,12 @@ export interface CandidateRuleSet {
 
 export function dryRunRuleSets(
   { owner, book }: CandidateRuleSet,
-  ask: Ask,
-): AskFacts<{ readonly book: CompiledRuleSet }> {
+  callMain: CallMain,
+): RequestFacts<{ readonly book: CompiledRuleSet }> {
   const tried = { book: compileRuleSet(book) };
   return async (query) => {
-    const facts = await ask('facts', { ...query, ruleBooks: [] });
-    const policyFor = ({ organisation, position }: DecidingBook): { readonly book: CompiledRuleSet } => {
+    const facts = await callMain('facts', { ...query, ruleBooks: [] });
+    const policyFor = ({ organisation, position }: RuleSetRef): { readonly book: CompiledRuleSet } => {
       const inForce = facts.newRuleBooks.find((sent) => sent.position === position);
       if (!inForce) throw new Error('facts without their rule book');
       const isTried = owner === null ? inForce.owner === null : organisation === owner;

@@ -36,7 +36,11 @@ export function directoryService(
   const { directory, people, reach } = deps.models;
   // What a directory answered when it was asked is not in the log: the past has the imported lists only.
   const query: DirectoryCache = deps.past
-    ? { ask: async () => {}, saidOf: () => [], about: (address) => directory.about(reach.namesOf(address)) }
+    ? {
+        ask: async () => {},
+        factsByDirectory: () => [],
+        about: (address) => directory.about(reach.namesOf(address)),
+      }
     : deps.people;
   return {
     async lists(): Promise<{
@@ -56,7 +60,7 @@ export function directoryService(
       const address = addressOf(written);
       await query.ask([address]);
       const names = reach.namesOf(address);
-      return userView(deps.models, names, query.about(address), query.saidOf(address));
+      return userView(deps.models, names, query.about(address), query.factsByDirectory(address));
     },
     /** What a directory server has now, as a file to be previewed and imported. Changes nothing here. */
     read(request: ServerRequest): Promise<ReadFile> {

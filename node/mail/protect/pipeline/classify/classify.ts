@@ -6,7 +6,7 @@ import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import { storeTlsReport } from '../../tls-received/store-report.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
-import type { AskFacts, PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
+import type { PolicyContext, PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
 import { planMail } from '../plan/decide.ts';
 import { waitForDirectory, withFailedLookups } from '../plan/pending-lookups.ts';
 import { findKeys } from './find-keys.ts';
@@ -19,20 +19,20 @@ export interface Classification extends PolicyContext<PolicySnapshot> {
 /** Also searches for recipient keys that a rule needs and that are not known yet. */
 export async function classifyWithKeys(
   parsed: ParsedMail,
-  askFacts: AskFacts<PolicySnapshot>,
-  { ask, settings }: PipelinePorts,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  { callMain, settings }: PipelinePorts,
 ): Promise<Classification> {
-  const askPeople = (addresses: readonly string[]): Promise<null> => ask('people', { addresses });
-  const first = await classify(parsed, askFacts, askPeople);
-  const bookOf = (recipient: string): CompiledRuleSet => first.policyOf(recipient).book;
+  const lookUpUsers = (addresses: readonly string[]): Promise<null> => callMain('people', { addresses });
+  const first = await classify(parsed, requestFacts, lookUpUsers);
+  const ruleSetFor = (recipient: string): CompiledRuleSet => first.policyOf(recipient).book;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
   if (hasUnknownUser(first.mail))
-    waitForDirectory(planMail(first.mail, bookOf), parsed.header.session.receivedAtMs, Date.now());
-  const wanted = keysToFind(first.mail, bookOf);
+    waitForDirectory(planMail(first.mail, ruleSetFor), parsed.header.session.receivedAtMs, Date.now());
+  const wanted = keysToFind(first.mail, ruleSetFor);
   const messageId = firstValue(parsed.entity.header, 'message-id');
   const name = { spoolId: parsed.header.spoolId, messageId };
-  const { mayHaveChanged, failed } = await findKeys(wanted, name, Date.now(), ask);
-  const known = mayHaveChanged ? await classify(parsed, askFacts, askPeople) : first;
+  const { mayHaveChanged, failed } = await findKeys(wanted, name, Date.now(), callMain);
+  const known = mayHaveChanged ? await classify(parsed, requestFacts, lookUpUsers) : first;
   const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';
   return { ...known, mail: withFailedLookups(known.mail, failed, allowsUnencrypted) };
 }

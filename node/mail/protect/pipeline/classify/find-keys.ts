@@ -18,7 +18,7 @@ import { standaloneRevocations } from '#node/formats/crypto/openpgp/standalone-r
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FoundKeys, KeyUpdateJob, MailName } from '../contracts/discovered-keys.ts';
-import type { Ask } from '../contracts/requests.ts';
+import type { CallMain } from '../contracts/requests.ts';
 
 const KEYS_MAX = 10; // Per user and server: the current key and older ones.
 
@@ -34,26 +34,26 @@ export async function findKeys(
   wanted: ReadonlyMap<string, readonly SignMethod[]>,
   mail: MailName,
   atMs: number,
-  ask: Ask,
+  callMain: CallMain,
 ): Promise<SearchResult> {
   const failed = new Map<string, FailedLookup>();
   const searches = [...wanted].map(async ([address, methods]) => {
-    const { sources, waitMs, hasKey = false } = await ask('keySources', { address, methods });
-    const untilMs = performance.now() + waitMs;
+    const { sources, waitMs, hasKey = false } = await callMain('keySources', { address, methods });
+    const deadlineMs = performance.now() + waitMs;
     const errors: string[] = [];
     for (const source of sources) {
-      const withinMs = Math.ceil(untilMs - performance.now());
-      const answer = withinMs > 0 ? await ask('askKeySource', { source, address, withinMs }) : null;
-      if (answer?.kind !== 'answered') {
-        errors.push(`${source}: ${answer?.why ?? 'not asked in time'}`);
+      const withinMs = Math.ceil(deadlineMs - performance.now());
+      const response = withinMs > 0 ? await callMain('askKeySource', { source, address, withinMs }) : null;
+      if (response?.kind !== 'answered') {
+        errors.push(`${source}: ${response?.why ?? 'not asked in time'}`);
         continue;
       }
-      const { certificates, openPgp } = answer.found;
-      const keys = await readOpenPgp(openPgp, address, atMs, ask);
+      const { certificates, openPgp } = response.found;
+      const keys = await readOpenPgp(openPgp, address, atMs, callMain);
       const found = { address, source, mail, certificates: certificatesIn(certificates), openPgp: keys };
-      const { possible } = await ask('foundKeys', found);
+      const { possible } = await callMain('foundKeys', found);
       if (possible.some((method) => methods.includes(method))) return true;
-      if (answer.incomplete) errors.push(`${source}: ${answer.incomplete}`);
+      if (response.incomplete) errors.push(`${source}: ${response.incomplete}`);
     }
     if (errors.length > 0)
       failed.set(address, { failure: 'key-lookup-failed', methods, why: errors.join('; ') });
@@ -66,9 +66,9 @@ export async function findKeys(
 export async function importKeyUpdates(
   { newsOf: fingerprint, address, source, files }: KeyUpdateJob,
   atMs: number,
-  ask: Ask,
+  callMain: CallMain,
 ): Promise<void> {
-  const known = await ask('partnerKey', { fingerprint });
+  const known = await callMain('partnerKey', { fingerprint });
   if (!known) return;
   let merged = known;
   for (const file of files.slice(0, KEYS_MAX)) {
@@ -80,7 +80,7 @@ export async function importKeyUpdates(
   }
   if (merged === known) return;
   const openPgp = [foundKeyOf(await describeKey(merged, atMs))];
-  await ask('foundKeys', { address, source, mail: null, certificates: [], openPgp });
+  await callMain('foundKeys', { address, source, mail: null, certificates: [], openPgp });
 }
 
 type FoundKey = FoundKeys['openPgp'][number];
@@ -95,20 +95,20 @@ async function readOpenPgp(
   files: readonly Uint8Array[],
   address: string,
   atMs: number,
-  ask: Ask,
+  callMain: CallMain,
 ): Promise<FoundKey[]> {
   const found: FoundKey[] = [];
-  const known = files.length === 0 ? [] : (await ask('openPgpSigners', { addresses: [address] })).keys;
+  const known = files.length === 0 ? [] : (await callMain('openPgpSigners', { addresses: [address] })).keys;
   for (const file of files.slice(0, KEYS_MAX)) {
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
     for (const { fingerprint, publicKey } of keys.slice(0, KEYS_MAX)) {
       const ours = known.find((item) => item.fingerprint === fingerprint);
       // A server's copy may be stale or incomplete, so it is merged with ours. A new key is accepted for this address
       // only.
-      const counts = ours
+      const accepted = ours
         ? await mergeKey(ours.publicKey, publicKey, atMs)
         : keyOfAddress(publicKey, address);
-      const key = counts && (await describeKey(counts, atMs));
+      const key = accepted && (await describeKey(accepted, atMs));
       if (key && (ours || isUsable(key))) found.push(foundKeyOf(key));
     }
   }

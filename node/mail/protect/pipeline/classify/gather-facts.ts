@@ -16,20 +16,20 @@ import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
 import { requiredKeys } from '#domain/policy/required-keys.ts';
 import { wellFormed } from '../content/content.ts';
 import { filesAndPackages, hasWinmail, unpacked } from '../content/winmail.ts';
-import type { AskFacts, PolicyContext } from '../contracts/requests.ts';
+import type { PolicyContext, RequestFacts } from '../contracts/requests.ts';
 
 /** Queries the directories for these addresses. The next facts response includes the results. */
-export type AskPeople = (addresses: readonly string[]) => Promise<unknown>;
+export type LookUpUsers = (addresses: readonly string[]) => Promise<unknown>;
 
-interface Classified<Book> extends PolicyContext<Book> {
+interface Classified<Policy> extends PolicyContext<Policy> {
   readonly mail: ClassifiedMail;
 }
 
-export async function classify<Book extends { readonly book: CompiledRuleSet }>(
+export async function classify<Policy extends { readonly book: CompiledRuleSet }>(
   parsed: ParsedMail,
-  askFacts: AskFacts<Book>,
-  askPeople: AskPeople,
-): Promise<Classified<Book>> {
+  requestFacts: RequestFacts<Policy>,
+  lookUpUsers: LookUpUsers,
+): Promise<Classified<Policy>> {
   const { header, octets, entity } = parsed;
   const repaired = header.session.zone === 'inside' ? wellFormed(parsed, true) : parsed;
   // Rules see the contents of a `winmail.dat`.
@@ -47,18 +47,18 @@ export async function classify<Book extends { readonly book: CompiledRuleSet }>(
   const lookedUp = new Set<string>();
   // Usually one pass. More are needed for addresses that only the rules mention, and for directory lookups.
   for (;;) {
-    const known = await askFacts({ ...request, recipients: [...own, ...others] });
+    const known = await requestFacts({ ...request, recipients: [...own, ...others] });
     const commands = effectiveCommands(known.policy.book.book.commands);
     const classified = classifyMail(inspected, known.facts, commands);
     const { recipientFacts } = classified;
-    const bookOf: RuleSetFor = (address) => known.policyOf(address).book;
-    const people = peopleIn(classified, bookOf).filter((address) => !lookedUp.has(address));
+    const ruleSetFor: RuleSetFor = (address) => known.policyOf(address).book;
+    const people = addressesToLookUp(classified, ruleSetFor).filter((address) => !lookedUp.has(address));
     if (people.length > 0) {
       for (const address of people) lookedUp.add(address);
-      await askPeople(people);
+      await lookUpUsers(people);
       continue;
     }
-    const named = namedBy(classified, bookOf);
+    const named = addressesInRules(classified, ruleSetFor);
     const missing = named.filter((address) => !recipientFacts.has(address));
     if (missing.length > 0) {
       others = [...others, ...missing];
@@ -81,42 +81,47 @@ const encodedMultiparts = (root: MimeEntity): AttachmentFacts[] =>
     .map(({ contentType }) => ({ name: '', type: contentType.value, isOpaque: true }));
 
 /** The addresses that a rule needs a directory lookup for. */
-function peopleIn({ header, facts, recipientFacts }: ClassifiedMail, bookOf: RuleSetFor): string[] {
+function addressesToLookUp(
+  { header, facts, recipientFacts }: ClassifiedMail,
+  ruleSetFor: RuleSetFor,
+): string[] {
   const recipients = header.portalCopy ? [] : header.envelope.recipients;
   const people = recipients.flatMap(({ address }) => {
     const recipient = recipientFacts.get(address);
     return recipient
-      ? requiredDirectoryLookups(bookOf(address), facts, recipient, header.pastRules ?? [])
+      ? requiredDirectoryLookups(ruleSetFor(address), facts, recipient, header.pastRules ?? [])
       : [];
   });
   return [...new Set(people)];
 }
 
 /** The addresses other than the recipients that the applicable rules refer to. */
-function namedBy(
+function addressesInRules(
   { header, facts, recipientFacts }: ClassifiedMail,
-  bookOf: RuleSetFor,
-  words?: readonly ('forward' | 'alert')[],
+  ruleSetFor: RuleSetFor,
+  actions?: readonly ('forward' | 'alert')[],
 ): string[] {
   const recipients = header.portalCopy ? [] : header.envelope.recipients;
   const named = recipients.flatMap(({ address }) => {
     const recipient = recipientFacts.get(address);
     return recipient
-      ? referencedAddresses(bookOf(address), facts, recipient, header.pastRules ?? [], words)
+      ? referencedAddresses(ruleSetFor(address), facts, recipient, header.pastRules ?? [], actions)
       : [];
   });
   return [...new Set(named)];
 }
 
 /** The recipients whose missing keys would affect the decision, with the relevant methods. */
-export function keysToFind(mail: ClassifiedMail, bookOf: RuleSetFor): Map<string, readonly SignMethod[]> {
+export function keysToFind(mail: ClassifiedMail, ruleSetFor: RuleSetFor): Map<string, readonly SignMethod[]> {
   const { header, facts, recipientFacts } = mail;
   const wanted = new Map<string, readonly SignMethod[]>();
   const own = header.envelope.recipients.map(({ address }) => address);
-  for (const address of header.portalCopy ? [] : new Set([...own, ...namedBy(mail, bookOf, ['forward'])])) {
+  for (const address of header.portalCopy
+    ? []
+    : new Set([...own, ...addressesInRules(mail, ruleSetFor, ['forward'])])) {
     const recipient = recipientFacts.get(address);
     if (!recipient) throw new Error('no facts for a recipient');
-    const methods = requiredKeys(bookOf(address), facts, recipient, header.pastRules ?? []);
+    const methods = requiredKeys(ruleSetFor(address), facts, recipient, header.pastRules ?? []);
     if (methods.length > 0) wanted.set(address, methods);
   }
   return wanted;

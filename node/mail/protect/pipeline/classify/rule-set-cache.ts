@@ -6,19 +6,25 @@
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { referencedFields } from '#domain/policy/decision-record.ts';
 import { effectiveCommands } from '#domain/policy/key-commands.ts';
-import type { Ask, AskFacts, FactsResponse, PolicySnapshot, SentRuleBook } from '../contracts/requests.ts';
+import type {
+  CallMain,
+  FactsResponse,
+  PolicySnapshot,
+  RequestFacts,
+  SentRuleSet,
+} from '../contracts/requests.ts';
 
-type PolicyContext = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleBook, 'owner'>>;
+type PolicyContext = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleSet, 'owner'>>;
 
-export function ruleSetCache(ask: Ask): AskFacts<PolicySnapshot> {
+export function ruleSetCache(callMain: CallMain): RequestFacts<PolicySnapshot> {
   let latest: PolicyContext = new Map();
   let latestOwners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'> = { domainOwners: {} };
   return async (request) => {
     // Take a snapshot: another message may update the cache while this request is in flight.
     const known = latest;
     const { domainOwners, ownersEdition } = latestOwners;
-    const answer = await ask('facts', { ...request, ruleBooks: [...known.keys()], ownersEdition });
-    const facts = answer.ownersEdition === ownersEdition ? { ...answer, domainOwners } : answer;
+    const response = await callMain('facts', { ...request, ruleBooks: [...known.keys()], ownersEdition });
+    const facts = response.ownersEdition === ownersEdition ? { ...response, domainOwners } : response;
     latestOwners = { domainOwners: facts.domainOwners, ownersEdition: facts.ownersEdition };
     const sent = new Map(facts.newRuleBooks.map((book) => [book.position, snapshotOf(book)]));
     if (sent.size > 0) latest = withNewer(latest, sent);
@@ -42,7 +48,7 @@ function withNewer(known: PolicyContext, sent: PolicyContext): PolicyContext {
   return new Map([...[...known].filter(([, { owner }]) => !replaced.has(owner)), ...sent]);
 }
 
-function snapshotOf({ owner, position, book }: SentRuleBook): PolicySnapshot & Pick<SentRuleBook, 'owner'> {
+function snapshotOf({ owner, position, book }: SentRuleSet): PolicySnapshot & Pick<SentRuleSet, 'owner'> {
   const commands = new Set(Object.values(effectiveCommands(book.commands)).flat());
   return { owner, book: compileRuleSet(book), position, commands, fields: referencedFields(book) };
 }

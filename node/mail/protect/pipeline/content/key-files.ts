@@ -20,12 +20,12 @@ const NONE: KeyFiles = { smime: [], openpgp: [] };
 /** The key files that the plans require. */
 export async function keyFilesFor(
   { facts, plans }: PlannedMail,
-  ports: Pick<PipelinePorts, 'ask'>,
+  ports: Pick<PipelinePorts, 'callMain'>,
 ): Promise<KeyFiles> {
   const kinds = keyKindsOf(plans);
   const { author } = facts;
   if (kinds.length === 0 || author === null) return NONE;
-  const { certificates, openPgp } = await ports.ask('keysToSend', { address: author, kinds });
+  const { certificates, openPgp } = await ports.callMain('keysToSend', { address: author, kinds });
   return {
     smime:
       certificates.length === 0

@@ -97,7 +97,7 @@ function htmlPart(part: MailContent): ProtectedPart | null {
 }
 
 /** Whether there is markup, even inside `winmail.dat`, that a mail client might render on one page with adjacent text. */
-export function holdsMarkup(entity: MimeEntity): boolean {
+export function containsMarkup(entity: MimeEntity): boolean {
   return [...entitiesOf(entity)].some(
     (part) =>
       part.children.length === 0 &&
@@ -114,7 +114,7 @@ export function holdsMarkup(entity: MimeEntity): boolean {
  */
 export function leftClosedIn({ octets, entity }: MailContent, why?: LeftClosed['why']): LeftClosed[] {
   const found: LeftClosed[] = [];
-  const hasMarkup = holdsMarkup(entity);
+  const hasMarkup = containsMarkup(entity);
   const collect = (part: MimeEntity, inMail: boolean): void => {
     const protection = protectedPart({ octets, entity: part });
     if (protection === null) {

@@ -24,12 +24,12 @@ interface Unpacked {
 }
 
 /** Cached, because the rules and every copy of the message need the same result. */
-const known = new WeakMap<MimeEntity, Unpacked>();
+const cache = new WeakMap<MimeEntity, Unpacked>();
 
 /** Returns the message unchanged if it has no `winmail.dat`. */
 export function unpacked(mail: MailContent): Unpacked {
-  const found = known.get(mail.entity) ?? unpack(mail, false);
-  known.set(mail.entity, found);
+  const found = cache.get(mail.entity) ?? unpack(mail, false);
+  cache.set(mail.entity, found);
   return found;
 }
 

@@ -8,7 +8,7 @@ import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import type { Ask } from './requests.ts';
+import type { CallMain } from './requests.ts';
 
 /** A spooled message to process. */
 export interface SpooledJob {
@@ -49,7 +49,7 @@ export interface OutgoingQueue {
 
 export interface PipelinePorts {
   readonly settings: PipelineSettings;
-  readonly ask: Ask;
+  readonly callMain: CallMain;
   readonly keys: KeysPort;
   readonly pdfKeys: PdfKeysPort;
   readonly makePdf: MakePdf;

@@ -9,13 +9,13 @@ import type { HeldRecipient, OutgoingMail, ProtectedMail, ReturnedRecipient } fr
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
-import type { DecidingBook } from './requests.ts';
+import type { RuleSetRef } from './requests.ts';
 
 export interface RecipientReport {
   readonly recipient: string;
   readonly rule: string | null;
   /** The rule set that made the decision, if any. */
-  readonly ruleBook?: DecidingBook;
+  readonly ruleBook?: RuleSetRef;
   readonly reasons: readonly string[];
   /** The same reasons as codes; absent if the rules did not make the decision. */
   readonly reasonCodes?: readonly Reason[];

@@ -48,7 +48,7 @@ export interface SenderFacts {
 }
 
 /** Identifies the rule set behind a decision, so that it can be replayed. */
-export interface DecidingBook {
+export interface RuleSetRef {
   /** The organisation that it applies to, even if it is the shared rule set. */
   readonly organisation: string;
   /** The log position of its publication. */
@@ -56,7 +56,7 @@ export interface DecidingBook {
 }
 
 /** A rule set that the worker has not cached yet. */
-export interface SentRuleBook {
+export interface SentRuleSet {
   /** The owning organisation; null for the shared rule set. A newer set with the same owner replaces it. */
   readonly owner: string | null;
   readonly position: string;
@@ -65,7 +65,7 @@ export interface SentRuleBook {
 
 export interface RecipientKeys {
   readonly address: string;
-  readonly ruleBook: DecidingBook;
+  readonly ruleBook: RuleSetRef;
   /** The language of the status and of notices. It is not known for external recipients. */
   readonly language: Language;
   /** Custom notice texts of the recipient's mail domain, if any. */
@@ -130,8 +130,8 @@ export interface FactsResponse {
   /** Changes whenever cached certificate validation results may have become stale. */
   readonly knowledge: string;
   /** The rule set for message-level settings, such as commands. Each recipient has its own `ruleBook`. */
-  readonly ruleBook: DecidingBook;
-  readonly newRuleBooks: readonly SentRuleBook[];
+  readonly ruleBook: RuleSetRef;
+  readonly newRuleBooks: readonly SentRuleSet[];
   /** The organisation of each mail domain; empty if there is only one organisation. */
   readonly domainOwners: Readonly<Record<string, string>>;
   /** Changes with `domainOwners`; absent if there is only one organisation. */
@@ -212,15 +212,18 @@ export interface Requests {
   mailSigning: [{ version: string }, MailSigning | null];
 }
 
-export type Ask = <Q extends keyof Requests>(request: Q, params: Requests[Q][0]) => Promise<Requests[Q][1]>;
+export type CallMain = <Q extends keyof Requests>(
+  request: Q,
+  params: Requests[Q][0],
+) => Promise<Requests[Q][1]>;
 
-export const ruleBookOf = ({ recipients, ruleBook }: FactsResponse, recipient: string): DecidingBook =>
+export const ruleSetRefOf = ({ recipients, ruleBook }: FactsResponse, recipient: string): RuleSetRef =>
   withAddress(recipients, recipient)?.ruleBook ?? ruleBook;
 
 /** Everyone who gets a copy of a message: its recipients, and the delegates of absent ones. */
 export function keysByAddress({ recipients }: Pick<FactsResponse, 'recipients'>): Map<string, RecipientKeys> {
-  const deputies = recipients.flatMap(({ absent }) => absent?.readers ?? []);
-  return new Map([...deputies, ...recipients].map((item) => [item.address, item]));
+  const delegates = recipients.flatMap(({ absent }) => absent?.readers ?? []);
+  return new Map([...delegates, ...recipients].map((item) => [item.address, item]));
 }
 
 /** The messages to recall and their mailboxes, as identified by the notice. */
@@ -337,16 +340,18 @@ export type PdfPasswordResponse = PdfLanguages &
       }
   );
 
-export interface PolicyContext<Book> {
+export interface PolicyContext<Policy> {
   readonly facts: FactsResponse;
   /** The policy of the organisation that owns the message. Its message-level settings apply. */
-  readonly policy: Book;
+  readonly policy: Policy;
   /** The policy that applies to a recipient. */
-  policyOf(recipient: string): Book;
+  policyOf(recipient: string): Policy;
 }
 
 /** Gets the policy and keys for everyone in the envelope, all from the same log position. */
-export type AskFacts<Book> = (request: Omit<FactsRequest, 'ruleBooks'>) => Promise<PolicyContext<Book>>;
+export type RequestFacts<Policy> = (
+  request: Omit<FactsRequest, 'ruleBooks'>,
+) => Promise<PolicyContext<Policy>>;
 
 export interface PolicySnapshot {
   readonly book: CompiledRuleSet;

@@ -35,7 +35,7 @@ export async function reportAttachedCertificates(mail: MailContent, context: Ope
     (item) => !isCa(item) && bindsAddress(item, from) && allowsMailUsage(item, 'encrypt'),
   );
   if (!senderCertificate) return;
-  await announce(context.ports.ask, {
+  await announce(context.ports.callMain, {
     address: from,
     capabilities: null,
     certificate: senderCertificate.sha256,

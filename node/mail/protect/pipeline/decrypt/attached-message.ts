@@ -53,12 +53,12 @@ export async function openAttached(part: MailContent, context: OpenContext, open
   const safe = restored && disarmUnproven(restored, layers, scratch);
   const inside = safe && entityOf(joinOctets([octetsOf(forwardedFields(part)), CRLF, safe.octets]));
   if (!safe || !inside) {
-    const closed = encrypted.map((layer) => partOf(notShown(layer)));
-    return { layers: closed, content: null, left: closed.length > 0 ? left : leftClosedIn(part) };
+    const undecrypted = encrypted.map((layer) => partOf(notShown(layer)));
+    return { layers: undecrypted, content: null, left: undecrypted.length > 0 ? left : leftClosedIn(part) };
   }
-  const isProven = !isUnproven(layers);
+  const isAuthenticated = !isUnproven(layers);
   const marked = layers.map((layer) =>
-    layer.kind === 'encrypted' && !layer.authenticated && isProven
+    layer.kind === 'encrypted' && !layer.authenticated && isAuthenticated
       ? { ...layer, signedInside: true as const }
       : layer,
   );

@@ -22,7 +22,7 @@ import {
 } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { MailContent } from '../content/content.ts';
 import type { SentKey } from '../contracts/discovered-keys.ts';
-import type { Ask, Requests } from '../contracts/requests.ts';
+import type { CallMain, Requests } from '../contracts/requests.ts';
 import type { OpenContext, Opened } from './layer.ts';
 import { openLayers } from './unwrap-layers.ts';
 
@@ -30,9 +30,9 @@ const ATTACHED_MAX = 4; // One is usual.
 const KEY_BYTES_MAX = 256 * 1024; // Ten times the size of a key with many subkeys. Third-party signatures are dropped anyway.
 
 /** The problems that an included key can resolve. An `expired` key may have been extended. */
-const KEY_WANTED: readonly (SignatureProblem | undefined)[] = ['signer-key-unknown', 'expired'];
+const FIXABLE_BY_KEY: readonly (SignatureProblem | undefined)[] = ['signer-key-unknown', 'expired'];
 /** The problems that still imply a cryptographically correct signature by this key. */
-const PROVEN: readonly (SignatureProblem | undefined)[] = [
+const CORRECTLY_SIGNED: readonly (SignatureProblem | undefined)[] = [
   'not-trusted',
   'expired',
   'future-dated',
@@ -50,15 +50,16 @@ export async function openWithSentKeys(mail: MailContent, context: OpenContext):
   if (from === null || sent.length === 0) return opened;
   const updates = await updatesIn(sent, from, context);
   if (updates.length === 0) return opened;
-  const result = KEY_WANTED.includes(signatureOf(opened)?.problem)
+  const result = FIXABLE_BY_KEY.includes(signatureOf(opened)?.problem)
     ? await reopenWithKeys(updates, opened, mail, context)
     : opened;
   const signature = signatureOf(result);
   // Keys from a message that was altered in transit are ignored.
-  if (signature && signature.outcome === 'not-verified' && !PROVEN.includes(signature.problem)) return result;
+  if (signature && signature.outcome === 'not-verified' && !CORRECTLY_SIGNED.includes(signature.problem))
+    return result;
   for (const key of updates) {
     const { fingerprint, origin, status } = key;
-    await context.ports.ask('sentKey', {
+    await context.ports.callMain('sentKey', {
       address: from,
       fingerprint,
       origin,
@@ -78,7 +79,7 @@ async function reopenWithKeys(
   mail: MailContent,
   context: OpenContext,
 ): Promise<Opened> {
-  const ports = { ...context.ports, ask: withExtraKeys(context.ports.ask, updates) };
+  const ports = { ...context.ports, callMain: withExtraKeys(context.ports.callMain, updates) };
   const again = await openLayers(mail, { ...context, ports });
   return again.content === null && before.content !== null ? before : again;
 }
@@ -89,17 +90,17 @@ const signatureOf = ({ layers }: Opened): Signature | undefined =>
   layers.findLast((layer): layer is Signature => layer.kind === 'signed' && layer.technology === 'openpgp');
 
 /** Adds the message's keys after the known ones, so that an operator's trust decision takes precedence. */
-function withExtraKeys(ask: Ask, updates: readonly Found[]): Ask {
+function withExtraKeys(callMain: CallMain, updates: readonly Found[]): CallMain {
   return async (request, params) => {
-    const answer = await ask(request, params);
-    if (request !== 'openPgpSigners') return answer;
-    const { keys } = answer as Requests['openPgpSigners'][1];
+    const response = await callMain(request, params);
+    if (request !== 'openPgpSigners') return response;
+    const { keys } = response as Requests['openPgpSigners'][1];
     const others = keys.filter(({ fingerprint }) => !updates.some((key) => key.fingerprint === fingerprint));
     const all = [
       ...others,
       ...updates.map(({ publicKey, fingerprint, trusted }) => ({ publicKey, fingerprint, trusted })),
     ];
-    return { keys: all } as typeof answer;
+    return { keys: all } as typeof response;
   };
 }
 
@@ -107,17 +108,17 @@ function withExtraKeys(ask: Ask, updates: readonly Found[]): Ask {
 export async function updatesIn(
   sent: readonly (OpenPgpKeyDescription & Pick<SentKey, 'origin'>)[],
   from: string,
-  { ports, atMs }: { readonly ports: { readonly ask: Ask }; readonly atMs: number },
+  { ports, atMs }: { readonly ports: { readonly callMain: CallMain }; readonly atMs: number },
 ): Promise<Found[]> {
-  const { keys } = await ports.ask('openPgpSigners', { addresses: [from] });
+  const { keys } = await ports.callMain('openPgpSigners', { addresses: [from] });
   const updates: Found[] = [];
   for (const key of sent) {
     const known = keys.find(({ fingerprint }) => fingerprint === key.fingerprint);
     if (!known) updates.push({ ...key, trusted: false });
     else {
-      const whole = await mergeKey(known.publicKey, key.publicKey, atMs);
+      const merged = await mergeKey(known.publicKey, key.publicKey, atMs);
       const { trusted } = known;
-      if (whole) updates.push({ ...(await describeKey(whole, atMs)), origin: key.origin, trusted });
+      if (merged) updates.push({ ...(await describeKey(merged, atMs)), origin: key.origin, trusted });
     }
   }
   return updates;
@@ -140,22 +141,22 @@ async function keysIn(
     .filter(isOpenPgpKeyFile)
     .slice(0, ATTACHED_MAX)
     .map((part) => ({ origin: 'mail' as const, bytes: gather(decodedBody(inner.octets, part)) }));
-  const inHeader = isReply(outer) ? null : autocryptKey(outer.entity.header, from);
+  const inHeader = isAutoReply(outer) ? null : autocryptKey(outer.entity.header, from);
   const files = [...attached, ...(inHeader ? [{ origin: 'autocrypt' as const, bytes: inHeader }] : [])];
   const found = new Map<string, OpenPgpKeyDescription & Pick<SentKey, 'origin'>>();
   for (const { origin, bytes } of files.filter((file) => file.bytes.length <= KEY_BYTES_MAX)) {
     const { keys } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: true });
     for (const key of keys) {
-      const names = key.addresses.some((item) => addressKey(item) === addressKey(from));
+      const hasAddress = key.addresses.some((item) => addressKey(item) === addressKey(from));
       // An attached key takes precedence: it is complete, whereas Autocrypt has a minimal form.
-      if (names && !found.has(key.fingerprint)) found.set(key.fingerprint, { ...key, origin });
+      if (hasAddress && !found.has(key.fingerprint)) found.set(key.fingerprint, { ...key, origin });
     }
   }
   return [...found.values()];
 }
 
 /** Automatic replies say nothing about the user's own mail client (Autocrypt Level 1 §2.3). */
-function isReply({ entity }: MailContent): boolean {
+function isAutoReply({ entity }: MailContent): boolean {
   const submitted = firstValue(entity.header, 'auto-submitted') ?? '';
   return entity.contentType.value === 'multipart/report' || /^auto-replied\b/i.test(submitted);
 }

@@ -50,20 +50,20 @@ export function decryptMail(
 }
 
 export async function openMail(
-  given: ClassifiedMail,
+  received: ClassifiedMail,
   facts: FactsResponse,
   policyFor: (recipient: string) => OpenPolicy,
   ports: PipelinePorts,
 ): Promise<OpenedMail> {
-  const mail = given.facts.zone === 'outside' ? withoutWrapping(given) : given;
+  const mail = received.facts.zone === 'outside' ? withoutWrapping(received) : received;
   const versions = new Map<string, Version>();
   const asReceived: Version = {
-    octets: given.octets,
-    entity: given.entity,
+    octets: received.octets,
+    entity: received.entity,
     verdict: NO_PROTECTION,
     opened: false,
   };
-  const asWritten = { ...asReceived, verdict: withWriter(given) };
+  const asWritten = { ...asReceived, verdict: withWriter(received) };
   const shared = new Map<string, Version>();
   const byCacheKey = new Map<string, Version>();
   const budget = newBudget();
@@ -102,12 +102,12 @@ export async function openMail(
     const version = versionOf(mail, opened, asWritten, { ports, unpacks: unpackWinmail !== 'never' });
     if (!opened.layers.some((layer) => layer.kind === 'encrypted')) forAll = version; // No private key was needed.
     const key = facts.recipients.length > 1 ? keyOf(version) : ''; // Reads the whole message.
-    const same = shared.get(key) ?? version;
-    shared.set(key, same);
-    byCacheKey.set(cacheKey, same);
-    versions.set(recipient.address, same);
+    const deduplicated = shared.get(key) ?? version;
+    shared.set(key, deduplicated);
+    byCacheKey.set(cacheKey, deduplicated);
+    versions.set(recipient.address, deduplicated);
   }
-  return { ...given, versions };
+  return { ...received, versions };
 }
 
 /** Hashes everything about a recipient that affects decryption. Recipients with only domain keys, or none, share a key. */
@@ -163,10 +163,10 @@ function versionOf(
   // One of several ciphertexts may be an attacker's, whose HTML must not exfiltrate the plaintext of another. An
   // OpenPGP file is decrypted even next to HTML, and may turn out to be a `winmail.dat`.
   const isMixed = encrypted.length > 1 || (hasUntrustedParts && encrypted[0]?.technology === 'openpgp');
-  const isFresh = readable.mail !== null && readable.notes.length > 0;
-  const harmless =
-    readable.mail && isFresh && isMixed ? disarmed(readable.mail, scratch, isWinmail) : readable.mail;
-  const parsed = harmless && disarmUnproven(harmless, layers, scratch, isWinmail);
+  const wasUnpacked = readable.mail !== null && readable.notes.length > 0;
+  const sanitised =
+    readable.mail && wasUnpacked && isMixed ? disarmed(readable.mail, scratch, isWinmail) : readable.mail;
+  const parsed = sanitised && disarmUnproven(sanitised, layers, scratch, isWinmail);
   const coversHeader = restored.scheme === 'hp' || restored.scheme === 'wrapped';
   const notes = readable.notes.length > 0 && { notes: readable.notes, unpacked: true };
   const hidesSubject = parsed !== null && isHidden(mail.entity, parsed.entity, layers);

@@ -11,7 +11,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { MailContent } from '../content/content.ts';
 import type { MailName } from '../contracts/discovered-keys.ts';
-import type { Ask, RecipientKeys } from '../contracts/requests.ts';
+import type { CallMain, RecipientKeys } from '../contracts/requests.ts';
 
 /** The encoded size. In a larger message, the entries of a thousand recipients make up a fifth at most. */
 const CACHED_BYTES_MAX = 4 * 1024 * 1024;
@@ -40,7 +40,7 @@ export type Open = (mail: MailContent, context: OpenContext) => Promise<Opened>;
 /** The pipeline ports that decryption needs. */
 export interface OpeningPorts {
   readonly settings: { readonly layout: Pick<Layout, 'scratch'> };
-  readonly ask: Ask;
+  readonly callMain: CallMain;
   readonly keys: UnwrapPort & Pick<KeysPort, 'openPgpSessionKey'>;
 }
 

@@ -27,7 +27,7 @@ function signersOf(context: OpenContext): FindSigners {
     const { from, sender } = context;
     if (from === null) return [];
     const addresses = sender === null ? [from] : [from, sender];
-    return (await context.ports.ask('openPgpSigners', { addresses })).keys;
+    return (await context.ports.callMain('openPgpSigners', { addresses })).keys;
   };
 }
 

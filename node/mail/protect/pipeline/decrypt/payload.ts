@@ -46,19 +46,19 @@ interface PayloadSettings {
 /** Returns null if the content is not accepted or exceeds the MIME limits. */
 export function payloadOf(octets: Octets, settings: PayloadSettings): Payload | null {
   const { scratch, unproven, fileName = '', isFile } = settings;
-  const given = entityOf(octets);
-  const { fields } = given?.entity.header ?? { fields: [] };
-  const describes = fields.some(isMimeField);
-  if (given !== null && describes && !given.entity.defects.includes('header-malformed'))
-    return { mail: given, made: false };
+  const parsed = entityOf(octets);
+  const { fields } = parsed?.entity.header ?? { fields: [] };
+  const hasMimeFields = fields.some(isMimeField);
+  if (parsed !== null && hasMimeFields && !parsed.entity.defects.includes('header-malformed'))
+    return { mail: parsed, made: false };
   // Otherwise, content beyond the header limits is just text, such as a long table without an empty line.
-  if (given === null && beginsWithMimeField(octets)) return null;
+  if (parsed === null && beginsWithMimeField(octets)) return null;
   const result = (pieces: Iterable<Uint8Array>): Payload | null => {
     const mail = entityOfPieces(pieces, scratch);
     return mail && { mail, made: true };
   };
-  if (given !== null && describes && !unproven) {
-    const split = splitAtOddLine(octets, given);
+  if (parsed !== null && hasMimeFields && !unproven) {
+    const split = splitAtMalformedLine(octets, parsed);
     if (split !== null) return result(split.chunks());
   }
   const charset = charsetOf(octets.chunks());
@@ -68,8 +68,8 @@ export function payloadOf(octets: Octets, settings: PayloadSettings): Payload | 
     return result(fileEntity(name, octets.chunks()));
   }
   // A part that starts with an empty line is plain text (RFC 2046 §5.1).
-  if (given !== null && charset === 'us-ascii' && fields.length === 0 && beginsWithEmptyLine(octets)) {
-    return { mail: given, made: false };
+  if (parsed !== null && charset === 'us-ascii' && fields.length === 0 && beginsWithEmptyLine(octets)) {
+    return { mail: parsed, made: false };
   }
   if (charset !== null) return result(textEntity(charset, octets.chunks()));
   const utf16 = octets.sizeBytes <= UTF16_BYTES_MAX ? textOfUtf16(octets.slice(0, octets.sizeBytes)) : null;
@@ -123,7 +123,7 @@ const beginsWithMimeField = (octets: Octets): boolean =>
   /^(?:mime-version|content-type)[ \t]*:/i.test(latin1Text(octets.slice(0, Math.min(100, octets.sizeBytes))));
 
 /** Starts the body at the first header line that is not a field. Returns null if no MIME field precedes it. */
-function splitAtOddLine(octets: Octets, { entity }: MailContent): Octets | null {
+function splitAtMalformedLine(octets: Octets, { entity }: MailContent): Octets | null {
   // The line is either among the fields, or follows them without an empty line.
   const start = entity.header.malformed[0]?.start ?? entity.headerEnd;
   const before = entity.header.fields.filter((field) => field.start < start);

@@ -20,7 +20,7 @@ import { sameText } from '#domain/mail/alternative-text.ts';
 import { type LayerReport, type LeftClosed, notShown, verdictOf } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
-import { holdsMarkup, isTextFile, leftClosedIn, protectedPart } from '../content/protected-part.ts';
+import { containsMarkup, isTextFile, leftClosedIn, protectedPart } from '../content/protected-part.ts';
 import { isEncryptedMessage, openAttached } from './attached-message.ts';
 import { disarmed, disarmUnproven } from './disarm.ts';
 import type { LayerResult, Open, OpenContext, Opened } from './layer.ts';
@@ -49,8 +49,8 @@ export async function openParts(
   if (first === undefined) return null;
   const rest = parts.filter(({ kind }) => kind === 'ordinary' || kind === 'left' || kind === 'attached');
   const untrusted = [...rest, ...parts.filter(({ kind }) => kind === 'signed')];
-  const wrapping = parts.filter((part) => part.kind === 'ordinary' && holdsWrapper(mail, part));
-  const marked = new Set([...untrusted.filter(({ entity }) => holdsMarkup(entity)), ...wrapping]);
+  const wrapping = parts.filter((part) => part.kind === 'ordinary' && containsWrapper(mail, part));
+  const marked = new Set([...untrusted.filter(({ entity }) => containsMarkup(entity)), ...wrapping]);
   // These are not unwrapped next to an attached message, so their HTML cannot be disarmed.
   const hasWrappers =
     wrapping.length > 0 || found.some(({ kind }) => kind === 'message' || kind === 'pgp-mime');
@@ -64,20 +64,20 @@ export async function openParts(
   const signers = new Set<string>();
   const contents = new Map<Part, MailContent>();
   for (const [i, part] of found.entries()) {
-    const end = i < OPENED_MAX ? await openPart(part, steps) : leaveClosed(part, steps);
+    const result = i < OPENED_MAX ? await openPart(part, steps) : leaveClosed(part, steps);
     // Unencrypted siblings make the encryption partial. Signatures on parts never count for the whole message.
-    signers.add(signerOf(end.layers));
-    for (const layer of end.layers)
+    signers.add(signerOf(result.layers));
+    for (const layer of result.layers)
       layers.push(layer.kind === 'encrypted' && rest.length === 0 ? layer : partOf(layer));
-    left.push(...end.left);
-    if (end.content) contents.set(part, end.content);
+    left.push(...result.left);
+    if (result.content) contents.set(part, result.content);
   }
   if (rest.length === 0 && signers.size === 1 && !signers.has('')) layers = layers.map(signedApart);
   for (const part of parts) {
     if (part.kind === 'ordinary') left.push(...leftClosedIn({ ...mail, entity: part.entity }));
   }
   if (contents.size === 0) return { layers, inside: null, unwraps: false, left };
-  const inside = joined(parts, contents, steps);
+  const inside = reassemble(parts, contents, steps);
   return { layers: inside ? layers : layers.map(notShown), inside, unwraps: inside !== null, left };
 }
 
@@ -101,7 +101,7 @@ interface Steps {
 }
 
 /** A mail client may unwrap such a part and show the HTML in it. */
-const holdsWrapper = ({ octets }: MailContent, part: Part): boolean =>
+const containsWrapper = ({ octets }: MailContent, part: Part): boolean =>
   [...entitiesOf(part.entity)].some(
     (entity) =>
       entity.contentType.value === 'multipart/encrypted' || protectedPart({ octets, entity })?.form === 'cms',
@@ -188,7 +188,7 @@ const canDisarm = ({ kind, entity }: Part): boolean =>
   [...entitiesOf(entity)].every((part) =>
     part.children.length > 0
       ? part.contentType.value !== 'multipart/signed'
-      : part.contentType.value === 'text/html' || !holdsMarkup(part),
+      : part.contentType.value === 'text/html' || !containsMarkup(part),
   );
 
 async function openPgpMime(own: MailContent, { context, open }: Steps): Promise<Opened> {
@@ -206,7 +206,7 @@ function leaveClosed(part: Part, steps: Steps): Opened {
 }
 
 /** Reassembles the message with the unwrapped parts. With several texts, HTML is disarmed so that none can exfiltrate another. */
-function joined(
+function reassemble(
   parts: readonly Part[],
   contents: ReadonlyMap<Part, MailContent>,
   { mail, context, marked }: Steps,

@@ -11,7 +11,7 @@ import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.t
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { SignerAnnouncement } from '../contracts/discovered-keys.ts';
-import type { Ask } from '../contracts/requests.ts';
+import type { CallMain } from '../contracts/requests.ts';
 
 const CACHE_TTL_MS = 5 * 60_000; // A deleted external user is learned again within five minutes.
 const CACHE_ENTRIES_MAX = 1000; // Frequent senders, per thread.
@@ -19,22 +19,22 @@ const CACHE_ENTRIES_MAX = 1000; // Frequent senders, per thread.
 /** The last announcement for each address. */
 const lastAnnounced = new LRUCache<string, string>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
-export async function announce(ask: Ask, announced: SignerAnnouncement): Promise<void> {
+export async function announce(callMain: CallMain, announced: SignerAnnouncement): Promise<void> {
   const { address } = announced;
-  const what = summaryOf(announced);
-  if (lastAnnounced.get(address) === what) return;
-  lastAnnounced.set(address, what);
-  await ask('announced', announced);
+  const summary = summaryOf(announced);
+  if (lastAnnounced.get(address) === summary) return;
+  lastAnnounced.set(address, summary);
+  await callMain('announced', announced);
 }
 
 function summaryOf({ capabilities, certificate, forAnswers }: SignerAnnouncement): string {
   const octets = (parameters: Uint8Array | null): string =>
     parameters === null ? '' : Buffer.from(parameters).toString('hex');
-  const reads = capabilities?.map(({ oid, parameters }) => `${oid}=${octets(parameters)}`) ?? [];
-  const answers = forAnswers
+  const algorithms = capabilities?.map(({ oid, parameters }) => `${oid}=${octets(parameters)}`) ?? [];
+  const replyCertificate = forAnswers
     ? createHash('sha256').update(forAnswers.certificate).digest('hex')
     : 'no certificate';
-  return `${certificate} ${answers} ${reads}`;
+  return `${certificate} ${replyCertificate} ${algorithms}`;
 }
 
 /**
@@ -51,14 +51,14 @@ export function certificateForReplies(
 ): SignerAnnouncement['forAnswers'] {
   const { certificate: own, encryptionCertificate: named } = signer;
   if (own === null) return null;
-  const serves = (certificate: X509Certificate): boolean =>
+  const isSuitable = (certificate: X509Certificate): boolean =>
     !isCa(certificate) && allowsMailUsage(certificate, 'encrypt') && bindsAddress(certificate, address);
-  const chosen = [named, own].find((item) => item !== null && serves(item));
+  const chosen = [named, own].find((item) => item !== null && isSuitable(item));
   const found =
     chosen ??
     sent
       .flatMap(readable)
-      .filter((item) => item.subject.key === own.subject.key && serves(item))
+      .filter((item) => item.subject.key === own.subject.key && isSuitable(item))
       .reduce<X509Certificate | null>((a, b) => (a !== null && a.notAfterMs >= b.notAfterMs ? a : b), null);
   return found ? { certificate: found.der, others: sent } : null;
 }

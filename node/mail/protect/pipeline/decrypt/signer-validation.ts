@@ -15,7 +15,7 @@ import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
-import type { Ask } from '../contracts/requests.ts';
+import type { CallMain } from '../contracts/requests.ts';
 import type { OpenContext } from './layer.ts';
 
 const CLOCK_SKEW_MS = 5 * 60_000; // Allows for a TSA's clock running ahead. A time stamp further in the future proves nothing.
@@ -28,11 +28,11 @@ const cache = new LRUCache<string, SignerResult>({ max: CACHE_ENTRIES_MAX, ttl: 
 
 /** `knowledge` is the state version from the message's facts; null bypasses the cache. */
 export async function validateSigner(
-  ask: Ask,
+  callMain: CallMain,
   request: SignerQuery,
   knowledge: string | null,
 ): Promise<SignerResult> {
-  if (knowledge === null) return ask('signer', request);
+  if (knowledge === null) return callMain('signer', request);
   const hash = createHash('sha256');
   for (const der of [request.certificate, ...request.others]) hash.update(`${der.length} `).update(der);
   // A proven signing time is compared with revocation times, so it is not rounded.
@@ -40,9 +40,9 @@ export async function validateSigner(
   const key = `${knowledge} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
   const known = cache.get(key);
   if (known) return known;
-  const answer = await ask('signer', request);
-  cache.set(key, answer);
-  return answer;
+  const response = await callMain('signer', request);
+  cache.set(key, response);
+  return response;
 }
 
 /**
@@ -64,7 +64,7 @@ export async function timeStampOf(
     }
     const { certificate, certificates: others } = stamp;
     const request = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
-    const { problem, identity } = await validateSigner(ports.ask, request, knowledge);
+    const { problem, identity } = await validateSigner(ports.callMain, request, knowledge);
     if (problem === null) return { outcome: 'valid', atMs: stamp.atMs, authority: identity.name };
     report = { outcome: 'not-trusted', authority: identity.name };
   }

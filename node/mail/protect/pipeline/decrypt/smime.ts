@@ -50,9 +50,9 @@ async function openEncrypted(mail: MailContent, cms: Source, context: OpenContex
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
   const seen = seenIn.get(mail.entity) ?? {};
   seenIn.set(mail.entity, seen);
-  const kept = cachedBody(mail);
+  const cached = cachedBody(mail);
   const report = await openEnvelope({
-    cms: kept ? () => [kept] : cms,
+    cms: cached ? () => [cached] : cms,
     seen,
     keys: context.recipient.decryptCertificates.map((own) => ({
       keyId: own.keyId,
@@ -72,16 +72,16 @@ async function openEncrypted(mail: MailContent, cms: Source, context: OpenContex
     ...(reason ? { reason } : {}),
     ...(report.unknownMethod ? { unknownMethod: report.unknownMethod } : {}),
   });
-  const closed = (outcome: 'no-key' | 'failed', reason: string | null): LayerResult => {
+  const notDecrypted = (outcome: 'no-key' | 'failed', reason: string | null): LayerResult => {
     scratch.close();
     return { layers: [layer(outcome, reason)], inside: null, unwraps: false };
   };
-  if (report.outcome !== 'opened') return closed(report.outcome, report.reason);
+  if (report.outcome !== 'opened') return notDecrypted(report.outcome, report.reason);
   const payload = payloadOf(scratch.octets(), {
     ...insideOf(mail, context),
     unproven: !report.authenticated,
   });
-  if (payload === null) return closed('failed', null);
+  if (payload === null) return notDecrypted('failed', null);
   return { layers: [layer('opened', null)], inside: payload.mail, unwraps: true };
 }
 
@@ -141,18 +141,18 @@ async function signatureLayer(report: SignedReport, context: OpenContext): Promi
         ? ({ atMs: timeStamp.atMs, isProven: true } as const)
         : { atMs: context.atMs }),
     };
-    const answer = await validateSigner(context.ports.ask, request, context.knowledge);
+    const response = await validateSigner(context.ports.callMain, request, context.knowledge);
     const gatewayOf = context.from === null ? null : domainOf(context.from);
     const isIn = (domains: readonly string[] = []): boolean =>
       gatewayOf !== null && domains.includes(gatewayOf);
-    const isGateway = isIn(answer.gatewayOf) || isIn(answer.uncheckedGatewayOf);
-    isUnchecked = isGateway ? !isIn(answer.gatewayOf) : answer.problem === 'revocation-unknown';
+    const isGateway = isIn(response.gatewayOf) || isIn(response.uncheckedGatewayOf);
+    isUnchecked = isGateway ? !isIn(response.gatewayOf) : response.problem === 'revocation-unknown';
     identity = {
-      ...answer.identity,
+      ...response.identity,
       claimedAtMs: signer.signingTimeMs,
       ...(isGateway && gatewayOf !== null && { gatewayOf }),
     };
-    problem ??= isGateway || isUnchecked ? null : answer.problem;
+    problem ??= isGateway || isUnchecked ? null : response.problem;
     problem ??= signer.weak.some(isWeakDigest) ? 'weak-algorithm' : null;
   } else problem ??= 'signer-certificate-missing'; // A signature without a known signer is never valid.
   const layer = signedBySender(
@@ -170,7 +170,7 @@ async function signatureLayer(report: SignedReport, context: OpenContext): Promi
     context,
   );
   if (layer.outcome === 'valid' && signer && context.from !== null) {
-    await announce(context.ports.ask, {
+    await announce(context.ports.callMain, {
       address: context.from,
       capabilities: isUnchecked ? null : signer.capabilities,
       certificate: identity?.fingerprint ?? '',

@@ -32,8 +32,8 @@ export async function openLayers(mail: MailContent, context: OpenContext): Promi
   let content: MailContent | null = null;
   for (let pass = 0; pass < LAYERS_MAX; pass++) {
     // A signature around the whole message is kept for the recipient's client, unless it encloses encrypted content.
-    const stays = content === null && layers.length > 0;
-    if ((pass > 0 && context.onlyVerifies) || (stays && !opensInside(current))) break;
+    const keepsSignature = content === null && layers.length > 0;
+    if ((pass > 0 && context.onlyVerifies) || (keepsSignature && !opensInside(current))) break;
     const result = await openOne(current, context);
     if (!result) break;
     layers = [...layers.map((outer) => aroundOpened(outer, result.layers)), ...result.layers];

@@ -38,10 +38,10 @@ export function buildBounce(mail: BouncedMail, ports: Pick<PipelinePorts, 'setti
   const sender = mail.header.envelope.sender ?? mail.facts.author;
   const returned = mail.returned.filter((r) => !r.recipient.notify?.includes('NEVER'));
   if (returned.length === 0 || sender === null) return null;
-  const about = returned.map((r) => r.recipient.address);
+  const addresses = returned.map((r) => r.recipient.address);
   // Includes the recipients: a message can bounce in parts, and mail servers drop duplicates by Message-ID.
   const id = createHash('sha256')
-    .update(['dsn', mail.header.spoolId, ...about].join('|'))
+    .update(['dsn', mail.header.spoolId, ...addresses].join('|'))
     .digest('hex')
     .slice(0, 32);
   const pieces = buildDsn({
@@ -67,7 +67,7 @@ export function buildBounce(mail: BouncedMail, ports: Pick<PipelinePorts, 'setti
     })),
   });
   // Includes the recipients: a second run may bounce more of them, and its report must not be taken for a duplicate.
-  const queueId = queueIdOf(mail.header.spoolId, mail.outgoing.length, [sender, 'dsn', ...about]);
+  const queueId = queueIdOf(mail.header.spoolId, mail.outgoing.length, [sender, 'dsn', ...addresses]);
   const to: EnvelopeRecipient = { address: sender, notify: ['NEVER'] };
   const envelope = {
     ...mail.header.envelope,

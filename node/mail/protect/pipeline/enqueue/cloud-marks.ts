@@ -10,41 +10,41 @@ const HEADER_END = '\r\n\r\n';
 
 export async function markCopies(
   copies: readonly OutgoingCopy[],
-  ways: CloudRouting | undefined,
+  routing: CloudRouting | undefined,
   keys: Pick<KeysPort, 'mac'>,
 ): Promise<readonly OutgoingCopy[]> {
-  if (!ways) return copies;
+  if (!routing) return copies;
   return Promise.all(
     copies.map(async (copy) => {
       const { followedBy } = copy;
-      const own = await marked(copy, ways, keys);
-      return followedBy ? { ...own, followedBy: await markCopies(followedBy, ways, keys) } : own;
+      const own = await marked(copy, routing, keys);
+      return followedBy ? { ...own, followedBy: await markCopies(followedBy, routing, keys) } : own;
     }),
   );
 }
 
 async function marked(
   copy: OutgoingCopy,
-  ways: CloudRouting,
+  routing: CloudRouting,
   keys: Pick<KeysPort, 'mac'>,
 ): Promise<OutgoingCopy> {
   const { recipients } = copy.header.envelope;
   const places = new Set(
-    recipients.flatMap(({ address, comesBack }) => (comesBack ? [] : (placeOf(address, ways) ?? []))),
+    recipients.flatMap(({ address, comesBack }) => (comesBack ? [] : (placeOf(address, routing) ?? []))),
   );
   if (places.size === 0) return copy;
-  const { header, pieces } = peeked(copy.pieces);
+  const { header, pieces } = peekHeader(copy.pieces);
   const marks: Record<string, string> = {};
   for (const place of header === null ? [] : places) {
     marks[place] = await makeMark(place, header!, Date.now(), (data) =>
       keys.mac({ purpose: 'status-header', data }),
     );
   }
-  return { ...copy, header: { ...copy.header, cloud: { out: ways.out, marks } }, pieces };
+  return { ...copy, header: { ...copy.header, cloud: { out: routing.out, marks } }, pieces };
 }
 
 /** Reads the header from a lazily generated message, and returns it with an iterable over the whole message. */
-function peeked(pieces: Iterable<Uint8Array>): { header: Header | null; pieces: Iterable<Uint8Array> } {
+function peekHeader(pieces: Iterable<Uint8Array>): { header: Header | null; pieces: Iterable<Uint8Array> } {
   const rest = pieces[Symbol.iterator]();
   let start = Buffer.alloc(0);
   while (start.length < HEADER_BYTES_MAX && !start.includes(HEADER_END)) {

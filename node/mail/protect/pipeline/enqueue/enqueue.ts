@@ -17,7 +17,7 @@ import { markCopies } from './cloud-marks.ts';
 import { type HoldReason, holdMail } from './quarantine.ts';
 import { queueHeader, withReentry, withReportedAddress } from './queue-header.ts';
 
-const BYTES_MAX = 1024 * 1024; // A follow-up is stored in another copy's queue header, which every delivery attempt reads.
+const FOLLOW_UP_BYTES_MAX = 1024 * 1024; // A follow-up is stored in another copy's queue header, which every delivery attempt reads.
 
 export interface Enqueued {
   readonly recipients: readonly RecipientReport[];
@@ -33,7 +33,7 @@ export async function enqueueMail(
 ): Promise<Enqueued> {
   const { header } = mail;
   const copies: OutgoingCopy[] = [];
-  const following = new Map<number, OutgoingCopy>();
+  const followUps = new Map<number, OutgoingCopy>();
   const byRecipient = new Map<string, RecipientReport['copies'][number][]>();
   const plans = new Map(mail.plans.map((plan) => [plan.recipient, plan]));
   const onHold = onHoldIn(ports.left);
@@ -67,8 +67,8 @@ export async function enqueueMail(
     };
     const next = outgoing.follows === undefined ? null : smallCopy(copy);
     if (outgoing.mailbox)
-      copies.push(...mailboxCopies(copy, outgoing.mailbox, mail, following.get(outgoing.index)));
-    else if (next?.isSmall && outgoing.follows !== undefined) following.set(outgoing.follows, next.copy);
+      copies.push(...mailboxCopies(copy, outgoing.mailbox, mail, followUps.get(outgoing.index)));
+    else if (next?.isSmall && outgoing.follows !== undefined) followUps.set(outgoing.follows, next.copy);
     else copies.push(next?.copy ?? copy);
     const served = new Set(addresses);
     for (const planned of outgoing.plannedFor) {
@@ -92,13 +92,13 @@ export async function enqueueMail(
   copies.push(...notices);
   // Idempotent steps come first: a queued copy is sent right away, and a retry would send it again.
   const { layout } = ports.settings;
-  const kept = new Set<string>();
+  const holdIds = new Set<string>();
   for (const { recipients, ...why } of heldByReason(mail)) {
-    kept.add((await holdMail(layout, withNotified(mail), mail.octets, recipients, why)).holdId);
+    holdIds.add((await holdMail(layout, withNotified(mail), mail.octets, recipients, why)).holdId);
   }
   if (again) {
     const all = header.envelope.recipients.map((r) => r.address);
-    dropStaleHolds(layout, header.spoolId, all, kept);
+    dropStaleHolds(layout, header.spoolId, all, holdIds);
   }
   // For an adopted message, the failed gateway may already have sent some copies.
   const unsent = unsentCopies(copies, ports.left);
@@ -228,7 +228,7 @@ function needsNoTls(header: Header, { requireTls }: Pick<Envelope, 'requireTls'>
 function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {
   const pieces = copy.pieces[Symbol.iterator]();
   const held: Uint8Array[] = [];
-  for (let bytes = 0; bytes <= BYTES_MAX; ) {
+  for (let bytes = 0; bytes <= FOLLOW_UP_BYTES_MAX; ) {
     const next = pieces.next();
     if (next.done) return { isSmall: true, copy: { ...copy, pieces: held } };
     held.push(Uint8Array.prototype.slice.call(next.value));

@@ -23,7 +23,7 @@ const FAILURE = 'returned-by-hand';
 const NO_SENDER = 'it cannot be returned: it has no sender';
 const NOT_WANTED = 'it cannot be returned: its sender wants no reports';
 
-type Ports = Pick<PipelinePorts, 'settings' | 'ask' | 'queue' | 'left'>;
+type Ports = Pick<PipelinePorts, 'settings' | 'callMain' | 'queue' | 'left'>;
 
 export async function bounceMail(
   { header, octets }: ReceivedMail,
@@ -34,7 +34,7 @@ export async function bounceMail(
   const started = performance.now();
   const entity = headerOf(octets);
   const { sender, recipients } = envelope;
-  const facts = await ports.ask('facts', {
+  const facts = await ports.callMain('facts', {
     sender,
     claim: claimOf(entity, envelope),
     zone: session.zone,

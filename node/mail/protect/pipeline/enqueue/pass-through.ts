@@ -72,7 +72,7 @@ export async function passUnchanged(
 
 async function passThroughReason(
   { header, entity, facts }: ClassifiedMail,
-  ways: CloudRouting,
+  routing: CloudRouting,
   { keys }: Pick<PipelinePorts, 'keys'>,
 ): Promise<string | null> {
   const { session, envelope } = header;
@@ -91,7 +91,7 @@ async function passThroughReason(
   const markAt = (place: CloudPlace): string | undefined =>
     place.startsWith('in/') ? cloud.inMark : cloud.outMark;
   const isPassed = async ({ address }: EnvelopeRecipient): Promise<boolean> => {
-    const place = placeOf(address, ways);
+    const place = placeOf(address, routing);
     // Mail from one cloud server to another is a separate pass.
     if (place === null || place.slice(place.indexOf('/') + 1) !== cloud.server) return false;
     return isMark(markAt(place), place, fields, Date.now(), mac);

@@ -27,7 +27,7 @@ export async function keyMails(
   { settings }: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
   const owner = mail.facts.author;
-  const mails: OutgoingNotice[] = [];
+  const messages: OutgoingNotice[] = [];
   for (const { recipient, keysApart } of mail.plans) {
     const files = filesOfKinds(mail.keyFiles, keysApart);
     if (owner === null || files.length === 0) continue;
@@ -62,7 +62,7 @@ export async function keyMails(
     };
     const signed = await signers[sign](version, group, []);
     const pieces = 'pieces' in signed ? signed.pieces : whole.octets.chunks();
-    mails.push({
+    messages.push({
       key,
       kind: 'mail',
       sender: owner,
@@ -71,7 +71,7 @@ export async function keyMails(
       pieces: [gather(pieces)],
     });
   }
-  return mails;
+  return messages;
 }
 
 const signedCopy = (deliverTo: string, sign: SignMethod): Copy => ({

@@ -29,15 +29,15 @@ export async function ruleAlerts(
   const pending = mail.plans.filter((plan) => !notified.includes(noticeOf(plan)));
   const wanted = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));
   if (wanted.size === 0 || (await isOwnAlert(mail, ports))) return [];
-  const byProgram = envelope.sender === null || isAutomatic(mail.entity.header);
+  const isAutomated = envelope.sender === null || isAutomatic(mail.entity.header);
   const known = new Map(facts.recipients.map((item) => [item.address, item]));
   const notices: OutgoingNotice[] = [];
   for (const to of wanted) {
     const { isOurs = false, language = 'en', notices: own } = known.get(to) ?? {};
-    if (byProgram && (!isOurs || isFrom(mail, to))) continue;
+    if (isAutomated && (!isOurs || isFrom(mail, to))) continue;
     const about = pending.filter(({ asks }) => asks?.alertTo.includes(to));
     const tells = [...new Set(about.map(noticeOf))];
-    const quota = await ports.ask('alertTurn', { to, rules: tells.join('\n') });
+    const quota = await ports.callMain('alertTurn', { to, rules: tells.join('\n') });
     if (quota.kind === 'silent') continue;
     const key = notified.length === 0 ? 'alert' : tells.join(' ');
     const { subject, text } = alertText({

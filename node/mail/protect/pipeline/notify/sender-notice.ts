@@ -33,14 +33,14 @@ export async function senderNotices(
 ): Promise<OutgoingNotice[]> {
   const sender = responsibleSender(mail);
   if (sender === null) return [];
-  const hasNews =
+  const hasPasswordUpdate =
     [...access.passwords.values()].some(
       ({ answer }) => answer.kind === 'waits' || answer.isNew || answer.stated !== null,
     ) || [...access.mailboxes.values()].some(({ answer }) => answer.kind === 'waits' || answer.isNew);
   const { pdfWaited = false } = mail.header;
   const wasReleased = pdfWaited && mail.outgoing.length > 0;
   const acknowledges = isAcknowledged(mail);
-  if (!hasNews && !wasReleased && !acknowledges) return [];
+  if (!hasPasswordUpdate && !wasReleased && !acknowledges) return [];
   const recall = await recallId(mail.header.spoolId, sender, mail.outgoing, ports);
   const notice = noticeTo(sender, mail, access, commandWords, recall, ports);
   return [acknowledges ? { ...notice, tells: ['acknowledge'] } : notice];
@@ -64,13 +64,13 @@ function noticeTo(
   recall: string | null,
   ports: PipelinePorts,
 ): OutgoingNotice {
-  const answers = [...access.passwords.values()].map(({ answer }) => answer);
-  const language = answers[0]?.senderLanguage ?? mail.senderLanguage ?? 'en';
+  const responses = [...access.passwords.values()].map(({ answer }) => answer);
+  const language = responses[0]?.senderLanguage ?? mail.senderLanguage ?? 'en';
   // Distinct from the notice that the message was waiting, which may still be queued.
   const { envelope, pdfWaited, told: notified } = mail.header; // legacy name
-  const whose =
+  const keySuffix =
     (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
-  const key = `pdf-notice${whose}`;
+  const key = `pdf-notice${keySuffix}`;
   const date = firstValue(mail.entity.header, 'date') ?? '';
   const resultOf = recipientResults(mail);
   const { fromName, subject, text } = senderNotice({
@@ -85,7 +85,7 @@ function noticeTo(
     })),
     own: mail.senderNotices?.[language].acknowledge,
     canRecall: recall !== null,
-    stated: answers.find(({ stated }) => stated !== null)?.stated ?? null,
+    stated: responses.find(({ stated }) => stated !== null)?.stated ?? null,
   });
   const pieces = buildNotice({
     from: `MAILER-DAEMON@${reportDomain(sender, ports.settings.hostname, ownerOf(sender, mail.domainOwners))}`,

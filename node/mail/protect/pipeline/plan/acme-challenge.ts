@@ -22,7 +22,7 @@ import type { PipelinePorts } from '../contracts/ports.ts';
 const TXT = 16;
 const DNS_MS = 10_000;
 
-const COVERED = new Set(
+const REQUIRED_FIELDS = new Set(
   `from sender reply-to to cc subject date in-reply-to references message-id auto-submitted content-type
   content-transfer-encoding`.split(/\s+/),
 );
@@ -39,20 +39,21 @@ export async function answerChallenge(
   plans: readonly RecipientPlan[],
   ports: PipelinePorts,
 ): Promise<Answered> {
-  const nothing = { plans, notices: [] };
-  if (mail.facts.zone !== 'outside' || mail.from === null || mail.octets.sizeBytes > SIZE_MAX) return nothing;
-  const plan = planOfOnlyOne(mail, plans);
+  const unchanged = { plans, notices: [] };
+  if (mail.facts.zone !== 'outside' || mail.from === null || mail.octets.sizeBytes > SIZE_MAX)
+    return unchanged;
+  const plan = planOfSoleAddressee(mail, plans);
   const token = plan ? challengeToken(headerFor(mail, plan.recipient)) : null;
-  if (!plan || token === null) return nothing;
+  if (!plan || token === null) return unchanged;
   const challenge = { address: plan.recipient, from: mail.from };
-  if (!(await ports.ask('challengeExpected', challenge))) return nothing;
+  if (!(await ports.callMain('challengeExpected', challenge))) return unchanged;
   const problem = signedHeader(mail, plan.recipient) ? null : await dkimProblemOf(mail, mail.from, ports);
   const { spoolId } = mail.header;
-  const { response } = await ports.ask('challengeResponse', { ...challenge, token, spoolId, problem });
+  const { response } = await ports.callMain('challengeResponse', { ...challenge, token, spoolId, problem });
   const changed = (change: Partial<RecipientPlan>, reason: string): readonly RecipientPlan[] =>
     plans.map((item) => (item === plan ? { ...item, ...change, reasons: [...item.reasons, reason] } : item));
   if (problem !== null) {
-    return { ...nothing, plans: changed({}, `challenge of an authority, not answered: ${problem}`) };
+    return { ...unchanged, plans: changed({}, `challenge of an authority, not answered: ${problem}`) };
   }
   const notices = response === null ? [] : [responseTo(mail, plan.recipient, response, ports)];
   const reason =
@@ -61,13 +62,13 @@ export async function answerChallenge(
 }
 
 /** The plan of the only address in To. Recipients share versions, so each header is parsed once. */
-function planOfOnlyOne(mail: OpenedMail, plans: readonly RecipientPlan[]): RecipientPlan | undefined {
-  const onlyOne = new Map<Version | undefined, string | null>();
+function planOfSoleAddressee(mail: OpenedMail, plans: readonly RecipientPlan[]): RecipientPlan | undefined {
+  const soleAddressees = new Map<Version | undefined, string | null>();
   return plans.find(({ recipient }) => {
     const version = mail.versions.get(recipient);
-    if (!onlyOne.has(version))
-      onlyOne.set(version, onlyAddress(firstValue(headerFor(mail, recipient), 'to')));
-    return addressKey(recipient) === onlyOne.get(version);
+    if (!soleAddressees.has(version))
+      soleAddressees.set(version, onlyAddress(firstValue(headerFor(mail, recipient), 'to')));
+    return addressKey(recipient) === soleAddressees.get(version);
   });
 }
 
@@ -105,24 +106,19 @@ async function dkimProblemOf(
 }
 
 /** RFC 8823 §3.2 */
-function responseTo(
-  mail: OpenedMail,
-  person: string,
-  response: string,
-  ports: PipelinePorts,
-): OutgoingNotice {
-  const header = headerFor(mail, person);
+function responseTo(mail: OpenedMail, user: string, response: string, ports: PipelinePorts): OutgoingNotice {
+  const header = headerFor(mail, user);
   const to = onlyAddress(firstValue(header, 'reply-to')) ?? mail.from!;
   const id = createHash('sha256').update(`${mail.header.spoolId}|${response}`).digest('hex').slice(0, 32);
   const pieces = challengeResponse({
     original: header,
-    from: person,
+    from: user,
     to,
     response,
     nowMs: mail.header.session.receivedAtMs,
     messageId: `<${id}@${ports.settings.hostname}>`,
   });
-  return { key: 'challenge', kind: 'notice', sender: person, to, zone: 'outside', pieces };
+  return { key: 'challenge', kind: 'notice', sender: user, to, zone: 'outside', pieces };
 }
 
 /**
@@ -136,7 +132,7 @@ async function dkimProblem(
   fetch: Pick<FetchPort, 'askDns'>,
 ): Promise<string | null> {
   // Absent fields need not be signed: an added one would be detected as unsigned.
-  const wanted = header.fields.map(({ key }) => key).filter((key) => COVERED.has(key));
+  const wanted = header.fields.map(({ key }) => key).filter((key) => REQUIRED_FIELDS.has(key));
   if (new Set(wanted).size !== wanted.length) return 'it has a field twice';
   const { dkimVerify } = await import('mailauth/lib/dkim/verify.js'); // Large, and rarely needed.
   const { results } = await dkimVerify(Buffer.from(mail), {
@@ -150,12 +146,12 @@ async function dkimProblem(
   const domain = from.slice(from.lastIndexOf('@') + 1).toLowerCase();
   const own = results.filter(({ signingDomain }) => signingDomain?.toLowerCase() === domain);
   if (own.length === 0) return `it has no DKIM signature of ${domain}`;
-  const good = own.filter(({ status }) => status.result === 'pass');
-  if (good.length === 0)
+  const passing = own.filter(({ status }) => status.result === 'pass');
+  if (passing.length === 0)
     return `its DKIM signature is not good: ${own[0]?.status.comment ?? 'it does not fit'}`;
-  const isWhole = good.some(({ signingHeaders }) => {
+  const coversAll = passing.some(({ signingHeaders }) => {
     const signed = new Set((signingHeaders?.keys ?? '').toLowerCase().split(/:\s*/));
     return wanted.every((key) => signed.has(key));
   });
-  return isWhole ? null : 'its DKIM signature leaves out fields';
+  return coversAll ? null : 'its DKIM signature leaves out fields';
 }

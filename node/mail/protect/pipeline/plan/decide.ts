@@ -14,7 +14,7 @@ import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { isPersonal } from '#domain/policy/plan-delegates.ts';
 import { RULE_SET_SCHEMA } from '#domain/policy/rule-set-record.ts';
 import type { MailContent } from '../content/content.ts';
-import { type PolicyContext, type PolicySnapshot, ruleBookOf } from '../contracts/requests.ts';
+import { type PolicyContext, type PolicySnapshot, ruleSetRefOf } from '../contracts/requests.ts';
 
 const RECORD_CHARS_MAX = 2 * 1024 * 1024; // A message with a thousand recipients needs half of this.
 
@@ -29,18 +29,18 @@ export function decideMail(
   { facts, policyOf }: PolicyContext<PolicySnapshot>,
   records: boolean,
 ): DecidedMail {
-  const bookOf = (recipient: string): PolicySnapshot['book'] => policyOf(recipient).book;
-  if (!records) return { plans: planMail(mail, bookOf), record: null };
+  const ruleSetFor = (recipient: string): PolicySnapshot['book'] => policyOf(recipient).book;
+  if (!records) return { plans: planMail(mail, ruleSetFor), record: null };
   const view = viewOf(mail);
   const deciding = new Set(view.recipients.map(({ address }) => policyOf(address)));
   const fields = [...deciding].flatMap((policy) => [...policy.fields]);
-  const decided = decideAndRecord(bookOf, view, [...fields, ...facts.draftFields]);
+  const decided = decideAndRecord(ruleSetFor, view, [...fields, ...facts.draftFields]);
   const record = textOf({
     spoolId: mail.header.spoolId,
     atMs: Date.now(),
     position: facts.position,
     words: RULE_SET_SCHEMA,
-    ruleBooks: view.recipients.map(({ address }) => ruleBookOf(facts, address)),
+    ruleBooks: view.recipients.map(({ address }) => ruleSetRefOf(facts, address)),
     ...decided,
   });
   return { plans: decided.plans, record };
@@ -60,19 +60,19 @@ function textOf(record: DecisionRecord): string | null {
 export type MaybeOpened = ClassifiedMail & Partial<Pick<OpenedMail, 'versions'>>;
 
 /** Returns one plan per envelope recipient. */
-export const planMail = (mail: MaybeOpened, bookOf: RuleSetFor): RecipientPlan[] =>
-  decide(bookOf, viewOf(mail));
+export const planMail = (mail: MaybeOpened, ruleSetFor: RuleSetFor): RecipientPlan[] =>
+  decide(ruleSetFor, viewOf(mail));
 
 function viewOf(mail: MaybeOpened): DecisionView {
   const { header, facts, wordsGiven, recipientFacts, versions } = mail;
-  const closedOf = encryptionState(mail);
+  const encryptionOf = encryptionState(mail);
   const recipients = header.envelope.recipients.map(({ address }) => {
     const recipient = recipientFacts.get(address);
     if (!recipient) throw new Error('no facts for a recipient');
     const version = versions?.get(address);
     if (!version) return recipient;
     const isPrivate = isPersonal(sensitivityOf(version.entity.header));
-    const closed = closedOf(version);
+    const closed = encryptionOf(version);
     const isPartlyEncrypted = facts.zone === 'outside' && facts.isEncrypted && !closed.asItCame;
     return {
       ...recipient,
@@ -90,7 +90,7 @@ function viewOf(mail: MaybeOpened): DecisionView {
 /** Whether the whole message is encrypted, before and after decryption. Recipients share versions, so results are cached. */
 function encryptionState(mail: ClassifiedMail): (version: Version) => NonNullable<RecipientFacts['closed']> {
   const known = new Map<MailContent, boolean>();
-  const isClosed = (item: MailContent): boolean => {
+  const isWhollyEncrypted = (item: MailContent): boolean => {
     if (!mail.facts.isEncrypted) return false;
     const found = known.get(item) ?? wholeEncryptionOf(item.octets, item.entity) !== null;
     known.set(item, found);
@@ -102,5 +102,8 @@ function encryptionState(mail: ClassifiedMail): (version: Version) => NonNullabl
     layers[0]?.kind === 'encrypted' &&
     layers[0].outcome === 'opened' &&
     protectionOf(mail.octets, mail.entity)?.kind === 'encrypted';
-  return (version) => ({ asItCame: isProven(version) || isClosed(mail), opened: isClosed(version) });
+  return (version) => ({
+    asItCame: isProven(version) || isWhollyEncrypted(mail),
+    opened: isWhollyEncrypted(version),
+  });
 }

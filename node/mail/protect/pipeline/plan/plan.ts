@@ -47,14 +47,14 @@ export async function planDelivery(
 async function makeKeys(
   plans: readonly RecipientPlan[],
   zone: Zone,
-  { ask }: Pick<PipelinePorts, 'ask'>,
+  { callMain }: Pick<PipelinePorts, 'callMain'>,
 ): Promise<RecipientPlan[]> {
   const result = new Map<string, Promise<Reason | null>>();
   const make = async (address: string, method: 'smime' | 'openpgp'): Promise<Reason | null> => {
     const failed = (cause: Reason): Reason =>
       reason('step.keyNotGenerated', { method: methodName(method), address, cause });
     try {
-      const keys = await ask('signingKeys', { address, method, byStranger: zone === 'outside' });
+      const keys = await callMain('signingKeys', { address, method, byStranger: zone === 'outside' });
       return keys[method] ? null : failed(reason('cause.notEnrolled'));
     } catch (error) {
       return failed((error as Error).message);
@@ -65,9 +65,9 @@ async function makeKeys(
       const wanted = (plan.asks?.makeKeys ?? []).flatMap(({ address, kinds }) =>
         kinds.map((kind) => {
           const key = `${kind} ${address}`;
-          const end = result.get(key) ?? make(address, kind);
-          result.set(key, end);
-          return end;
+          const pending = result.get(key) ?? make(address, kind);
+          result.set(key, pending);
+          return pending;
         }),
       );
       const problems = (await Promise.all(wanted)).filter((problem) => problem !== null);

@@ -36,15 +36,15 @@ export async function recallId(
     return record && number ? [`${number}-${record.mailbox.slice(0, MAILBOX_CHARS)}`] : [];
   });
   if (letters.length === 0 || letters.length > MESSAGES_MAX) return null;
-  const named = letters.join('_');
-  return `<take-back.${spoolId}.${named}.${await macOf(keys, spoolId, named, sender)}@${settings.hostname}>`;
+  const itemList = letters.join('_');
+  return `<take-back.${spoolId}.${itemList}.${await macOf(keys, spoolId, itemList, sender)}@${settings.hostname}>`;
 }
 
 /** Handles the recipients that are the gateway itself; the others keep their plans. */
 export async function handleRecall(
   mail: OpenedMail,
   plans: readonly RecipientPlan[],
-  ports: Pick<PipelinePorts, 'keys' | 'ask' | 'settings'>,
+  ports: Pick<PipelinePorts, 'keys' | 'callMain' | 'settings'>,
 ): Promise<readonly RecipientPlan[]> {
   const { zone, author } = mail.facts;
   if (zone !== 'inside') return plans;
@@ -66,16 +66,16 @@ export async function handleRecall(
   };
   const own = new Set(plans.filter(isGateway));
   if (own.size === 0) return plans;
-  const ending = (end: RecipientPlan['end'], reason: string): RecipientPlan[] =>
+  const withEnd = (end: RecipientPlan['end'], reason: string): RecipientPlan[] =>
     plans.map((plan) =>
       own.has(plan) ? { ...plan, copies: [], end, reasons: [...plan.reasons, reason] } : plan,
     );
   if (author === null || !mayAutoReply(mail.header.envelope.sender, header))
-    return ending({ kind: 'deleted' }, 'an automatic message to the address of the gateway');
+    return withEnd({ kind: 'deleted' }, 'an automatic message to the address of the gateway');
   if (notice && (await isRecalled(mail, author, notice, ports)))
-    return ending({ kind: 'deleted' }, 'its sender takes back a letter in webmail');
+    return withEnd({ kind: 'deleted' }, 'its sender takes back a letter in webmail');
   const failure: FailureName = notice ? 'not-recalled' : 'gateway-address';
-  return ending(
+  return withEnd(
     { kind: 'back-to-sender', failure, text: '' },
     'addressed to the gateway, and no valid recall',
   );
@@ -84,28 +84,28 @@ export async function handleRecall(
 async function isRecalled(
   mail: OpenedMail,
   author: string,
-  [, spoolId = '', named = '', mac = '']: RegExpExecArray,
-  { keys, ask }: Pick<PipelinePorts, 'keys' | 'ask'>,
+  [, spoolId = '', itemList = '', mac = '']: RegExpExecArray,
+  { keys, callMain }: Pick<PipelinePorts, 'keys' | 'callMain'>,
 ): Promise<boolean> {
   const [first] = shownTexts(mail.entity);
   const text = first && textOfPart(mail.octets, first);
   if (!first || !text || !isRecallRequest(text, isHtml(first))) return false;
-  const expected = Buffer.from(await macOf(keys, spoolId, named, author));
+  const expected = Buffer.from(await macOf(keys, spoolId, itemList, author));
   if (!timingSafeEqual(expected, Buffer.from(mac))) return false;
-  const letters = named.split('_').map((letter) => {
-    const [number = '', mailbox = ''] = letter.split('-');
+  const letters = itemList.split('_').map((entry) => {
+    const [number = '', mailbox = ''] = entry.split('-');
     return { item: `m.${spoolId}.${number}`, mailbox };
   });
-  return ask('takeBack', { spoolId: mail.header.spoolId, sender: author, letters });
+  return callMain('takeBack', { spoolId: mail.header.spoolId, sender: author, letters });
 }
 
 async function macOf(
   keys: PipelinePorts['keys'],
   spoolId: string,
-  named: string,
+  itemList: string,
   sender: string,
 ): Promise<string> {
-  const data = Buffer.from(`take back a letter|${spoolId}|${named}|${addressKey(sender)}`);
+  const data = Buffer.from(`take back a letter|${spoolId}|${itemList}|${addressKey(sender)}`);
   const mac = await keys.mac({ purpose: 'status-header', data });
   return Buffer.from(mac).toString('base64url').slice(0, MAC_CHARS);
 }

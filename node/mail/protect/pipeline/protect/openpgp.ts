@@ -25,7 +25,7 @@ export function openPgpProtector(mail: PlannedMail, ports: PipelinePorts): Prote
   async function findSigner(signAs: DomainSigns | undefined): Promise<OpenPgpSigner | null> {
     const { author } = mail.facts;
     if (author === null) return null;
-    const { openpgp } = await ports.ask('signingKeys', { address: author, method: 'openpgp', signAs });
+    const { openpgp } = await ports.callMain('signingKeys', { address: author, method: 'openpgp', signAs });
     return openpgp ? { keyId: openpgp.keyId, publicKey: openpgp.publicKey, keys: ports.keys } : null;
   }
 

@@ -27,12 +27,12 @@ import type {
   Protector,
   RewrittenMail,
 } from '../contracts/rewritten-mail.ts';
-import { letterHeader, sealedLetter } from './webmail.ts';
+import { sealForMailbox, webmailHeader } from './webmail.ts';
 
 /** The button may link to the online copy instead of the reply form. */
 type Ready = Omit<PdfPasswordResponse & { kind: 'ready' }, 'reply'> & { readonly reply: PdfButton | null };
 
-interface Carried {
+interface CarrierResult {
   readonly carrier: Version | Protected;
   /** For the trace. */
   readonly note: { readonly note?: Reason };
@@ -53,7 +53,7 @@ export function pdfProtector(
       throw new Error('no PDF password for the recipient');
     const read = pdfOnline(mail, { ...version, ...unpackedForPdf(version) }, group, access, sender, ports);
     const answer = read ? { ...access.answer, reply: read.button } : access.answer;
-    const { carrier, note: traceNote } = await carry(version, group, answer, access.password);
+    const { carrier, note: traceNote } = await buildCarrier(version, group, answer, access.password);
     if (!('octets' in carrier)) return carrier;
     const note = { ...traceNote, ...(read && { online: read.letter }) };
     const { sign } = group.copy.protection;
@@ -65,12 +65,12 @@ export function pdfProtector(
     };
   }
 
-  async function carry(
+  async function buildCarrier(
     version: Version,
     group: CopyGroup,
     answer: Ready,
     password: string,
-  ): Promise<Carried> {
+  ): Promise<CarrierResult> {
     const language = answer.partnerLanguage;
     const result = await makePdfWithFallback(ports.makePdf, {
       ...unpackedForPdf(version),
@@ -151,11 +151,11 @@ function pdfOnline(
     ...{ series: 1, changes: 1, isClosed: false, language: answer.partnerLanguage, ofPdf: true },
   };
   const header = {
-    ...letterHeader(version, writer, atMs),
+    ...webmailHeader(version, writer, atMs),
     ...(answer.reply && { answerAt: answer.reply.address }),
   };
   const item = { name, atMs, expiresAtMs: untilMs };
-  const sealed = sealedLetter(version, header, { record, item }, settings.layout.scratch);
+  const sealed = sealForMailbox(version, header, { record, item }, settings.layout.scratch);
   return {
     letter: { index, ...sealed, mailbox: { ...sealed.mailbox, servers, announcement: null } },
     button: { address: `${url.replace(/\/+$/, '')}/pdf/${mailbox.name}/${name}`, untilMs, opensLetter: true },

@@ -137,13 +137,13 @@ async function protectCopies(
       outgoing.push({ ...outgoingOf(group), zone, ...result, ...note, ...follows });
       if (online)
         outgoing.push({ ...outgoingOf(group), ...online, copy: inMailbox(group.copy), beside: true, zone });
-      if (files) outgoing.push(await fileLetter(files.letter, protectors.webmail));
+      if (files) outgoing.push(await linkedFilesCopy(files.letter, protectors.webmail));
     } else if (group.copy.protectFor !== undefined) {
       // Start over and hold the recipient's own copy too; otherwise the sender would get a bounce for it.
       const why = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${done.detail}`;
       const more = group.plannedFor.map((address) => [address, why] as const);
       return protectCopies(mail, protectors, keysOf, ports, new Map([...waits, ...more]));
-    } else if (!isBesideOwn(mail, group)) {
+    } else if (!isExtraDelegateCopy(mail, group)) {
       for (const address of group.plannedFor) {
         ended.add(address);
         bounceOrQuarantine(mail, address, done, returned, held);
@@ -164,7 +164,7 @@ const inMailbox = (copy: Copy): Copy => ({
 });
 
 /** The mailbox copy for linked files. It needs no notification, because the message itself has the link. */
-async function fileLetter(letter: CopyGroup, protect: Protector): Promise<OutgoingMail> {
+async function linkedFilesCopy(letter: CopyGroup, protect: Protector): Promise<OutgoingMail> {
   const result = await protect(letter.version, letter, []);
   if (!('mailbox' in result) || !result.mailbox) throw new Error('no mailbox for the webmail copy');
   return { ...outgoingOf(letter), copy: inMailbox(letter.copy), zone: 'outside', ...result };
@@ -195,7 +195,7 @@ function noteOf(version: Version, isClear: boolean, result: Reason = ''): { read
 }
 
 /** A delegate's copy may fail silently if the absent user also receives the message. */
-const isBesideOwn = ({ plans }: PlannedMail, { copy: { deputyFor } }: CopyGroup): boolean =>
+const isExtraDelegateCopy = ({ plans }: PlannedMail, { copy: { deputyFor } }: CopyGroup): boolean =>
   deputyFor !== undefined &&
   plans.some(
     ({ recipient, copies }) => recipient === deputyFor && copies.some((c) => c.deliverTo === recipient),
@@ -252,10 +252,10 @@ function recipientOf(mail: PlannedMail, address: string): EnvelopeRecipient {
  * Encryption adds a third to the size. A message that the cloud provider would then reject is bounced beforehand, so
  * that its sender finds out immediately.
  */
-export function withCloudSizeLimit(protector: Protector, ways: CloudRouting | undefined): Protector {
-  if (!ways) return protector;
+export function withCloudSizeLimit(protector: Protector, routing: CloudRouting | undefined): Protector {
+  if (!routing) return protector;
   return async (version, group, recipients) => {
-    const passesCloud = group.recipients.some(({ address }) => placeOf(address, ways) !== null);
+    const passesCloud = group.recipients.some(({ address }) => placeOf(address, routing) !== null);
     const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? GROWTH : 1);
     if (passesCloud && sizeBytes > CLOUD_SIZE_BYTES_MAX)
       return {

@@ -44,7 +44,7 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
     const { author } = mail.facts;
     if (author === null) return null;
     const requested =
-      keysOf.get(signAs) ?? ports.ask('signingKeys', { address: author, method: 'smime', signAs });
+      keysOf.get(signAs) ?? ports.callMain('signingKeys', { address: author, method: 'smime', signAs });
     keysOf.set(signAs, requested);
     const keys = await requested;
     const smime = (readPostQuantum(capabilitiesOf(recipients)) && keys.postQuantum) || keys.smime;
@@ -174,20 +174,21 @@ interface SignatureStamper {
 function signatureStamper(
   mail: PlannedMail,
   demand: TimeStampDemand,
-  ports: Pick<PipelinePorts, 'ask'>,
+  ports: Pick<PipelinePorts, 'callMain'>,
 ): SignatureStamper {
-  let without: string | null = null;
+  let missingReason: string | null = null;
   return {
     async stamp(signature) {
       const { receivedAtMs } = mail.header.session;
-      const answer = await ports.ask('timeStamp', { signature, receivedAtMs });
-      if (answer.token !== null) return answer.token;
+      const response = await ports.callMain('timeStamp', { signature, receivedAtMs });
+      if (response.token !== null) return response.token;
       if (demand === 'required') {
-        throw new (answer.isLate ? NoTimeStamp : TimeStampPending)(`no time stamp yet: ${answer.why}`);
+        throw new (response.isLate ? NoTimeStamp : TimeStampPending)(`no time stamp yet: ${response.why}`);
       }
-      without = answer.why;
+      missingReason = response.why;
       return null;
     },
-    note: () => (without === null ? {} : { note: reason('step.timestampMissing', { cause: without }) }),
+    note: () =>
+      missingReason === null ? {} : { note: reason('step.timestampMissing', { cause: missingReason }) },
   };
 }

@@ -26,7 +26,7 @@ import type { Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
 const FILE_NAMES_MAX = 50;
 const NAME_CHARS_MAX = 200;
 /** Excludes the subject, which like the body is stored only in the mailbox. */
-const NAMING = ['from', 'to', 'date', 'message-id'];
+const IDENTIFYING_FIELDS = ['from', 'to', 'date', 'message-id'];
 
 type Ready = Extract<MailboxResponse, { kind: 'ready' }>;
 
@@ -42,21 +42,21 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
     const { spoolPublicKey, scratch } = ports.settings.layout;
     const isLinkedInMail = copy.linksFiles === true; // See link-files.ts.
     const { receivedAtMs: atMs } = session;
-    const header = letterHeader(version, writer, atMs);
+    const header = webmailHeader(version, writer, atMs);
     const name = itemOfMail(spoolId, index);
-    const about = sealMetadata(aboutLetter(mail, header, name, reader), readFileSync(spoolPublicKey));
+    const about = sealMetadata(metadataOf(mail, header, name, reader), readFileSync(spoolPublicKey));
     const item = {
       ...{ name, about, atMs, expiresAtMs: atMs + keepDays * DAY_MS },
       ...(announceAtMs !== null && !isLinkedInMail && { announceAtMs }),
     };
-    const letter = sealedLetter(version, header, { record, item }, scratch);
+    const letter = sealForMailbox(version, header, { record, item }, scratch);
     const isAnnounced = announceAtMs === null && !isLinkedInMail;
-    const announcement = isAnnounced ? announced(reader, access.answer, name) : null;
+    const announcement = isAnnounced ? buildAnnouncement(reader, access.answer, name) : null;
     return { ...letter, mailbox: { ...letter.mailbox, servers, announcement } };
   };
 
   /** Sent in the sender's name, the only one that the recipient knows. */
-  function announced(
+  function buildAnnouncement(
     reader: string,
     { url, partnerLanguage, isChosen, sharedBy }: Ready,
     name: string,
@@ -78,23 +78,23 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
 }
 
 /** Encrypts a message for the mailbox in `record`. `scratch` is the folder for temporary data. */
-export function sealedLetter(
+export function sealForMailbox(
   version: Version,
   header: MessageHeader,
   { record, item }: Pick<Delivery, 'record' | 'item'>,
   scratch: string,
 ) {
-  const front = namingFields(version);
-  const kept = sealedScratch(scratch);
+  const front = identifyingFields(version);
+  const output = sealedScratch(scratch);
   const write = (pieces: Iterable<Uint8Array>): void => {
-    for (const piece of pieces) kept.write(piece);
+    for (const piece of pieces) output.write(piece);
   };
   const sealer = new Sealer(fromBase64Url(record.publicKey));
   write([front]);
   write(sealer.begin(header));
   for (const piece of version.octets.chunks()) write(sealer.push(piece));
   write(sealer.end());
-  const sealed = kept.octets();
+  const sealed = output.octets();
   const delivery: Delivery = { v: 1, record, item };
   return {
     pieces: { [Symbol.iterator]: () => sealed.chunks()[Symbol.iterator]() },
@@ -103,12 +103,12 @@ export function sealedLetter(
   };
 }
 
-function namingFields({ entity: { header } }: Version): Buffer {
-  const fields = NAMING.flatMap((name) => fieldsNamed(header, name).slice(0, 1));
+function identifyingFields({ entity: { header } }: Version): Buffer {
+  const fields = IDENTIFYING_FIELDS.flatMap((name) => fieldsNamed(header, name).slice(0, 1));
   return Buffer.concat([...fields.map(({ raw }) => raw), Buffer.from('\r\n')]);
 }
 
-export function letterHeader({ entity, octets }: Version, writer: string, atMs: number): MessageHeader {
+export function webmailHeader({ entity, octets }: Version, writer: string, atMs: number): MessageHeader {
   const { heading, attachments } = mailContent(entity);
   const { from, to, cc, subject } = heading;
   const messageId = firstValue(entity.header, 'message-id') ?? '';
@@ -119,7 +119,7 @@ export function letterHeader({ entity, octets }: Version, writer: string, atMs: 
 }
 
 /** The metadata that gateways need when the webmail server reports on a message: its sender, and whether they want a receipt. */
-function aboutLetter(
+function metadataOf(
   mail: RewrittenMail,
   { writer, subject, messageId, atMs }: MessageHeader,
   item: string,

@@ -14,7 +14,7 @@ import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { entityOf, withContent } from '../content/content.ts';
-import type { Ask } from '../contracts/requests.ts';
+import type { CallMain } from '../contracts/requests.ts';
 import { certificateFile, isCertificateFile } from '../decrypt/attached-certificates.ts';
 import { isOpenPgpKeyFile, updatesIn } from '../decrypt/attached-openpgp-keys.ts';
 
@@ -22,15 +22,15 @@ const FILES_MAX = 8; // The same limit as for importing them.
 const PART_BYTES_MAX = 512 * 1024; // The encoded size. Larger files are never imported.
 
 /** `from` is the From address. Returns the same version if nothing is removed. */
-export async function detachKeyFiles(version: Version, from: string, ask: Ask): Promise<Version> {
+export async function detachKeyFiles(version: Version, from: string, callMain: CallMain): Promise<Version> {
   const files = new Set<MimeEntity>();
   const candidates = looseFiles(version.entity)
     .filter((part) => isOpenPgpKeyFile(part) || isCertificateFile(part))
     .filter((part) => part.end - part.bodyStart <= PART_BYTES_MAX);
   for (const part of candidates.slice(0, FILES_MAX)) {
     const file = gather(decodedBody(version.octets, part));
-    const isKept = isOpenPgpKeyFile(part) ? areOpenPgpKeysStored : areCertificatesStored;
-    if (holdsKeysAlone(file) && (await isKept(file, from, ask))) files.add(part);
+    const isStored = isOpenPgpKeyFile(part) ? areOpenPgpKeysStored : areCertificatesStored;
+    if (containsOnlyKeys(file) && (await isStored(file, from, callMain))) files.add(part);
   }
   if (files.size === 0) return version;
   const { octets, taken } = withoutFiles(version.octets, version.entity, files);
@@ -40,7 +40,7 @@ export async function detachKeyFiles(version: Version, from: string, ask: Ask): 
 const BLOCKS = /-----BEGIN (CERTIFICATE|PKCS7|PGP PUBLIC KEY BLOCK)-----[\s\S]*?-----END \1-----/g;
 
 /** Key parsers skip surrounding text, which would be lost with the file. */
-function holdsKeysAlone(file: Uint8Array): boolean {
+function containsOnlyKeys(file: Uint8Array): boolean {
   const text = Buffer.from(file).toString('latin1');
   if (text.includes('-----BEGIN ')) return text.replace(BLOCKS, '').trim() === '';
   const sizes = readKeyFile(file).map((part) => ('octets' in part ? part.octets.length : 0));
@@ -48,22 +48,22 @@ function holdsKeysAlone(file: Uint8Array): boolean {
 }
 
 /** Whether the file contains only the sender's certificates and CA certificates, all of them stored. */
-async function areCertificatesStored(file: Uint8Array, from: string, ask: Ask): Promise<boolean> {
+async function areCertificatesStored(file: Uint8Array, from: string, callMain: CallMain): Promise<boolean> {
   const { certificates, hasMore } = certificateFile(file);
   const belongToSender = certificates.every((item) => isCa(item) || bindsAddress(item, from));
   if (hasMore || certificates.length === 0 || !belongToSender) return false;
-  return ask('areKept', { ids: certificates.map(({ sha256 }) => sha256) });
+  return callMain('areKept', { ids: certificates.map(({ sha256 }) => sha256) });
 }
 
-async function areOpenPgpKeysStored(file: Uint8Array, from: string, ask: Ask): Promise<boolean> {
+async function areOpenPgpKeysStored(file: Uint8Array, from: string, callMain: CallMain): Promise<boolean> {
   const atMs = Date.now();
   const { keys, refused } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
   const belongToSender = keys.every(({ addresses }) =>
     addresses.some((item) => addressKey(item) === addressKey(from)),
   );
   if (refused.length > 0 || keys.length === 0 || !belongToSender) return false;
-  if (!(await ask('areKept', { ids: keys.map(({ fingerprint }) => fingerprint) }))) return false;
+  if (!(await callMain('areKept', { ids: keys.map(({ fingerprint }) => fingerprint) }))) return false;
   // Keep a file that contains more than the stored copy.
   const sent = keys.map((key) => ({ ...key, origin: 'mail' as const }));
-  return (await updatesIn(sent, from, { ports: { ask }, atMs })).length === 0;
+  return (await updatesIn(sent, from, { ports: { callMain }, atMs })).length === 0;
 }

@@ -10,7 +10,7 @@ import type { MailboxAccess, PdfAccess } from '../contracts/rewritten-mail.ts';
 import { asksWebmailReset, isOnlyAddressee } from '../plan/password-reset.ts';
 
 /** Runs before any copy is built, so that a recipient who must wait gets no copy now and none twice later. */
-export async function askPdfPasswords(
+export async function requestPdfPasswords(
   mail: PlannedMail,
   { pdfPolicy }: FactsResponse,
   commandWords: ReadonlySet<string>,
@@ -25,7 +25,7 @@ export async function askPdfPasswords(
   const commands = inside ? pdfCommandsOf(mail.facts.subject, pdfPolicy.commands) : NO_PDF_COMMANDS;
   for (const { recipient, copies } of mail.plans) {
     if (!copies.some((copy) => copy.protection.encrypt === 'pdf')) continue;
-    const answer = await ports.ask('pdfPassword', {
+    const response = await ports.callMain('pdfPassword', {
       spoolId,
       sender,
       recipient,
@@ -35,38 +35,43 @@ export async function askPdfPasswords(
       subject: withoutCommands(mail.facts.subject, commandWords),
       commands: { ...commands, reset: commands.reset && isOnlyAddressee(mail, recipient) },
     });
-    if (answer.kind === 'waits') {
-      access.set(recipient, { answer, password: null });
+    if (response.kind === 'waits') {
+      access.set(recipient, { answer: response, password: null });
       continue;
     }
-    const { stream, version } = answer;
+    const { stream, version } = response;
     const password = await ports.pdfKeys.pdfPassword({ stream, version });
-    const mailbox = answer.online && (await ports.pdfKeys.pdfMailbox({ stream, version }));
-    access.set(recipient, { answer, password, ...(mailbox && { mailbox }) });
+    const mailbox = response.online && (await ports.pdfKeys.pdfMailbox({ stream, version }));
+    access.set(recipient, { answer: response, password, ...(mailbox && { mailbox }) });
   }
   return access;
 }
 
 /** Obtains the webmail mailboxes before any copy is built, so that a recipient who must wait gets nothing yet. */
-export async function askMailboxes(
+export async function requestMailboxes(
   mail: PlannedMail,
   { webmailReset }: Pick<FactsResponse, 'webmailReset'>,
-  ports: Pick<PipelinePorts, 'ask' | 'pdfKeys'>,
+  ports: Pick<PipelinePorts, 'callMain' | 'pdfKeys'>,
 ): Promise<ReadonlyMap<string, MailboxAccess>> {
   const access = new Map<string, MailboxAccess>();
   const sender = responsibleSender(mail);
   if (sender === null) return access;
-  const asksReset = asksWebmailReset(mail, webmailReset);
+  const wantsReset = asksWebmailReset(mail, webmailReset);
   for (const { recipient, copies } of mail.plans) {
     if (!copies.some((copy) => copy.protection.encrypt === 'webmail' || copy.linksFiles)) continue;
-    const reset = asksReset && isOnlyAddressee(mail, recipient);
-    const answer = await ports.ask('mailbox', { spoolId: mail.header.spoolId, sender, recipient, reset });
+    const reset = wantsReset && isOnlyAddressee(mail, recipient);
+    const response = await ports.callMain('mailbox', {
+      spoolId: mail.header.spoolId,
+      sender,
+      recipient,
+      reset,
+    });
     const goesToSender =
-      answer.kind === 'ready' && answer.isNew && !answer.isChosen && answer.delivery === 'sender';
+      response.kind === 'ready' && response.isNew && !response.isChosen && response.delivery === 'sender';
     const password = goesToSender
-      ? await ports.pdfKeys.webmailPassword({ stream: answer.stream, version: answer.password })
+      ? await ports.pdfKeys.webmailPassword({ stream: response.stream, version: response.password })
       : null;
-    access.set(recipient, { answer, password });
+    access.set(recipient, { answer: response, password });
   }
   return access;
 }

@@ -45,7 +45,7 @@ import {
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { withConversionNotice, withStatusInBody } from './body-notices.ts';
 import { detachKeyFiles } from './detach-key-files.ts';
-import { askMailboxes, askPdfPasswords } from './passwords.ts';
+import { requestMailboxes, requestPdfPasswords } from './passwords.ts';
 
 const BLIND = ['bcc', 'resent-bcc'];
 
@@ -66,8 +66,8 @@ export async function rewriteMail(
   { facts, policy, policyOf }: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
 ): Promise<RewrittenMail> {
-  const passwords = await askPdfPasswords(mail, facts, subjectCommands(policy, facts), ports);
-  const mailboxes = await askMailboxes(mail, facts, ports);
+  const passwords = await requestPdfPasswords(mail, facts, subjectCommands(policy, facts), ports);
+  const mailboxes = await requestMailboxes(mail, facts, ports);
   const rewritePolicy: RewritePolicy = {
     commands: (recipient) => subjectCommands(policyOf(recipient), facts),
     autocrypt: policy.book.book.autocrypt ?? true,
@@ -130,9 +130,9 @@ export async function rewriteGroups(
     const commands = policy.commands(first);
     const unpackWinmail = policy.unpackWinmail(first);
     const isForOwnProgram = group.encryptTo.every((address) => hasOwnKey(known.get(address)));
-    const given = { commands, autocrypt, detachKeys, toOurs, isForOwnProgram, unpackWinmail };
+    const common = { commands, autocrypt, detachKeys, toOurs, isForOwnProgram, unpackWinmail };
     const language = (known.get(reader)?.isOurs ? null : facts.senderLanguage) ?? languageOf(reader);
-    const settings = { ...given, language, files };
+    const settings = { ...common, language, files };
     const version = await rewriteVersion(group, mail, settings, ports);
     const place = group.copy.verify?.inBody;
     const bodyStatus = place && {
@@ -147,7 +147,7 @@ export async function rewriteGroups(
   return { ...mail, passwords, mailboxes, groups, keyFiles };
 }
 
-type RewritePorts = Pick<PipelinePorts, 'ask'> & {
+type RewritePorts = Pick<PipelinePorts, 'callMain'> & {
   readonly keys: Pick<PipelinePorts['keys'], 'mac'>;
   /** Absent in a dry run, where there is no upstream gateway. */
   readonly settings?: Pick<PipelinePorts['settings'], 'afterGateway'>;
@@ -205,9 +205,9 @@ export async function rewriteVersion(
   const sendsKeys = !outside && requestedKeyKinds(mail.facts.commands).length > 0;
   // Commands stay in internal mail, so that they still apply if a colleague forwards it. External senders' commands do
   // not.
-  const isKept = copy.untouched && !outside && toOurs && !sendsKeys;
+  const keepsCommands = copy.untouched && !outside && toOurs && !sendsKeys;
   if (!outside && !toOurs) rewritten = withSubject(rewritten, withoutOwnTags);
-  if (!isKept) rewritten = withSubject(rewritten, (subject) => withoutCommands(subject, commands));
+  if (!keepsCommands) rewritten = withSubject(rewritten, (subject) => withoutCommands(subject, commands));
   // Keep a field from the author's own client: there must not be two.
   if (autocrypt && !copy.untouched && fieldsNamed(rewritten.entity.header, 'autocrypt').length === 0) {
     rewritten = withEdits(rewritten, [{ kind: 'append', bytes: autocrypt }]);
@@ -216,13 +216,13 @@ export async function rewriteVersion(
   if (copy.verify && !(hasStatus && !version.opened)) {
     if (hasStatus) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
     if (detachKeys && outside && mail.from !== null)
-      rewritten = await detachKeyFiles(rewritten, mail.from, ports.ask);
+      rewritten = await detachKeyFiles(rewritten, mail.from, ports.callMain);
     const edits = await statusEdits({
       entity: rewritten.entity,
       verdict: version.verdict,
       takenOut: rewritten.takenOut ?? [],
       conversions: version,
-      tagSubject: isForOwnProgram ? tagForOwnProgram(copy.verify, version.verdict) : copy.verify.tagSubject,
+      tagSubject: isForOwnProgram ? tagForOwnClient(copy.verify, version.verdict) : copy.verify.tagSubject,
       spoolId: mail.header.spoolId,
       language,
       mac: (data) => ports.keys.mac({ purpose: 'status-header', data }),
@@ -252,7 +252,7 @@ const hasOwnKey = (reader?: RecipientKeys): boolean =>
   Boolean(reader?.client?.certificate ?? reader?.client?.openPgpKey);
 
 /** A missing key is not tagged as a problem if the recipient's own client has one. */
-function tagForOwnProgram(
+function tagForOwnClient(
   { tagSubject }: NonNullable<Copy['verify']>,
   { layers, left }: Verdict,
 ): boolean | 'problems' {

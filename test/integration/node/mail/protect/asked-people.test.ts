@@ -144,7 +144,7 @@ describe('a directory that is asked when a mail needs it', () => {
       [unknown?.because, unknown?.otherwise, unknown?.waitMs],
       ['silent', 'hold', 10 * MINUTE],
     );
-    assert.match(one.people.saidOf(zoe)[0]?.silence ?? '', /no answer within 200 ms/);
+    assert.match(one.people.factsByDirectory(zoe)[0]?.silence ?? '', /no answer within 200 ms/);
     const { length } = one.searches;
     await one.people.ask([zoe, 'another@example.org']);
     assert.equal(one.searches.length, length);

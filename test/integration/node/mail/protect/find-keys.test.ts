@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { joinParts, keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
 import { findKeys, importKeyUpdates } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
 
 const bob = 'bob@partner.example';
@@ -46,7 +46,7 @@ async function found(there: Buffer, here: Buffer | null, address = bob): Promise
       return { possible: [] };
     },
   };
-  const ask = (async (question: string, params: never) => answers[question]!(params)) as unknown as Ask;
+  const ask = (async (question: string, params: never) => answers[question]!(params)) as unknown as CallMain;
   const mail = { spoolId: 'x', messageId: null };
   if (here)
     await importKeyUpdates(

@@ -151,7 +151,7 @@ async function queuedOf(
   const queued: QueueCopy[] = [];
   const ports = {
     settings: { layout, node: 'gateway-1', hostname: 'gw.example.org', render: false, afterGateway: [] },
-    ask: answerer(given),
+    callMain: answerer(given),
     keys: {
       sign: async () => (given.signature === 'made' ? Buffer.alloc(64, 1) : failing()),
       mac: async () => Buffer.alloc(32, 1),

@@ -50,7 +50,10 @@ async function opened(entity: string): Promise<Version> {
   const mail = { octets, entity: parsed.mail, ...rest } as unknown as ClassifiedMail;
   const recipient = { address: alice, isOurs: true, decryptCertificates: [], decryptOpenPgp: [] };
   const identity = { name: 'Bob', addresses: [bob], fingerprint: 'f', issuer: null, claimedAtMs: null };
-  const ports = { settings: { layout: { scratch: folder } }, ask: async () => ({ problem: null, identity }) };
+  const ports = {
+    settings: { layout: { scratch: folder } },
+    callMain: async () => ({ problem: null, identity }),
+  };
   const facts = { recipients: [recipient] } as unknown as FactsResponse;
   const version = (await openMail(mail, facts, () => ({}), ports as unknown as PipelinePorts)).versions.get(
     alice,

@@ -100,7 +100,7 @@ export async function openingStage(judge?: CertificateValidator['validateSigner'
     decryptOpenPgp: [{ keyId: 'openpgp', publicKey: keys.openPgp.publicKey, fingerprint: aliceKey }],
   };
 
-  async function ask(question: string, params: unknown): Promise<unknown> {
+  async function callMain(question: string, params: unknown): Promise<unknown> {
     if (question === 'openPgpSigners') {
       const { addresses } = params as { addresses: string[] };
       const found = addresses.flatMap((one) => openPgpKeys.get(one) ?? []);
@@ -119,7 +119,7 @@ export async function openingStage(judge?: CertificateValidator['validateSigner'
   }
   const ports = {
     settings: { layout, afterGateway: [] },
-    ask,
+    callMain,
     keys: partnerPort(keys),
   } as unknown as PipelinePorts;
 

@@ -32,7 +32,7 @@ function take(message: ToWorker): void {
   else if (path === 'lost') post({ later: message.job, reason: 'key lost', doubtful: false, forEver: true });
   else if (path === 'ask') {
     asked.set(message.job, message.job);
-    post({ ask: message.job, question: 'facts', params: 'x' });
+    post({ call: message.job, method: 'facts', params: 'x' });
   } else if (path === 'slow') setTimeout(() => post({ done: message.job, report: 'slow done' }), 50);
   else post({ done: message.job, report: `did ${path}` });
 }

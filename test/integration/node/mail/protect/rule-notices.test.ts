@@ -129,7 +129,7 @@ describe('an alert', () => {
     const ports = {
       settings: { hostname: 'gw.mother.example' },
       keys: stage.gateway.ports.keys,
-      ask: async () => ({ kind: 'tell' }),
+      callMain: async () => ({ kind: 'tell' }),
     };
     const alerts = await ruleAlerts(
       { ...mail, plans: mail.plans.map((plan) => ({ ...plan, asks: ask })) },

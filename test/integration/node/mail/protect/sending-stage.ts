@@ -26,7 +26,7 @@ import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
@@ -130,7 +130,7 @@ export async function sendingStage(): Promise<SendingStage> {
     challenges: { isExpected: async () => false, respond: () => assert.fail('nothing is ordered here') },
     nowMs,
   });
-  const ask = answer as unknown as Ask;
+  const callMain = answer as unknown as CallMain;
   const settings = {
     layout: gateway.layout,
     node: 'gateway-1',
@@ -138,7 +138,7 @@ export async function sendingStage(): Promise<SendingStage> {
     render: false,
     afterGateway: ['scanned'],
   };
-  const ports = { settings, ask, keys } as unknown as PipelinePorts;
+  const ports = { settings, callMain, keys } as unknown as PipelinePorts;
   let mails = 0;
 
   return {
@@ -164,11 +164,11 @@ export async function sendingStage(): Promise<SendingStage> {
       const { mail, facts } = await classify(
         parsed.mail,
         async (question) => ({
-          facts: await ask('facts', { ...question, ruleBooks: [] }),
+          facts: await callMain('facts', { ...question, ruleBooks: [] }),
           policy,
           policyOf: () => policy,
         }),
-        (addresses) => ask('people', { addresses }),
+        (addresses) => callMain('people', { addresses }),
       );
       const opened = await openMail(mail, facts, () => published.book, ports);
       const planned = { ...opened, plans: planMail(opened, () => policy.book) };

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { watchedFolder } from '#node/mail/send/queue/watched-folder.ts';
-import { type Courier, startCourier } from '#node/mail/send/webmail/courier.ts';
+import { startWebmailPoller, type WebmailPoller } from '#node/mail/send/webmail/courier.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { startLinkServer } from '#node/partners/webmail/link/link-server.ts';
 import { newToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
@@ -107,7 +107,7 @@ export async function testServer(
 }
 
 export interface TestCourier {
-  readonly courier: Courier;
+  readonly courier: WebmailPoller;
   /** Names of the servers that came back. */
   readonly back: string[];
   follow(...ways: readonly WebmailRoute[]): void;
@@ -128,7 +128,7 @@ export async function testCourier(
   const layout = { webmailPosts: join(folder, 'posts'), webmailState: join(folder, 'webmail.json') };
   mkdirSync(layout.webmailPosts, { recursive: true });
   const back: string[] = [];
-  const courier = await startCourier({
+  const courier = await startWebmailPoller({
     ...{ layout, gateway, log, dial: dialHost, watch: watchedFolder, now: Date.now },
     onBack: (name) => back.push(name),
   });

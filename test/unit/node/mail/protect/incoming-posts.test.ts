@@ -32,7 +32,7 @@ it('sends sign-in codes while the log accepts no changes', async () => {
     ...{ layout: { webmailPosts: folder }, log: pino({ level: 'silent' }) },
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
     models: { webmail: { accountNamed: () => ({}) } },
-    async obey({ note }: Note) {
+    async handleNote({ note }: Note) {
       asked.push(note);
       if (isAway && note !== 'code') throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
     },

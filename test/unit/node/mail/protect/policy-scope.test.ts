@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { plainClaim } from '#domain/mail/author.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { ruleSetCache } from '#node/mail/protect/pipeline/classify/rule-set-cache.ts';
-import type { Ask, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { type PolicyScope, policyScopeOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type Happening, recorded } from '../../../../support/projections/history.ts';
@@ -59,7 +59,7 @@ describe('the owners of mail domains', () => {
       sent.push(Object.keys(owners.domainOwners).length);
       return { ruleBook, newRuleBooks, ...owners, recipients: [] };
     };
-    const askFacts = ruleSetCache(answer as Ask);
+    const askFacts = ruleSetCache(answer as CallMain);
     const mail = {
       sender: null,
       claim: plainClaim(null),

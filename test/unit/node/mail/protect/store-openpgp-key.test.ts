@@ -46,8 +46,8 @@ function keptOfAll(keys: readonly SentKey[], ...history: Happening[]): string[] 
     return 'recorded';
   };
   const log = pino({ level: 'silent' });
-  const keeping = new Map<string, Promise<void>>();
-  const ports = { models, outbox: { record }, keeping, node: 'n', log, nowMs: () => 3000 };
+  const pendingImports = new Map<string, Promise<void>>();
+  const ports = { models, outbox: { record }, pendingImports, node: 'n', log, nowMs: () => 3000 };
   const keep = openPgpKeyImporter(ports);
   for (const key of keys) keep(key);
   return kept;

@@ -1,16 +1,16 @@
 /** What a worker caches: signer validation results and partners' announcements. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { announce } from '#node/mail/protect/pipeline/decrypt/report-signer.ts';
 import { validateSigner } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
 import type { SignerResult } from '#node/pki/validation/port.ts';
 
 const IDENTITY = { name: 'Bob', addresses: [], fingerprint: 'ab', issuer: 'CA', claimedAtMs: null };
 
-function counting(answers: (SignerResult | null)[]): { ask: Ask; count: () => number } {
+function counting(answers: (SignerResult | null)[]): { ask: CallMain; count: () => number } {
   let count = 0;
-  const ask = (async () => answers[Math.min(count++, answers.length - 1)]) as unknown as Ask;
+  const ask = (async () => answers[Math.min(count++, answers.length - 1)]) as unknown as CallMain;
   return { ask, count: () => count };
 }
 

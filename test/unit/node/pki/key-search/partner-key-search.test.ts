@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { findKeys } from '#node/mail/protect/pipeline/classify/find-keys.ts';
-import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import type { ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 
@@ -200,7 +200,7 @@ it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', 
       return { possible: [] };
     },
   };
-  const ask = (async (question: string) => answers[question]!()) as unknown as Ask;
+  const ask = (async (question: string) => answers[question]!()) as unknown as CallMain;
   for (const spoolId of ['first', 'second']) {
     const { failed } = await findKeys(new Map([[bob, methods]]), { spoolId, messageId: null }, 0, ask);
     assert.equal(failed.get(bob)?.why, 'Server: SERVFAIL', spoolId);
