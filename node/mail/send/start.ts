@@ -42,7 +42,7 @@ import { type Scheduler, scheduler } from './scheduler.ts';
 import { settlement } from './settlement.ts';
 import { daneChecks } from './tls/dane-check.ts';
 import { openTlsStatistics } from './tls/tls-statistics.ts';
-import { startWebmailPoller } from './webmail/courier.ts';
+import { startWebmailPoller } from './webmail/poller.ts';
 import { openWebmailRoutes, type WebmailRoutes, waitsForWebmail } from './webmail-routes.ts';
 
 const DRAFT_AGE_MS = 3_600_000; // Even the largest message on the slowest disk is written in minutes.

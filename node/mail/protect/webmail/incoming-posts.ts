@@ -1,5 +1,5 @@
 /**
- * Imports the items fetched from webmail servers (node/mail/send/webmail/courier.ts). Replies enter the pipeline as
+ * Imports the items fetched from webmail servers (node/mail/send/webmail/poller.ts). Replies enter the pipeline as
  * incoming mail on their own listener; notifications change accounts or are written to the trace.
  *
  * A server is trusted only to identify the mailbox: sender, session and id are generated here, and mail goes only to

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { watchedFolder } from '#node/mail/send/queue/watched-folder.ts';
-import { startWebmailPoller, type WebmailPoller } from '#node/mail/send/webmail/courier.ts';
+import { startWebmailPoller, type WebmailPoller } from '#node/mail/send/webmail/poller.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { startLinkServer } from '#node/partners/webmail/link/link-server.ts';
 import { newToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
