@@ -54,7 +54,7 @@ export interface OpenContext {
   /** The Sender address (RFC 5322 §3.6.2); null if absent or the same as From. */
   readonly sender: string | null;
   readonly atMs: number;
-  /** The state version for cached signer validations (facts.ts); null disables caching. */
+  /** The state version for cached signer validations (`FactsResponse.knowledge`); null disables caching. */
   readonly knowledge: string | null;
   readonly budget: DecompressionBudget;
   /** The weak S/MIME ciphers that the rule set allows for decryption. */

@@ -1,7 +1,7 @@
 /**
  * Validates signer certificates through the main thread, with a short per-thread cache for frequent senders.
  *
- * Entries are keyed by the state version (facts.ts), so an operator's distrust or revocation applies to the next
+ * Entries are keyed by the state version (`knowledge`), so an operator's distrust or revocation applies to the next
  * message. A revocation by an external CA is seen at most CACHE_TTL_MS later.
  */
 

@@ -1,12 +1,12 @@
 /** A key file is detached only if it contains nothing else, which would otherwise be lost. */
 import assert from 'node:assert/strict';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { detachKeyFiles } from '#node/mail/protect/pipeline/rewrite/detach-key-files.ts';
-import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
 import { it } from 'node:test';
-import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { type CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { detachKeyFiles } from '#node/mail/protect/pipeline/rewrite/detach-key-files.ts';
+import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const DAY = 86_400_000;
 const from = 'bob@partner.example';

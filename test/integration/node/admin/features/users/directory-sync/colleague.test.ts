@@ -383,9 +383,9 @@ describe('certificates that the directory has for mail programs', () => {
       await sync(true);
       const { position } = models;
       assert.deepEqual(models.certificates.ofAddress(address), []);
-      const keeping: PendingKeys = new Map();
+      const pendingImports: PendingKeys = new Map();
       const learn = certificateImporter({
-        ...{ models, keeping, node: 'gateway-1', nowMs: Date.now, log: pino({ level: 'silent' }) },
+        ...{ models, pendingImports, node: 'gateway-1', nowMs: Date.now, log: pino({ level: 'silent' }) },
         judge: { pathToEncrypt: async () => ({ path: [certificate], problem: null }) },
         outbox: { record: (fact) => recordFact(gateway.ports.ledger, fact).then(() => 'recorded') },
         ledger: { head: async () => ({ position }) } as unknown as LedgerPort,
@@ -396,7 +396,7 @@ describe('certificates that the directory has for mail programs', () => {
         forAnswers: { certificate: certificate.der, others: [] },
         mail: { spoolId: 'mail', messageId: null },
       });
-      await Promise.all(keeping.values());
+      await Promise.all(pendingImports.values());
       const [kept] = models.certificates.ofAddress(address);
       assert.deepEqual([kept?.origin, kept?.trust], ['signed-mail', 'by-path']);
       assert.ok(kept!.firstPosition > position, 'it stands behind those that came before');
