@@ -1,6 +1,6 @@
 /**
- * The mail by which a certification authority finds out whether an address is somebody's, and the answer to it (RFC 8823 §3.1 and
- * §3.2). Whether it is expected, and who signed it, is for the caller to find out.
+ * The ACME challenge email with which a CA verifies control of an address, and the response to it (RFC 8823 §3.1 and
+ * §3.2). The caller must check that the challenge is expected and who signed it.
  */
 import { Buffer } from 'node:buffer';
 import { dateText } from '#domain/formats/mime/date-text.ts';
@@ -11,7 +11,7 @@ import { referenceFields } from './dsn.ts';
 
 const TOKEN_CHARACTERS_MIN = 22; // 128 bits.
 
-/** The first part of the token; null: it is no such mail, or an answer to one. */
+/** The first part of the token, or null if the message is not a challenge (a reply to one is not). */
 export function challengeToken(header: Header): string | null {
   if (!/^auto-generated\b/i.test(firstValue(header, 'auto-submitted') ?? '')) return null;
   const [, written] = /^ACME:\s+(.+)$/s.exec(subjectOf(header)) ?? [];
@@ -20,9 +20,9 @@ export function challengeToken(header: Header): string | null {
 }
 
 interface ResponseFacts {
-  /** Of the challenge. */
+  /** The header of the challenge. */
   readonly original: Header;
-  /** Whom it came to. */
+  /** The address that received the challenge. */
   readonly from: string;
   readonly to: string;
   readonly response: string;
@@ -30,7 +30,7 @@ interface ResponseFacts {
   readonly messageId: string;
 }
 
-/** In plain ASCII: some authorities read the text as it stands. */
+/** Plain ASCII, because some CAs read the text without decoding it. */
 export function challengeResponse(facts: ResponseFacts): Uint8Array[] {
   const { original, from, to, response, nowMs, messageId } = facts;
   const text = ['-----BEGIN ACME RESPONSE-----', response, '-----END ACME RESPONSE-----', ''];

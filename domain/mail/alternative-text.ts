@@ -1,6 +1,4 @@
-/**
- * Whether the HTML of a mail says the same as its plain text: white space and looks aside, letter by letter.
- */
+/** Checks whether a message's HTML has exactly the same characters as its plain text, ignoring white space and formatting. */
 
 import { textOfHtml } from '#domain/formats/html/html-tokens.ts';
 import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
@@ -9,7 +7,7 @@ import { gather } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
-/** A letter of some pages in armour, and its HTML. */
+/** Enough for a long armoured message and its HTML form. */
 const OCTETS_MAX = 4 * 1024 * 1024;
 
 /** False when it cannot be determined. */

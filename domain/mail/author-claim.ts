@@ -1,4 +1,4 @@
-/** What a mail's header says of who wrote it and how it came here. */
+/** Reads what a message's header claims about its author and how it got here. */
 
 import { addressListIn, parseFrom } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
@@ -8,7 +8,7 @@ import { type AuthorClaim, wasForwarded } from './author.ts';
 import { hasCalendar } from './meeting-request.ts';
 import { isAutomatic } from './notice.ts';
 
-const ADDRESSED_TO_MAX = 100; // Enough to find the one of ours among them.
+const ADDRESSED_TO_MAX = 100; // Enough to find the internal user among them.
 
 export function claimOf(entity: MimeEntity, { sender }: Pick<Envelope, 'sender'>): AuthorClaim {
   const { header } = entity;
@@ -24,7 +24,7 @@ export function claimOf(entity: MimeEntity, { sender }: Pick<Envelope, 'sender'>
   };
 }
 
-/** Canonical; a field that cannot be read names nobody. */
+/** Canonical addresses. A field that cannot be parsed contributes none. */
 export function addressesIn(header: Header, names: readonly string[]): string[] {
   return names.flatMap((name) =>
     fieldsNamed(header, name).flatMap((field) => {
@@ -35,26 +35,26 @@ export function addressesIn(header: Header, names: readonly string[]): string[] 
 }
 
 /**
- * Tells the reports of mail systems from what people's programs send without an envelope sender: out-of-office replies
- * and read receipts (RFC 3834 §3.3, RFC 8098 §2). A report may quote a mail; a reply is as good as its writer's mail.
- * For a mail with the null reverse-path; what has no known form is a report, which is the careful side.
+ * For a message with the null reverse-path: distinguishes delivery reports from the out-of-office replies and read
+ * receipts that mail clients send (RFC 3834 §3.3, RFC 8098 §2). A report may quote another message, whereas a reply
+ * counts as its author's own. To be safe, anything unrecognised is treated as a report.
  */
 export function isBounce(entity: MimeEntity): boolean {
   const { header, contentType, children } = entity;
   if (contentType.value === 'multipart/report') {
     const kind = contentType.parameters.get('report-type')?.toLowerCase();
-    // RFC 6522 §3 demands the parameter; where it is lost, the second part says the same.
+    // RFC 6522 §3 requires the parameter. If it is missing, the type of the second part gives the same information.
     return (kind ?? children[1]?.contentType.value.replace('message/', '')) !== 'disposition-notification';
   }
   if (children.some((part) => part.contentType.value === 'message/delivery-status')) return true;
   const from = parseFrom(header.fields);
   if (!from.ok || /^(?:mailer-daemon|postmaster)@/i.test(from.address.text)) return true;
-  // Exim's reports are text that says `auto-replied`, too.
+  // Exim's reports are plain text and are also marked `auto-replied`.
   if (firstValue(header, 'x-failed-recipients') !== null) return true;
   return !isAutomatic(header) && !isOldReply(entity);
 }
 
-/** Programs from before RFC 3834. */
+/** Recognises automatic replies from software that predates RFC 3834. */
 function isOldReply({ header }: MimeEntity): boolean {
   if (/^auto_reply$/i.test(firstValue(header, 'precedence') ?? '')) return true;
   return header.fields.some(({ key }) => key === 'x-autoreply' || key === 'x-autorespond');

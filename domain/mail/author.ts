@@ -1,40 +1,41 @@
 /**
- * Who of ours a mail from inside is by: whose signature it gets, whose keys, whose PDF passwords. Pure.
+ * Determines which internal user is the author of a message from inside, and so whose signature, keys and PDF passwords
+ * apply. Pure.
  *
- * Its readers see From, so that a signature has to be of that address (RFC 8550 §3). MAIL FROM is where reports go: an
- * invoice program has an address of its own there for each mail, a reply by a program has none.
+ * Readers see From, so the signature must match that address (RFC 8550 §3). MAIL FROM only says where reports go: an
+ * invoicing application may use a different one for each message, and an automatic reply has none.
  *
- * Not all that comes from inside was written inside: mailboxes redirect, lists distribute, and From is whatever its
- * writer liked. So a From address of ours counts only for a mail that never was outside, and only for who may use it:
- * its owner, a program (an address that is no person's), or somebody who says so by a Sender field (RFC 5322 §3.6.2).
- * The own mail server decides who may send for whom. Calendar messages are the exception: any attendee can forward a meeting,
- * with added text, under its organiser's From address.
+ * Not everything that comes from inside was written there: mailboxes redirect, lists redistribute, and From can be set
+ * to anything. An internal From address therefore counts only if the message has never been outside and the envelope
+ * sender may use it: as its owner, as an application (an address that belongs to no user), or as someone named in a
+ * Sender field (RFC 5322 §3.6.2). The internal mail server decides who may send on whose behalf. Calendar messages are
+ * the exception: any attendee can forward a meeting, with added text, under its organiser's From address.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 
-/** RFC 5321 §4.4: a comment may stand before the date. */
+/** RFC 5321 §4.4 allows a comment before the date. */
 export const FROM_OUTSIDE = '(from outside)';
 
-/** What the mail says of itself. */
+/** What the message's header claims. */
 export interface AuthorClaim {
-  /** The one From address, canonical; null when there is none or several. */
+  /** The canonical From address; null if there is none or more than one. */
   readonly from: string | null;
-  /** Sender: who sent it for the author; canonical. */
+  /** The canonical Sender address: who sent the message on the author's behalf. */
   readonly sentBy: string | null;
   /** It is a calendar message of any kind. */
   readonly hasCalendar?: boolean;
-  /** It came in from outside once. */
+  /** The message originally came from outside. */
   readonly passedOn: boolean;
-  /** A report of a mail system, which is nobody's mail. */
+  /** The message is a delivery report, which has no author. */
   readonly isBounce: boolean;
-  /** Whom it was written to, as its header says; canonical. */
+  /** The canonical recipient addresses in the header. */
   readonly addressedTo: readonly string[];
 }
 
-/** Of a mail whose sender wrote it and sent it himself. */
+/** The claim of a message that its author sent directly. */
 export const plainClaim = (from: string | null): AuthorClaim => ({
   from,
   sentBy: null,
@@ -46,21 +47,21 @@ export const plainClaim = (from: string | null): AuthorClaim => ({
 export interface LocalUsers {
   /** The address is in one of our mail domains. */
   isOurs(address: string): boolean;
-  /** A person with a seat has it. */
+  /** The address belongs to a licensed user. */
   isPerson(address: string): boolean;
 }
 
 export interface Author {
-  /** Null: it is not by one of ours. */
+  /** Null if the author is not an internal user. */
   readonly address: string | null;
-  /** Why not, for the trace; else empty. */
+  /** The reason for a null address, for the trace; otherwise empty. */
   readonly whyNot: Reason;
 }
 
 const by = (address: string): Author => ({ address, whyNot: '' });
 const noAuthor = (whyNot: Reason): Author => ({ address: null, whyNot });
 
-/** `mailFrom`: null for the null reverse-path. Only for mail from inside. */
+/** Only for messages from inside. `mailFrom` is null for the null reverse-path. */
 export function authorOf(claim: AuthorClaim, mailFrom: string | null, people: LocalUsers): Author {
   const author = claimedAuthor(claim, mailFrom, people);
   const { from, sentBy, hasCalendar } = claim;
@@ -91,15 +92,13 @@ function claimedAuthor(claim: AuthorClaim, mailFrom: string | null, people: Loca
   return sentBy !== null && isSame(sentBy, mailFrom) ? by(from) : by(mailFrom);
 }
 
-/**
- * Somebody outside whose mail one of ours passes on, to an address that he need not know (RFC 3464 §4.2).
- */
+/** An external sender whose message an internal user forwards to an address that the sender should not learn (RFC 3464 §4.2). */
 export interface ExternalSender {
-  /** The address of ours that he wrote to, as far as the mail tells. */
+  /** The internal address that the sender wrote to, as far as the header shows. */
   readonly wroteTo: string | null;
 }
 
-/** Null when the reports about a mail from inside go to somebody of ours, or to nobody. */
+/** Null if reports about this message from inside go to an internal user or to nobody. */
 export function externalSenderOf(
   claim: AuthorClaim,
   mailFrom: string | null,
@@ -112,8 +111,8 @@ export function externalSenderOf(
 }
 
 /**
- * SRS: the sender of a redirected mail, rewritten into an address of ours so that reports find the way back. What is sent there
- * reaches somebody outside. Microsoft 365 writes `bounces+SRS=…`.
+ * Detects SRS: the sender of a redirected message, rewritten to an address in our domain so that bounces can be routed
+ * back. Mail to such an address reaches someone outside. Microsoft 365 writes `bounces+SRS=…`.
  */
 export const isRewrittenSender = (address: string): boolean => /^(?:srs[01][=+-]|[^@]*\+srs=)/i.test(address);
 
@@ -126,19 +125,20 @@ function isInLocalDomain(address: string, people: LocalUsers): boolean {
 }
 
 /**
- * The mark by which the gateway knows a mail again that it let in from outside, when a mailbox or a list of ours sends it
- * out: a comment in the gateway's own Received field. Whoever writes it himself only loses our signature.
+ * Recognises a message that the gateway once accepted from outside and that an internal mailbox or list is now sending
+ * out. The marker is a comment in the gateway's own Received field. Forging it only costs the forger our signature.
  */
 export function wasForwarded(header: Header): boolean {
   return fieldsNamed(header, 'received').some(({ value }) => value.includes(FROM_OUTSIDE));
 }
 
 /**
- * Which of the organisations on this cluster a mail from inside is by: its rules decide, and only its people may sign. Pure.
+ * Determines which organisation on this cluster a message from inside belongs to. Its rules apply, and only its users
+ * may sign.
  *
- * MAIL FROM tells it, also the bounce address of a program and the one that a redirecting mailbox has written. Without it the
- * mail's own words do: whom of ours a stranger wrote to whose mail is passed on, or From.
- * `organisationOf`: null for a domain that is not ours. The result is null when nobody of ours has to do with the mail.
+ * MAIL FROM decides, even if it is an application's bounce address or was written by a redirecting mailbox. Otherwise
+ * the header decides: the internal recipient of a forwarded external message, or From. `organisationOf` returns null
+ * for external domains. The result is null if no internal address is involved.
  */
 export function organisationOfMail(
   { from, passedOn, addressedTo }: Pick<AuthorClaim, 'from' | 'passedOn' | 'addressedTo'>,

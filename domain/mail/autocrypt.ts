@@ -1,34 +1,34 @@
 /**
- * The Autocrypt field: the sender's OpenPGP key in the header of each mail (Autocrypt Level 1 §2.1). Pure.
+ * The Autocrypt field, which carries the sender's OpenPGP key in each message (Autocrypt Level 1 §2.1). Pure.
  *
- * `Autocrypt-Gossip`, in which one partner tells of another one's key, is never read.
+ * `Autocrypt-Gossip`, in which a sender passes on other people's keys, is never read.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fieldsNamed, type Header, type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
 import { isAscii } from '#domain/formats/mime/text.ts';
 
-/** §2.1: larger fields are not to be sent, and not to be believed. */
+/** §2.1: larger fields must not be sent or trusted. */
 const FIELD_BYTES_MAX = 10 * 1024;
-const LINE_CHARACTERS = 72; // With the space before it within the 78 of RFC 5322 §2.1.1.
+const LINE_CHARACTERS = 72; // With its leading space, a line stays within the 78 of RFC 5322 §2.1.1.
 
-/** Null for a key that is too large, and an address that a field in ASCII cannot hold. */
+/** Null if the key is too large or the address does not fit in an ASCII field. */
 export function autocryptField(address: string, minimalKey: Uint8Array): Uint8Array | null {
   if (!isAscii(address) || /[;\s"]/.test(address)) return null;
   const base64 = Buffer.from(minimalKey).toString('base64');
   const lines = base64.match(new RegExp(`.{1,${LINE_CHARACTERS}}`, 'g')) ?? [];
-  // The gateway opens whatever is encrypted to our people, so partners may do so unasked.
+  // The gateway decrypts everything that is encrypted to its users, so external users may encrypt by default.
   const value = [`addr=${address};`, 'prefer-encrypt=mutual;', 'keydata=', ...lines].join(' ');
   const field = structuredField('Autocrypt', value);
   return field.length > FIELD_BYTES_MAX ? null : field;
 }
 
-/** The binary key of the one valid field that is for this sender; null when there is none, or more than one. */
+/** The binary key from the sender's valid Autocrypt field; null if there is no such field or more than one. */
 export function autocryptKey(header: Header, from: string): Uint8Array | null {
   const keys = fieldsNamed(header, 'autocrypt').flatMap((field) => keyIn(field, from) ?? []);
   return keys.length === 1 ? (keys[0] ?? null) : null;
 }
 
-/** §2.1: an attribute that is not known makes the field invalid, unless it begins with `_`; the key comes last. */
+/** §2.1: an unknown attribute invalidates the field unless it starts with `_`, and the key must come last. */
 function keyIn({ raw, value }: HeaderField, from: string): Uint8Array | null {
   if (raw.length > FIELD_BYTES_MAX) return null;
   const attributes = value.split(';').map((attribute): [string, string] => {

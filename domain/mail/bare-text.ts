@@ -1,11 +1,12 @@
 /**
- * Whether octets without a MIME header are text, and in which charset: nothing says so but they themselves.
+ * Detects from the bytes alone whether data without a MIME header is text, and in which charset.
  *
- * Strict on purpose: what was altered in CBC mode has octets in it that no text has, and is not shown as one.
+ * Deliberately strict: the plaintext of tampered CBC ciphertext contains bytes that no text has, and must not be shown
+ * as text.
  */
 import { decodeText } from '#domain/kernel/text/decode-text.ts';
 
-/** Windows-1252 beside ASCII: letters, and the signs that Western texts have. */
+/** The non-ASCII Windows-1252 characters that are accepted: letters and common Western punctuation. */
 const WESTERN = new Set([...Buffer.from('80848593949697a0a7abb0bb', 'hex'), ...range(0xc0, 0xff)]);
 const CONTROLS = new Set([...range(0x00, 0x08), 0x0b, ...range(0x0e, 0x1f), 0x7f]);
 
@@ -13,7 +14,7 @@ function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, i) => from + i);
 }
 
-/** Null for what is no text. UTF-16 is not asked for: see `textOfUtf16`. */
+/** Null if the data is not text. For UTF-16, see `textOfUtf16`. */
 export function charsetOf(pieces: Iterable<Uint8Array>): 'us-ascii' | 'utf-8' | 'windows-1252' | null {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let isAscii = true;
@@ -43,7 +44,7 @@ function decodes(decoder: InstanceType<typeof TextDecoder>, piece?: Uint8Array):
   }
 }
 
-/** Text files of Windows begin with a mark; null for everything else. */
+/** Decodes a Windows text file that starts with a UTF-16 byte order mark. Null for anything else. */
 export function textOfUtf16(bytes: Uint8Array): string | null {
   const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
   if (mark !== 0xfffe && mark !== 0xfeff) return null;

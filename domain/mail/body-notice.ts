@@ -1,8 +1,8 @@
 /**
- * The report about a mail's protection within its text, for readers who look at no header.
+ * Inserts the report about a message's protection into its body, for readers who do not look at headers.
  *
- * It stands in the plain text and in the HTML, above or below what the author wrote. A mail that is signed or encrypted for
- * the reader's own program stays as it is: that program tells the result itself.
+ * The notice goes into both the plain text and the HTML, above or below the author's text. A message that is still
+ * signed or encrypted for the reader's mail client is left unchanged, because the client reports the result itself.
  */
 
 import { endOfTag } from '#domain/formats/html/html-tokens.ts';
@@ -20,11 +20,11 @@ export function bodyNotice(status: string, language: Language, own: NoticeText |
 
 export interface BodyNotice {
   readonly text: string;
-  /** An address in it that HTML makes a link of. */
+  /** A URL in the text that becomes a link in HTML. */
   readonly link?: string;
 }
 
-/** The mail in pieces; null where there is no text that it could stand in. */
+/** The message in chunks, or null if it has no text part that can take the notice. */
 export function withBodyNotice(
   octets: Octets,
   root: MimeEntity,
@@ -53,7 +53,7 @@ export function textsWithNotice(
 const inPlain = (text: string, notice: string, place: 'top' | 'bottom'): string =>
   place === 'top' ? `${notice}\n\n${text}` : `${text.trimEnd()}\n\n${notice}\n`;
 
-/** Styles of the mail do not hide it: those of an element with `!important` go before them. */
+/** Inline `!important` styles take precedence over the message's own, so the message cannot hide the notice. */
 const NOTICE_STYLE = [
   'display:block',
   'visibility:visible',
@@ -93,7 +93,7 @@ function afterHead(markup: string): number {
   return head === null ? 0 : head.index + head[0].length;
 }
 
-/** Comments and scripts as blanks of the same length; `end`: where the last one begins that never ends. */
+/** Replaces comments and scripts with blanks of the same length. `end` is the start of an unterminated one, if any. */
 function withoutHidden(html: string): { readonly markup: string; readonly end: number } {
   let end = html.length;
   const hidden =

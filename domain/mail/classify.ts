@@ -1,9 +1,9 @@
 /**
- * Stage `classify`: what the rules may know of the mail, its sender and its recipients. Pure.
+ * The `classify` stage: collects the facts about a message, its sender and its recipients that rules can test. Pure.
  *
- * Direction is proven by the connection, never by a sender address. Commands count only when they come from
- * inside. "Encrypted" means for a mail from inside that all of it is: a mail with one encrypted attachment still
- * has to be encrypted.
+ * Direction is determined by the connection, never by a sender address. Subject commands count only in mail from
+ * inside. A message from inside is "encrypted" only if all of it is: one with just an encrypted attachment still needs
+ * encrypting.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -30,7 +30,7 @@ import { isWhollyClearSigned, protectionOf } from './protection-kind.ts';
 import type { ClassifiedMail, ParsedMail } from './stages.ts';
 import { wholeEncryptionOf } from './whole-encryption.ts';
 
-/** What the own mail program of one of ours opens. */
+/** The keys that an internal user's own mail client can decrypt with. */
 export interface ClientKeys {
   readonly certificate: Uint8Array | null;
   readonly whyNoCertificate: Reason;
@@ -43,13 +43,13 @@ interface EncryptionKeys extends ClientKeys {
   readonly client?: ClientKeys | undefined;
 }
 
-/** An absent colleague's deputies, each with what can be encrypted to them. */
+/** An absent user's delegates and their encryption keys. */
 export interface Absence {
   readonly readers: readonly (EncryptionKeys & { readonly address: string; readonly withPrivate: boolean })[];
   readonly alone: boolean;
 }
 
-/** What the snapshot knows of people and their keys. */
+/** What the snapshot knows about the sender, the recipients and their keys. */
 export interface PeopleFacts {
   readonly sender: { readonly isOurs: boolean; readonly enrolled: boolean } | null;
   readonly author: Author;
@@ -71,7 +71,7 @@ export interface PeopleFacts {
   })[];
 }
 
-/** `commands`: those in force, each with all that senders may write in braces. */
+/** `commands` maps each active command to the words that senders may write in braces for it. */
 export function classifyMail(
   mail: ParsedMail,
   people: PeopleFacts,
@@ -79,7 +79,7 @@ export function classifyMail(
 ): ClassifiedMail {
   const from = parseFrom(mail.entity.header.fields);
   const properties = propertiesOf(mail.octets, mail.entity);
-  // Whoever outside wrote a mail that comes back by a redirect gives no commands either.
+  // Ignore commands in a redirected message too, because its author is external.
   const acceptsCommands = mail.header.session.zone !== 'outside' && !wasForwarded(mail.entity.header);
   const wordsGiven = acceptsCommands ? properties.markedWords : [];
   const hasAbsent = people.recipients.some(({ absent }) => absent);
@@ -141,7 +141,7 @@ function mailFacts(
   };
 }
 
-/** What the rules may know of one recipient. */
+/** The facts about one recipient that rules can test. */
 function recipientFacts(
   r: PeopleFacts['recipients'][number],
   addressed: ReadonlySet<string>,
@@ -182,7 +182,7 @@ function recipientFacts(
   };
 }
 
-/** A deputy reads in a mail program: nobody sends colleagues a PDF with a password. */
+/** Delegates read mail in a mail client; they are never sent a password-protected PDF. */
 const delegateFacts = (
   reader: Absence['readers'][number],
   addressed: ReadonlySet<string>,
@@ -211,7 +211,7 @@ const clientFacts = (keys: ClientKeys): ClientFacts => ({
   impossibleBecause: { smime: keys.whyNoCertificate, openpgp: keys.whyNoOpenPgpKey },
 });
 
-/** Everybody in To and Cc; a field that cannot be read makes nobody visible, which is the safe side. */
+/** All addresses in To and Cc. To be safe, a field that cannot be parsed makes nobody visible. */
 export function visibleRecipients(header: Header): Set<string> {
   const visible = new Set<string>();
   for (const field of [...fieldsNamed(header, 'to'), ...fieldsNamed(header, 'cc')]) {

@@ -8,7 +8,7 @@ import { statusTexts } from './status-texts.ts';
 export interface Conversions {
   /** HTML or other active content was disarmed. */
   readonly disarmed?: true;
-  /** Signed content had to be converted, so its signature fits only the attached original. */
+  /** Signed content had to be converted, so its signature is valid only for the attached original. */
   readonly signatureRemoved?: true;
   /** A `winmail.dat` was unpacked, and has features that only Outlook shows. */
   readonly outlookOnly?: OutlookOnly;
@@ -44,7 +44,7 @@ function listed(heading: string, labels: readonly string[]): string[] {
   return quoted.length === 0 ? [] : [`${heading} ${quoted.join(', ')}.`];
 }
 
-/** For programs. */
+/** The machine-readable form. */
 export const conversionTokens = ({ disarmed, signatureRemoved, outlookOnly }: Conversions): string[] => [
   ...(disarmed ? ['disarmed'] : []),
   ...(signatureRemoved ? ['signed'] : []),

@@ -1,4 +1,4 @@
-/** What tells a deputy for whom a mail was: a word in front of the subject, and a field for programs. */
+/** Shows a delegate whom a message was addressed to, with a subject tag and a machine-readable header field. */
 
 import { textField } from '#domain/formats/mime/header.ts';
 import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
@@ -12,7 +12,7 @@ const tagOf = (language: Language): string => statusTexts(language)('delegateTag
 
 const MARK = new RegExp(`^\\[(?:${LANGUAGES.map(tagOf).join('|')}) [^\\s@]+@[^\\s@]+\\]$`);
 
-/** `tag`: in lower case, with its square brackets. */
+/** `tag` must be in lower case and include its square brackets. */
 export const isDelegateMark = (tag: string): boolean => MARK.test(tag);
 
 export function delegateMark({ header }: MimeEntity, absent: string, language: Language): HeaderEdit[] {

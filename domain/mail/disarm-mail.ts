@@ -1,8 +1,10 @@
 /**
- * Disarms what can run in an opened mail whose encryption did not protect against changes: HTML, and XML that is a page.
+ * Disarms active content (HTML, and XML that renders as a page) in a decrypted message that had no integrity
+ * protection.
  *
- * Names stay, and all other parts keep their octets. The original of each HTML part is to be attached as plain text. What cannot be
- * disarmed (SVG, very large HTML) becomes an attachment that opens as text; XML that is data keeps its type, and is no longer shown inline.
+ * File names are kept, and all other parts are preserved byte for byte. The caller attaches the original of each HTML
+ * part as plain text. Content that cannot be disarmed (SVG, very large HTML) becomes an attachment that opens as text.
+ * XML data keeps its type but is no longer shown inline.
  */
 import { Buffer } from 'node:buffer';
 import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
@@ -18,22 +20,22 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity, PARTS_MAX, parseMime } from '#domain/formats/mime/tree.ts';
 import { disarmHtml } from './html-disarm.ts';
 
-/** HTML is held as text while it is disarmed; a page of a newsletter has 100 KiB, a thread of years one MiB. */
+/** HTML is held in memory while it is disarmed. A newsletter has about 100 KiB, a years-long thread 1 MiB. */
 const HTML_OCTETS_MAX = 4 * 1024 * 1024;
 
 const isHtml = (type: string): boolean => type === 'text/html' || type === 'application/xhtml+xml';
-/** XML that readers may show: references load from it too. */
+/** Includes XML, which clients may render and which can also load remote content. */
 export const isActive = (type: string): boolean =>
   isHtml(type) || type === 'image/svg+xml' || type === 'text/xml' || type === 'application/xml';
 
 /** The originals are held in memory until they are attached. */
 const ORIGINALS_OCTETS_MAX = 8 * HTML_OCTETS_MAX;
-/** Left free for the multipart around the originals, and for what later stages attach. */
+/** Reserved for the multipart around the originals, and for attachments added by later stages. */
 const PARTS_RESERVED = 10;
 
 export interface DisarmedMail {
   readonly pieces: Iterable<Uint8Array>;
-  /** Of the HTML parts that changed, or of the attached message that holds them, byte for byte. */
+  /** Exact copies of the HTML parts that changed, or of the attached messages that contain them. */
   readonly originals: readonly SmallFile[];
   /** The reader sees something other than what the sender wrote. */
   readonly isAltered: boolean;
@@ -87,7 +89,7 @@ export function disarmMail(
       rewritten.push([part, () => withHeader(headerWith(part, 'text/html', 'utf-8', ''), [html])]);
       isAltered = true;
     } else if (!XML.test(type) || canRun(octets, part)) {
-      const header = headerWith(part, 'application/octet-stream', null, '.txt'); // Opened by hand it is text, too.
+      const header = headerWith(part, 'application/octet-stream', null, '.txt'); // With this extension, it also opens as text when saved.
       rewritten.push([part, () => withHeader(header, decodedBody(octets, part))]);
       isAltered = true;
     } else rewritten.push([part, () => asAttachment(octets, part)]);
@@ -172,7 +174,7 @@ function* asAttachment(octets: Octets, part: MimeEntity): Generator<Uint8Array> 
   yield* octets.chunks(part.bodyStart, part.end);
 }
 
-/** The part's own name stays, with `suffix`; HTML that was shown in the mail still is. */
+/** Keeps the part's file name and appends `suffix`. HTML that was shown inline stays inline. */
 function headerWith(part: MimeEntity, type: string, charset: string | null, suffix: string): Uint8Array {
   const replaced = ['content-type', 'content-transfer-encoding', 'content-disposition'];
   const kept = part.header.fields.filter((field) => !replaced.includes(field.key)).map(terminatedField);
@@ -192,7 +194,7 @@ function headerWith(part: MimeEntity, type: string, charset: string | null, suff
   ]);
 }
 
-/** No reader opens it by itself. */
+/** Clients do not open an attachment automatically. */
 const attachment = (name: string): Uint8Array =>
   structuredField(
     'Content-Disposition',
@@ -200,12 +202,12 @@ const attachment = (name: string): Uint8Array =>
   );
 
 /**
- * XML is data, such as an invoice, until a browser takes it for a page: by the names of HTML or SVG, by a style sheet, or
- * by entities that may spell these.
+ * XML is data, such as an invoice, unless a browser would render it as a page: because of an HTML or SVG namespace, a
+ * style sheet, or entities that could expand to either.
  */
 function canRun(octets: Octets, part: MimeEntity): boolean {
   if (part.end - part.bodyStart > HTML_OCTETS_MAX) return true;
-  const text = textOf(gather(decodedBody(octets, part)), part).replaceAll('\0', ''); // UTF-16 without a word.
+  const text = textOf(gather(decodedBody(octets, part)), part).replaceAll('\0', ''); // Handles undeclared UTF-16.
   return /xhtml|\/svg|<\?xml-stylesheet|<!(?:doctype|entity)|xmlns[^=>]{0,99}=\s*["'][^"']*&/i.test(text);
 }
 

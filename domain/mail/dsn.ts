@@ -1,9 +1,11 @@
 /**
- * Delivery status notifications (RFC 3464 in RFC 6522's multipart/report), for failure, delay and relaying.
+ * Builds delivery status notifications (RFC 3464, in an RFC 6522 multipart/report) for failed, delayed and relayed
+ * messages.
  *
- * Facts in, octets out. Unless it is given the content, a report quotes a few header fields, and of a mail that was opened here only
- * its id and date: whoever had the ciphertext sent here must learn nothing from it. The caller sends it
- * from the null sender and never answers a mail that came from it (RFC 3834 §2, RFC 5321 §6.1).
+ * Unless it is given the content, a report quotes only a few header fields. For a message that was decrypted here it
+ * quotes only the ID and date, because whoever submitted the ciphertext must learn nothing from it. The caller sends
+ * the report from the null sender, and never in response to a message from the null sender (RFC 3834 §2, RFC 5321
+ * §6.1).
  */
 import { Buffer } from 'node:buffer';
 import { multipart } from '#domain/formats/mime/compose.ts';
@@ -27,15 +29,15 @@ import { type ReportKind, reportLanguages, reportTexts } from './report-texts.ts
 
 export interface DsnRecipient {
   readonly address: string;
-  /** RFC 3461 §4.2, xtext undone: `rfc822;user@host`. */
+  /** RFC 3461 §4.2, with xtext decoded: `rfc822;user@host`. */
   readonly orcpt: string | null;
   /** RFC 3463, e.g. `5.1.1`. */
   readonly status: string;
-  /** For people; one line. By language when it is the gateway's own. */
+  /** A one-line explanation. The gateway's own texts are given in every language. */
   readonly text: string | Record<Language, string>;
-  /** What the next server said, for `failed` and `delayed` after a dialogue. */
+  /** The next hop's reply, if `failed` or `delayed` resulted from an SMTP dialogue. */
   readonly remote?: { readonly mta: string; readonly reply: string };
-  /** `delayed`: until when it is tried. */
+  /** For `delayed`: when delivery attempts will stop. */
   readonly retryUntilMs?: number;
 }
 
@@ -43,9 +45,9 @@ interface DsnFacts {
   readonly kind: ReportKind;
   /** The gateway's own name. */
   readonly reportingMta: string;
-  /** Whose address the report is from; absent: the gateway's own name. */
+  /** The domain of the report's From address. Defaults to the gateway's own name. */
   readonly fromDomain?: string | undefined;
-  /** Whom the report goes to: the envelope sender, canonical. */
+  /** The canonical envelope sender, who receives the report. */
   readonly sender: string;
   readonly envid: string | null;
   readonly arrivalMs: number;
@@ -54,22 +56,23 @@ interface DsnFacts {
   readonly messageId: string;
   readonly boundary: string;
   readonly recipients: readonly DsnRecipient[];
-  /** The header of the mail; null when it is not at hand. */
+  /** The header of the original message, or null if it is unavailable. */
   readonly original: Header | null;
   /** The full message, to be returned in place of its header (RFC 3461 §4.3). */
   readonly content?: Uint8Array | undefined;
-  /** The mail was decrypted here, so even its fields may be the secret of others. */
+  /** The message was decrypted here, so even its header fields may be confidential. */
   readonly opened?: boolean;
-  /** One text after the other; the first gives the subject. */
+  /** The report contains one text per language; the first language is used for the subject. */
   readonly languages?: readonly Language[];
-  /** Of the sender's mail domain, where it has words of its own. */
+  /** The custom texts of the sender's mail domain, if any. */
   readonly own?: Partial<Record<Language, NoticeText>> | undefined;
 }
 
-/** The whole report; small, so one piece after the other is made at once. */
+/** Reports are small, so all chunks are built at once. */
 export function buildDsn(facts: DsnFacts): Uint8Array[] {
   const languages = facts.languages ?? reportLanguages(undefined);
-  // With the mail's own: many programs do not show the quoted fields, and people send more than one mail to a partner.
+  // Include the original subject, because many clients do not show the quoted fields and a sender may have sent several
+  // messages.
   const [language = 'en'] = languages;
   const { subject } = reportText({
     ...facts,
@@ -112,11 +115,11 @@ function transferEncodingOf(content: Uint8Array): '7bit' | '8bit' | null {
 
 const SUBJECT_CHARACTERS_MAX = 200;
 
-/** Empty where the report must not name it. */
+/** Empty if the report must not disclose the subject. */
 const subjectOfMail = ({ original, opened }: DsnFacts): string =>
   original === null || opened ? '' : oneLine(subjectOf(original), SUBJECT_CHARACTERS_MAX);
 
-/** RFC 5322 §3.6.4; nothing when the id is not a plain one. */
+/** RFC 5322 §3.6.4. Returns no fields if the Message-ID is missing or unusual. */
 export function referenceFields(original: Header | null): Uint8Array[] {
   const id = original === null ? null : firstValue(original, 'message-id');
   if (id === null || !/^<[\x21-\x3b\x3d\x3f-\x7e]{3,900}>$/.test(id)) return [];
@@ -142,7 +145,7 @@ function humanReadablePart(
 interface ReportTextFacts {
   readonly kind: ReportKind;
   readonly language: Language;
-  /** Subject of the mail; empty where the report must not name it. */
+  /** The original subject; empty if the report must not disclose it. */
   readonly about: string;
   readonly recipients: readonly Pick<DsnRecipient, 'address' | 'text' | 'status'>[];
   readonly own?: NoticeText | undefined;
@@ -150,7 +153,7 @@ interface ReportTextFacts {
   readonly hasContent?: boolean;
 }
 
-/** What people read of a report, in one language. */
+/** The human-readable part of a report, in one language. */
 export function reportText({
   kind,
   language,
@@ -175,7 +178,7 @@ export function reportText({
   return applyCustomText(own, builtIn, { recipients: lines.join('\n'), subject: about });
 }
 
-/** RFC 3464 §2: fields of the mail, then a group for each recipient. */
+/** RFC 3464 §2: the per-message fields, then a group of fields for each recipient. */
 function statusPart(facts: DsnFacts): Iterable<Uint8Array> {
   const groups: Uint8Array[] = [];
   if (facts.envid !== null) groups.push(statusField('Original-Envelope-Id', facts.envid));
@@ -199,7 +202,7 @@ function statusPart(facts: DsnFacts): Iterable<Uint8Array> {
   return entityPieces(structuredField('Content-Type', 'message/delivery-status'), groups);
 }
 
-/** Foreign text (a reply, an ORCPT) is bent into one printable ASCII line; a report must always come about. */
+/** Forces untrusted text (a reply, an ORCPT) into one printable ASCII line, because building a report must never fail. */
 const statusField = (name: string, value: string): Uint8Array =>
   structuredField(name, oneLine(value, 900).replace(/[^\x20-\x7e]/g, '?'));
 
@@ -223,12 +226,12 @@ function typedAddress(typed: string): string {
   return `utf-8; ${ascii.join('')}`;
 }
 
-/** Fields by which a sender knows the own mail again; never Bcc, Received or anything a rule added. */
+/** The fields by which senders recognise their message. Never Bcc, Received or anything that a rule added. */
 const QUOTED_AS_RECEIVED = ['date', 'from', 'to', 'cc', 'subject', 'message-id', 'in-reply-to', 'references'];
 const QUOTED_WHEN_OPENED = ['date', 'message-id'];
 /** Long recipient lists are not repeated. */
 const QUOTED_FIELD_CHARACTERS_MAX = 2_000;
-/** RFC 5322 §2.1.1: what a line should have at most. */
+/** The recommended line length of RFC 5322 §2.1.1. */
 const QUOTED_LINE_OCTETS = 78;
 
 /** RFC 6522 §4 */
@@ -238,11 +241,11 @@ function originalPart(original: Header, opened: boolean): Iterable<Uint8Array> {
   return entityPieces(structuredField('Content-Type', 'text/rfc822-headers'), fields);
 }
 
-/** As it stands in the mail, encoded words included, but no line can be too long or end early. */
+/** Quotes a field as it appears in the message, encoded words included, but without overlong lines or stray line breaks. */
 function quotedField(field: HeaderField): Uint8Array {
   const value = oneLine(field.value, QUOTED_FIELD_CHARACTERS_MAX);
   const raw = utf8Bytes(`${field.name}: ${value}\r\n`);
   const tidy = normaliseField(new HeaderField(raw, field.name.length, 0), QUOTED_LINE_OCTETS);
-  // An address with other letters before its @ has no form in ASCII: here it is only to be read.
+  // A non-ASCII local part has no ASCII form. The field is only for display here, so encode it as text.
   return isAscii(latin1Text(tidy)) ? tidy : textField(field.name, value);
 }

@@ -1,9 +1,11 @@
 /**
- * Takes out of a stranger's text what looks like the notice of this gateway: in look-alike letters, with tags, blanks or
- * invisible characters between them. What a picture or a style sheet draws cannot be found this way.
+ * Removes imitations of the gateway's body notice from external mail, even if they are disguised with look-alike
+ * letters or interspersed with tags, blanks or invisible characters. Imitations drawn with images or style sheets
+ * cannot be detected.
  *
- * Only the words that make a reader believe go, with a mark in their place: an answer quotes the notice that its first mail had.
- * Where they stand in a signed text, its signature goes too: the reader's program would else vouch for them.
+ * Only the phrases that inspire trust are replaced with a placeholder, because a reply may legitimately quote the
+ * notice in the original message. If they occur in signed text, the signature is removed too, or the reader's client
+ * would vouch for them.
  */
 
 import { placedSkeleton, skeletonOf } from '#domain/formats/address/look-alike.ts';
@@ -21,15 +23,15 @@ import {
   withReplaced,
 } from './text-parts.ts';
 
-/** Shorter ones stand in anybody's text. */
+/** Shorter phrases could occur in any text. */
 const LETTERS_MIN = 12;
-/** At each end of a text: nobody takes what stands far from both for a notice. */
+/** How much is searched at each end of a text. Nobody mistakes text far from both ends for a notice. */
 const CHARACTERS_MAX = 50_000;
-/** Taking one out may bring the next one together; nobody writes so by chance. */
+/** Removing one phrase can form another, which never happens by accident. */
 const ROUNDS_MAX = 10;
 const MARK = '[…]';
 
-/** What the notices say in all languages, `own` being those that a mail domain has written itself. */
+/** The phrases of the notices in all languages. `own` are the custom texts of mail domains. */
 export function noticePhrases(own: readonly string[]): string[] {
   const built = LANGUAGES.map(statusTexts)
     .flatMap((t) => [t('bodyFrame'), t('report.valid'), t('report.byGateway')])
@@ -38,14 +40,17 @@ export function noticePhrases(own: readonly string[]): string[] {
   return [...new Set(literal.map(skeletonOf))].filter((skeleton) => skeleton.length >= LETTERS_MIN);
 }
 
-/** The nearest line on each side: what stands further away, such as a greeting, may stand in any mail. */
+/** The nearest line on each side of the status. Text further away, such as a greeting, could occur in any message. */
 function besideStatus(text: string): string[] {
   const [before = '', after = ''] = text.split('{status}');
   const lines = (part: string): string[] => part.split('\n').filter((line) => line.trim() !== '');
   return [lines(before).at(-1) ?? '', lines(after)[0] ?? ''];
 }
 
-/** The mail in pieces; null when there is nothing of the kind in it. To be asked again: a signature goes first, then the text. */
+/**
+ * Returns the cleaned message in chunks, or null if it has no imitation. Call it repeatedly: one pass removes an
+ * enclosing signature, and the next removes the text.
+ */
 export function withoutForgedNotice(
   octets: Octets,
   root: MimeEntity,
@@ -88,7 +93,7 @@ export function withoutPhrases(text: string, isMarkup: boolean, phrases: readonl
   return MARK;
 }
 
-/** Places in the text, in order, that do not overlap. */
+/** Returns non-overlapping ranges of the text, in order. */
 function findPhrase(text: string, isMarkup: boolean, phrases: readonly string[]): [number, number][] {
   const { characters, starts, ends } = isMarkup ? shownIn(text) : plainIn(text);
   const { letters, places } = placedSkeleton(characters);
@@ -132,11 +137,14 @@ function put({ characters, starts, ends }: Shown, character: string, at: number,
   ends.push(at + length);
 }
 
-/** A comment ends as browsers end it; an element whose content is no text; a tag; a character reference; any character. */
+/**
+ * Matches a comment (ended as browsers end it), an element with non-text content, a tag, a character reference or any
+ * character.
+ */
 const TOKEN =
   /<!--(?:-?>|[\s\S]*?(?:--!?>|$))|<(script|style|title|template)\b[\s\S]*?(?:<\/\1\s*>|$)|<[a-z/!?][^>]*(?:>|$)|&(#x?[0-9a-f]{1,8}|[a-z]{2,10});?|[\s\S]/giu;
 
-/** What is no markup, with character references as what they stand for. */
+/** The visible characters of HTML, with character references decoded. */
 function shownIn(html: string): Shown {
   const shown: Shown = { characters: [], starts: [], ends: [] };
   for (const match of html.matchAll(TOKEN)) {
@@ -161,6 +169,6 @@ function referred(name: string): string {
   const greek = GREEK.indexOf(name.toLowerCase());
   if (greek !== -1) return String.fromCharCode(0x3b1 + greek);
   if (name === 'szlig') return 'ß';
-  // `eacute` is an e, whatever stands on it; `nbsp` and signs are no letters.
+  // `eacute` counts as an e, whatever the accent. `nbsp` and symbols are not letters.
   return /^([a-z])(?:uml|acute|grave|circ|tilde|ring|cedil|slash|caron)$/i.exec(name)?.[1] ?? '';
 }

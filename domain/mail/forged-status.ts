@@ -1,6 +1,6 @@
 /**
- * Removes what looks like our status from a foreign mail: field names in look-alike letters, subject tags
- * with invisible characters, other brackets, inside encoded words of any charset.
+ * Removes imitations of the gateway's status from external mail: field names in look-alike letters, and subject tags
+ * disguised with invisible characters, other brackets or encoded words in any charset.
  */
 import { joinSkeleton, skeletonOf, skeletonOfCharacter } from '#domain/formats/address/look-alike.ts';
 import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
@@ -11,12 +11,12 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { HeaderEdit } from './rewrite.ts';
 import { SUBJECT_TAGS } from './subject-tags.ts';
 
-/** Those that `hasOurStatus` asks about. */
+/** The fields that are kept if `hasOurStatus` has verified the status. */
 const PROVEN = ['x-sealgate-status', 'x-sealgate-report', 'subject'];
 
 /**
- * The edits that remove forgeries; none for a mail that tries nothing, which then keeps every octet. `isProven`: the status
- * is that of a gateway of ours, and stays with what it wrote into the subject.
+ * Returns the edits that remove forgeries. A message without any needs no edits and stays unchanged. `isProven` means
+ * that one of our gateways wrote the status, which is then kept along with its subject tag.
  */
 export function stripForged(entity: MimeEntity, isProven = false): HeaderEdit[] {
   const edits: HeaderEdit[] = [];
@@ -27,7 +27,7 @@ export function stripForged(entity: MimeEntity, isProven = false): HeaderEdit[] 
     const subject = field.key === 'subject' ? withoutForgedTags(field.value) : null;
     if (subject !== null) edits.push({ kind: 'replace', start, end, bytes: textField('Subject', subject) });
   }
-  // Some readers take a line for a field that is none (a NUL or a space in the name).
+  // Some clients treat a malformed line (with a NUL or a space in the name) as a field.
   for (const { start, end, raw } of entity.header.malformed) {
     if (looksLikeOurName(fieldText(raw.subarray(0, NAME_OCTETS_MAX))))
       edits.push({ kind: 'delete', start, end });
@@ -35,12 +35,12 @@ export function stripForged(entity: MimeEntity, isProven = false): HeaderEdit[] 
   return edits;
 }
 
-/** Where a name would stand; the rest of a long line is not searched. */
+/** Only the start of a line, where a field name would be, is searched. */
 const NAME_OCTETS_MAX = 200;
 
 const OUR_NAME = skeletonOf('Sealgate');
 
-/** A field's name, or the start of a line that some reader might take for a field. */
+/** `text` is a field name, or the start of a line that a client might treat as a field. */
 const looksLikeOurName = (text: string): boolean => skeletonOf(text).includes(OUR_NAME);
 
 /** The decoded subject without tags that look like ours; null when there is none. */
@@ -51,7 +51,7 @@ function withoutForgedTags(value: string): string | null {
 }
 
 const OUR_TAGS = new Set(Object.values(SUBJECT_TAGS).flat().map(skeletonOf));
-/** These alone make a reader believe, whatever stands beside them in the brackets. */
+/** These phrases alone would mislead a reader, whatever else is in the brackets. */
 const TRUST_PHRASES = [
   'signature valid',
   'valid signature',
@@ -64,17 +64,17 @@ const TRUST_PHRASES = [
 ].map(skeletonOf);
 const SKELETON_MAX = 80;
 
-/** A subject is read up to here; what follows nobody sees in a list of mails. */
+/** The rest of a subject is not searched, because no message list shows it. */
 const SUBJECT_CHARACTERS_MAX = 5_000;
 
 const OPENS = /[\p{Ps}\p{Pi}<|¦ǀ]/u;
 const CLOSES = /[\p{Pe}\p{Pf}>|¦ǀ]/u;
 
-/** The text without each bracketed tag that looks like ours, from the inside out, so that none is left by removal. */
+/** Removes each bracketed tag that resembles ours, from the inside out, so that removing one cannot form another. */
 function withoutTags(text: string): string {
   const characters = Array.from(text.slice(0, SUBJECT_CHARACTERS_MAX));
   const kept: { readonly character: string; readonly skeleton: string }[] = [];
-  const opened: number[] = []; // Places in `kept`.
+  const opened: number[] = []; // Indexes into `kept`.
   let removed = false;
   for (const character of characters) {
     const openedAt = CLOSES.test(character) ? opened.pop() : undefined;

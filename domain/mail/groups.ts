@@ -1,5 +1,6 @@
 /**
- * Which copies can leave as one mail: the same outcome, the same version, and nobody learns of a blind copy.
+ * Groups the copies that can be sent as one message: those with the same outcome and version, provided no Bcc recipient
+ * is revealed.
  */
 
 import { addressKey, withAddress } from '#domain/formats/address/address.ts';
@@ -12,36 +13,34 @@ export interface CopyGroup {
   readonly index: number;
   readonly copy: Copy;
   readonly version: Version;
-  /** Where it is delivered. */
+  /** The addresses that the message is delivered to. */
   readonly recipients: readonly EnvelopeRecipient[];
-  /** Whose keys it is encrypted to: the recipients of the envelope, also where it is delivered elsewhere, or `protectFor`. */
+  /** Whose keys it is encrypted to: the original envelope recipients (even if it is redirected), or `protectFor`. */
   readonly encryptTo: readonly string[];
-  /** Whose plans it is a copy of. */
+  /** The recipients whose plans produced this copy. */
   readonly plannedFor: readonly string[];
-  /** Beside the copy that its recipient gets: an archive, a deputy. */
+  /** An additional copy, such as for an archive or a delegate, besides the one that the recipient gets. */
   readonly beside?: true;
 }
 
-/** In words that are the same for whom the same can be sent. */
+/** Each function returns equal strings for recipients who can share a message. */
 export interface RecipientTraits {
-  /** The algorithms a recipient reads S/MIME in. */
+  /** The S/MIME algorithms that the recipient supports. */
   abilities(recipient: string): string;
   /** The language of the status. */
   language(recipient: string): string;
-  /** Whose rules decide: what one does with its copy is no business of another. */
+  /** The organisation whose rules apply. Organisations never share a copy. */
   organisation(recipient: string): string;
 }
 
-/** A group while its members are found. */
+/** A group under construction. */
 interface Gathered extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
   readonly recipients: Map<string, EnvelopeRecipient>;
   readonly encryptTo: Set<string>;
   readonly plannedFor: string[];
 }
 
-/**
- * In the order of the passes and recipients, so that an archive copy goes first.
- */
+/** Groups are ordered by pass and then by recipient, so that an archive copy is sent first. */
 export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGroup[] {
   const groups = new Map<string, Gathered>();
   const original = closedVersions(mail);
@@ -92,21 +91,24 @@ export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGro
   }));
 }
 
-/** Whose keys it is protected with: those of the recipient, but for what another reads in his place. */
+/** Whose keys protect the copy: the recipient's, unless someone else reads it in their place. */
 const readerOf = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string): string =>
   protectFor ?? (deputyFor === undefined ? recipient : deliverTo);
 
 const isBeside = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>
   deliverTo !== recipient && copies.some((copy) => copy.deliverTo === recipient);
 
-/** Reports to the sender name whom he wrote to, wherever the copy goes (RFC 3464 §4.2), and follow that recipient's NOTIFY parameter. */
+/**
+ * Delivery reports name the original recipient, wherever the copy goes (RFC 3464 §4.2), and follow that recipient's
+ * NOTIFY parameter.
+ */
 function deliveredTo({ header }: PlannedMail, address: string, copy: Copy): EnvelopeRecipient {
   const original = withAddress(header.envelope.recipients, address) ?? { address };
   if (copy.deliverTo === address) return original;
   return { ...original, address: copy.deliverTo, knownAs: original.knownAs ?? address };
 }
 
-/** The octets as received, with the verdict that opening gave; one object for one opened version. */
+/** Maps each decrypted version to a single object with the octets as received and the verdict from decryption. */
 function closedVersions(mail: PlannedMail): (version: Version) => Version {
   const closed = new Map<Version, Version>();
   return (version) => {
@@ -125,15 +127,15 @@ function closedVersions(mail: PlannedMail): (version: Version) => Version {
 function keyOf(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
   const { deliverTo, ...rest } = copy;
   const elsewhere = deliverTo === recipient && copy.protectFor === undefined ? '' : deliverTo;
-  // An encrypted mail names its recipients by their key ids: a blind copy gets a ciphertext of its own.
+  // An encrypted message reveals its recipients' key IDs, so each Bcc recipient gets a separate ciphertext.
   const { encrypt } = copy.protection;
-  // A PDF has the password of its pair, a mailbox one owner, and so has the link to it.
+  // A PDF password belongs to one sender and recipient, and a mailbox or a link to it belongs to one owner.
   const alone =
     encrypt === 'pdf' ||
     encrypt === 'webmail' ||
     copy.linksFiles === true ||
     (encrypt !== null && !mail.visible.has(addressKey(recipient)));
-  // An owner whose address stands twice, in whatever case, has one mailbox, and finds the mail there once.
+  // An address that is listed twice, in any letter case, has one mailbox and gets the message once.
   const owner = encrypt === 'webmail' ? addressKey(recipient) : recipient;
   return [rest, elsewhere, alone ? owner : ''];
 }

@@ -1,10 +1,11 @@
 /**
- * Header protection for outgoing mail (RFC 9788 §5): the fields that a person sees are copied into the protected part,
- * marked by `hp` on its Content-Type, and by the `protected-headers` that older programs look for; what stands outside is
- * said inside by HP-Outer, and may be less. All others stay outside alone: filters on the way strip some of them, and
- * would break the signature.
+ * Header protection for outgoing mail (RFC 9788 §5). User-facing fields are copied into the protected part, whose
+ * Content-Type is marked with `hp` and, for older clients, `protected-headers`. HP-Outer records the outer fields,
+ * which may reveal less. All other fields stay only outside, because filters in transit strip some of them and would
+ * break the signature.
  *
- * The legacy display element (RFC 9788 §5.2.2, optional) is not made: a gateway does not write into the text.
+ * The optional legacy display element (RFC 9788 §5.2.2) is not generated, because a gateway should not alter the body
+ * text.
  */
 import { Buffer } from 'node:buffer';
 import { isNeverProtected, isShown, isTrace } from '#domain/formats/mime/field-classes.ts';
@@ -20,13 +21,13 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 const LINE_SHOULD = 78;
 
 /**
- * `copied` = hcp_no_confidentiality (RFC 9788 §3.2.3): outside stands what stands inside.
- * `hidden` = hcp_baseline (§3.2.1), and Outlook's Thread-Topic, which is the Subject once more.
+ * `copied` is hcp_no_confidentiality (RFC 9788 §3.2.3): the outer fields equal the inner ones.
+ * `hidden` is hcp_baseline (§3.2.1), and also hides Outlook's Thread-Topic, which repeats the subject.
  */
 export type HeaderPolicy = 'copied' | 'hidden';
 
 interface ProtectedHeader {
-  /** Fields of the mail outside, MIME-Version included, Content fields not. */
+  /** The outer fields, including MIME-Version but not the Content fields. */
   readonly outer: Uint8Array;
   /** Fields of the protected part: copies, HP-Outer, Content fields with `hp`. */
   readonly inner: Uint8Array;
@@ -34,7 +35,7 @@ interface ProtectedHeader {
   readonly sevenBit: boolean;
 }
 
-/** `encoding` and `charset` replace those that stand there, see `prepareForSigning`; null keeps them. */
+/** A non-null `encoding` or `charset` replaces the existing one; see `prepareForSigning`. */
 export function protectHeader(
   entity: MimeEntity,
   encoding: string | null,
@@ -47,14 +48,14 @@ export function protectHeader(
   const statements: Uint8Array[] = [];
   let hasVersion = false;
   for (const field of entity.header.fields) {
-    // Bcc names who must not be known.
+    // Bcc recipients must not be revealed.
     if (isContentField(field) || field.key === 'hp-outer' || field.key === 'bcc') continue;
     hasVersion ||= field.key === 'mime-version';
     const outside = encrypts && policy === 'hidden' ? hiddenForm(field) : normaliseField(field);
     if (outside !== null) outer.push(outside);
     if (isNeverProtected(field.key) || !isShown(field.key)) continue;
     copies.push(normaliseField(field, LINE_SHOULD));
-    // RFC 9788 §2.2.1: only for encrypted mail; a field that is left out has no statement.
+    // RFC 9788 §2.2.1: HP-Outer is only for encrypted messages, and only for fields that appear outside.
     if (encrypts && outside !== null) statements.push(asciiBytes('HP-Outer: '), outside);
   }
   if (!hasVersion) outer.push(structuredField('MIME-Version', '1.0'));
@@ -72,7 +73,7 @@ function hiddenForm(field: HeaderField): Uint8Array | null {
   return leftOut ? null : normaliseField(field);
 }
 
-/** RFC 9788 §2.1.1: `hp` on the Content-Type, which a part without one gets (RFC 2045 §5.2). */
+/** RFC 9788 §2.1.1: adds `hp` to the Content-Type, creating the default one (RFC 2045 §5.2) if necessary. */
 function withProtectionMark(
   fields: Uint8Array,
   entity: MimeEntity,

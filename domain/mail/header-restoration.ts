@@ -1,9 +1,11 @@
 /**
- * Header protection of incoming mail (RFC 9788 §4): which fields of the protected part are those of the opened mail.
+ * Header protection for incoming mail (RFC 9788 §4): builds the header of the decrypted or verified message from the
+ * protected fields.
  *
- * The caller asks only for a part that was protected as the whole mail, never for one among others. Traces of transport
- * always come from outside. RFC 8551 §3.1: a whole mail in a `message/rfc822` is that mail, not one attached. A From inside that is not the one outside counts only when the
- * valid signature is of that address; otherwise the outer one stays and the difference is reported (§4.4).
+ * Call this only for a part that was protected as the whole message, never for one of several parts. Trace fields
+ * always come from the outer header. A whole message wrapped in `message/rfc822` is the message itself, not an
+ * attachment (RFC 8551 §3.1). An inner From that differs from the outer one is used only if that address has a valid
+ * signature; otherwise the outer one is kept and the mismatch is reported (§4.4).
  */
 import { Buffer } from 'node:buffer';
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -17,22 +19,22 @@ import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 interface RestoredHeader {
-  /** Header of the opened mail, complete but for the empty line: outer traces, inner fields, inner Content fields. */
+  /** The restored header without its empty line: outer trace fields, inner fields and inner Content fields. */
   readonly fields: Uint8Array;
-  /** The entity whose body belongs to them. */
+  /** The entity whose body follows these fields. */
   readonly payload: MimeEntity;
   /**
-   * `hp` = RFC 9788; `wrapped` = RFC 8551 §3.1; `legacy` = the `protected-headers="v1"` of older programs; null = only
-   * outer fields.
+   * `hp` is RFC 9788, `wrapped` is RFC 8551 §3.1, and `legacy` is the `protected-headers="v1"` of older clients. Null
+   * if only the outer fields are used.
    */
   readonly scheme: 'hp' | 'wrapped' | 'legacy' | null;
-  /** Names (lower case) of fields whose value inside was not to be seen outside. */
+  /** The lower-case names of the fields whose inner value was not visible outside. */
   readonly confidential: readonly string[];
-  /** Both canonical addresses, empty where there is not exactly one; null when they agree. */
+  /** The two canonical From addresses (empty unless the field has exactly one), or null if they match. */
   readonly fromMismatch: { readonly outer: string; readonly inner: string } | null;
 }
 
-/** `signerAddresses`: those of the valid signature over the payload, canonical; empty without one. */
+/** `signerAddresses` are the canonical addresses of the payload's valid signature; empty if there is none. */
 export function restoreHeader(
   outer: Header,
   content: MimeEntity,
@@ -50,8 +52,8 @@ export function restoreHeader(
     if (isContentField(field) || field.key === 'hp-outer') return false;
     if (isTrace(field.key) || isStructural(field.key)) return true;
     if (replaced.has(field.key)) return false;
-    // RFC 9788 §4.2: what the sender did not protect was added on the way, and is not shown as the sender's.
-    // A mail always has a From; without a trusted one inside it is the outer one.
+    // RFC 9788 §4.2: a field that the sender did not protect was added in transit, and is not shown as the sender's. A
+    // message always needs a From, so the outer one is kept if there is no trusted inner one.
     const isOrigin = field.key === 'from' || field.key === 'sender';
     const isComplete = scheme === 'hp' || scheme === 'wrapped';
     return !isComplete || !isShown(field.key) || (isOrigin && !(trusted && replaced.has('from')));
@@ -69,8 +71,8 @@ export function restoreHeader(
 const PROTECTED = /^(?:multipart\/(?:signed|encrypted)|application\/(?:x-)?pkcs7-mime)$/;
 
 /**
- * RFC 9788 §4.10.1: the mail in a `message/rfc822` that is all of the content, and not protected once more. A mail of
- * somebody else was forwarded as a file, and stays one.
+ * RFC 9788 §4.10.1: returns the message inside a `message/rfc822` that is the entire content, unless it is itself
+ * protected. A message from a different author was forwarded as an attachment, and remains one.
  */
 function wrappedMail(outer: Header, content: MimeEntity): MimeEntity | null {
   const { contentType, children } = content;
@@ -93,7 +95,7 @@ function schemeOf(payload: MimeEntity): RestoredHeader['scheme'] {
 }
 
 function mismatchOf(outer: Header, inner: readonly HeaderField[]): RestoredHeader['fromMismatch'] {
-  if (!inner.some((field) => field.key === 'from')) return null; // Then the outer one is used.
+  if (!inner.some((field) => field.key === 'from')) return null; // The outer From is used.
   const outside = parseFrom(outer.fields);
   const inside = parseFrom(inner);
   const texts = {
@@ -116,7 +118,7 @@ function confidentialOf(outer: Header, inner: readonly HeaderField[]): string[] 
   return [...new Set(names)];
 }
 
-/** The opened part is protected no longer, so its mark goes; the rest of its Content-Type stays. */
+/** Removes the protection parameters from the Content-Type, because the part is no longer protected. */
 function contentFieldsWithoutMark(payload: MimeEntity): Uint8Array[] {
   const { value, parameters } = payload.contentType;
   const isMarked = parameters.has('hp') || parameters.has('protected-headers');

@@ -1,6 +1,6 @@
 /**
- * The daily mail to operators about what is held: when, to whom, and that it was sent. Off until somebody sets it. Whoever
- * records a day sends its mail, so of several gateways one does.
+ * The daily quarantine digest for administrators: its schedule, its recipients and the last day it was sent. Disabled
+ * by default. The gateway that records a day sends that day's digest, so a cluster sends it only once.
  *
  * Stream `held-digest`.
  */
@@ -11,14 +11,14 @@ export const HELD_DIGEST_STREAM = 'held-digest';
 const ADDRESSES_MAX = 20;
 
 export interface DigestSettings {
-  /** `08:00`, of the clock in `zone`. */
+  /** The local time in `zone`, such as `08:00`. */
   readonly time: string;
   /** `Europe/Berlin` */
   readonly zone: string;
   readonly to: readonly string[];
 }
 
-/** What a clock on the wall of that zone shows. */
+/** The local date and time in that zone. */
 export interface WallTime {
   /** `2026-12-20` */
   readonly day: string;
@@ -27,7 +27,7 @@ export interface WallTime {
 }
 
 export type HeldDigestCommand =
-  /** `setAt`: on the wall. `settings` null: no more mails. */
+  /** `setAt` is the local time of the change. Null `settings` disable the digest. */
   | {
       readonly type: 'SetHeldDigest';
       readonly settings: DigestSettings | null;
@@ -47,7 +47,7 @@ export type HeldDigestEvent =
 
 export interface HeldDigest {
   readonly settings: DigestSettings | null;
-  /** The last day that is done with. */
+  /** The last day for which no digest is due any more. */
   readonly day: string;
 }
 
@@ -57,7 +57,7 @@ export const heldDigestDecider: Decider<HeldDigestCommand, HeldDigestEvent, Held
   evolve(state, event) {
     if (event.type === 'HeldDigestSent') return { ...state, day: event.day };
     const { settings, setAt } = event;
-    // Set in the afternoon for the morning: it begins tomorrow.
+    // If today's time has already passed, the first digest is sent tomorrow.
     const isOver = settings !== null && setAt.time >= settings.time;
     return { settings, day: isOver && setAt.day > state.day ? setAt.day : state.day };
   },

@@ -1,9 +1,9 @@
-/** What a held mail waits for, in the few words that people sort by. Pure. */
+/** The categories by which quarantined messages are filtered. Pure. */
 
 export const HELD_KINDS = ['rule', 'key', 'password', 'damaged', 'decision'] as const;
 /**
- * `rule`: a rule holds it. `key`: no key of a recipient is known. `password`: of its PDF. `damaged`: its file cannot be read.
- * `decision`: anything else that a person has to decide.
+ * `rule`: quarantined by a rule. `key`: a recipient has no known key. `password`: waiting for a PDF password.
+ * `damaged`: the file cannot be read. `decision`: anything else that an administrator must decide.
  */
 export type HeldKind = (typeof HELD_KINDS)[number];
 

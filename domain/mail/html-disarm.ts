@@ -1,9 +1,10 @@
 /**
- * Makes HTML harmless that an attacker may have changed: no script, no link, nothing that loads from the network.
+ * Sanitises HTML that an attacker may have modified, leaving no scripts, no links and nothing that loads from the
+ * network.
  *
- * No markup is ever copied: the result holds escaped text, and tags and attributes from short lists that are written anew.
- * Formatting and embedded images stay. Link targets become text in a form that clients do not turn back into links.
- * Disarming the result again changes nothing.
+ * Markup is never copied: the output consists of escaped text and of tags and attributes regenerated from short allow
+ * lists. Formatting and embedded images are kept. Link targets become text in a form that clients do not turn back into
+ * links. The operation is idempotent.
  */
 
 import { attributesOf, decodeReferences, htmlTokens, REFERENCE } from '#domain/formats/html/html-tokens.ts';
@@ -43,7 +44,7 @@ class Writer {
   readonly #out: string[] = [];
   readonly #styles: SafeStyles;
   readonly #imageIds: ImageIds;
-  /** How often each container is open. */
+  /** The number of open elements of each container type. */
   readonly #open = new Map<string, number>();
   /** Text since the last tag that was written. */
   #text = '';
@@ -57,7 +58,7 @@ class Writer {
 
   text(text: string): void {
     if (this.#link) this.#link.words += text;
-    // The words of a link are often an address without its scheme.
+    // The text of a link is often a URL without its scheme.
     this.#text += this.#link
       ? text.replace(/\S+/g, (word) => (word.includes('/') ? defanged(word) : word))
       : text;

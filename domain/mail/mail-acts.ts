@@ -1,21 +1,23 @@
 /**
- * What operators do by hand with mails that wait: in the queue, or held. Who and why stand in the event's own fields.
+ * Records administrators' manual actions on queued and quarantined messages. The actor and reason are in the event's
+ * metadata.
  *
- * Streams `mail/<spoolId>`, and `mail/to-<domain>`. It has no state: whether the mail is still there is known to its folder alone.
+ * Streams `mail/<spoolId>` and `mail/to-<domain>`. The decider has no state: only the directory on disk shows whether a
+ * message still exists.
  */
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
 export const mailStream = (spoolId: string): string => `mail/${spoolId}`;
-/** Of what is done with all waiting mails for a domain. */
+/** The stream for actions on all queued messages for a domain. */
 export const domainQueueStream = (domain: string): string => `mail/to-${domain}`;
 
-const RECIPIENTS_MAX = 100; // Of a mail to thousands the log does not keep all for ever.
+const RECIPIENTS_MAX = 100; // Keeps thousands of recipients out of the permanent event log.
 
-/** The mail, or its part for some recipients. */
+/** The message, or the part of it that is for some of its recipients. */
 interface Acted {
-  /** Its id in the queue, or among the held ones. */
+  /** Its ID in the queue or the quarantine. */
   readonly part: string;
-  /** null: none, or not known, as before a first attempt. */
+  /** Null if there is no sender or it is not known yet, as before the first delivery attempt. */
   readonly sender: string | null;
   readonly recipients: readonly string[];
   readonly at: Instant;
@@ -23,24 +25,24 @@ interface Acted {
 
 export type MailAct =
   | ({ readonly type: 'QueuedMailRetried' } & Acted)
-  /** It stays in the queue and is not tried until somebody lets it go on. */
+  /** The message is put on hold: it stays in the queue but is not retried until it is resumed. */
   | ({ readonly type: 'QueuedMailStopped' } & Acted)
   | ({ readonly type: 'QueuedMailDeleted' } & Acted)
-  /** Given up by hand: its sender gets a report. */
+  /** Bounced manually: the sender gets a report. */
   | ({ readonly type: 'QueuedMailReturned' } & Acted)
-  /** `pastRule`: the rule that held it, which is not asked again for it; null: it is decided anew by all of them. */
+  /** `pastRule` is the rule that quarantined the message and is now skipped. If it is null, all rules are evaluated again. */
   | ({ readonly type: 'HeldMailReleased'; readonly pastRule: string | null } & Acted)
-  /** To its sender, who gets a report. */
+  /** Bounced: the sender gets a report. */
   | ({ readonly type: 'HeldMailReturned' } & Acted)
   | ({ readonly type: 'HeldMailDropped' } & Acted);
 
-/** The same with all that waited for somebody in a domain. */
+/** An action on all queued messages for recipients in a domain. */
 export interface DomainQueueActed {
   readonly type: 'DomainQueueActed';
   readonly act: 'retry' | 'stop' | 'resume' | 'remove' | 'giveBack';
-  /** `example.org`, or `.example.org` with all below it. */
+  /** `example.org`, or `.example.org` to include subdomains. */
   readonly domain: string;
-  /** How many waited on the gateway where it was asked for. */
+  /** The number of messages that were queued on the gateway that received the request. */
   readonly mails: number;
   readonly at: Instant;
 }

@@ -1,6 +1,6 @@
 /**
- * What an operator may see of a mail that is held: where its header says that it comes from and goes, and the tree of its
- * parts. Never the subject, a text, or what a part holds. Pure.
+ * What an administrator may see of a quarantined message: its addressing and routing fields and its MIME tree. Never
+ * the subject, the text or the content of a part. Pure.
  */
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
@@ -10,7 +10,7 @@ import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { protectionOf } from './protection-kind.ts';
 import type { Technology } from './verdict.ts';
 
-/** Each says who, when or by which way; what is not named here may be content (Subject, Comments, Keywords). */
+/** Fields that only say who, when or by which route. Any other field may be content (Subject, Comments, Keywords). */
 const TRACE_FIELDS: ReadonlySet<string> = new Set([
   'return-path',
   'received',
@@ -26,20 +26,20 @@ const TRACE_FIELDS: ReadonlySet<string> = new Set([
   'list-id',
   'auto-submitted',
 ]);
-const FIELDS_MAX = 60; // Twenty servers on the way are many.
+const FIELDS_MAX = 60; // Even twenty hops would be unusual.
 const VALUE_CHARACTERS_MAX = 500;
 const PARTS_SHOWN_MAX = 200;
 const NAME_CHARACTERS_MAX = 200;
 
 export interface OutlinePart {
-  /** 0: the mail itself. */
+  /** 0 for the message itself. */
   readonly depth: number;
   readonly type: string;
-  /** As it travels, encoded. */
+  /** The encoded size. */
   readonly sizeBytes: number;
-  /** Of a file; empty: none. */
+  /** The file name, or empty. */
   readonly name: string;
-  /** `unclear`: S/MIME that does not say which; only opening it would tell. */
+  /** `unclear`: S/MIME that does not declare its type, which only decoding it would reveal. */
   readonly protection: {
     readonly technology: Technology;
     readonly kind: 'encrypted' | 'signed' | 'compressed' | 'unclear';
@@ -63,7 +63,7 @@ export function outlineOf(octets: Octets, root: MimeEntity): MailOutline {
   return { fields, parts, isCut };
 }
 
-/** False: there was no room for all. */
+/** Returns false if the list was truncated. */
 function collect(octets: Octets, entity: MimeEntity, depth: number, parts: OutlinePart[]): boolean {
   if (parts.length >= PARTS_SHOWN_MAX) return false;
   parts.push({

@@ -1,7 +1,9 @@
 /**
- * Short notices of the gateway to a person: "back to sender", acknowledgements, alerts. Plain text, no quotes.
+ * Builds the gateway's short plain-text notices: returns to sender, acknowledgements and alerts. They never quote the
+ * message.
  *
- * RFC 3834: a notice says that a program wrote it, goes out from the null sender, and never answers a program.
+ * Following RFC 3834, a notice is marked as automatic, has the null sender, and is never sent in reply to an automatic
+ * message.
  */
 
 import { Buffer } from 'node:buffer';
@@ -20,12 +22,12 @@ import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { referenceFields } from './dsn.ts';
 
-/** Removed from whatever strangers send, like all fields of this name. */
+/** Stripped from external mail, like all `X-Sealgate` fields. */
 export const NOTICE_MARK = 'X-Sealgate-Notice';
 
 interface NoticeFacts {
   readonly from: string;
-  /** What a mail program lists in place of the address. */
+  /** The display name. */
   readonly fromName?: string;
   readonly to: string;
   readonly subject: string;
@@ -33,11 +35,11 @@ interface NoticeFacts {
   readonly text: string;
   readonly nowMs: number;
   readonly messageId: string;
-  /** `auto-replied` answers a mail, `auto-generated` comes of itself (RFC 3834 §5). */
+  /** `auto-replied` is a response to a message; `auto-generated` is not (RFC 3834 §5). */
   readonly kind: 'auto-replied' | 'auto-generated';
-  /** Header of the mail that it is about; only its id is taken. */
+  /** The header of the message that the notice refers to. Only its Message-ID is used. */
   readonly original?: Header | null;
-  /** Proof that this gateway wrote it, for itself. */
+  /** A token by which the gateway recognises its own notice. */
   readonly mark?: string;
 }
 
@@ -62,13 +64,13 @@ export function buildNotice(facts: NoticeFacts): Uint8Array[] {
   return [...entityPieces(fields, encodeQuotedPrintable([text]))];
 }
 
-/** Whether a notice may answer this mail (RFC 3834 §2): not a program, not a list, not a bounce. */
+/** Whether an automatic reply is allowed (RFC 3834 §2): not to automatic messages, list mail or bounces. */
 export function mayAutoReply(sender: string | null, header: Header): boolean {
   if (sender === null || isProgramAddress(sender)) return false;
   return !isAutomatic(header) && !isFromList(header);
 }
 
-/** RFC 3834 §5: anything but `no` was made by a program. */
+/** RFC 3834 §5: any Auto-Submitted value other than `no` marks an automatic message. */
 export function isAutomatic(header: Header): boolean {
   const submitted = firstValue(header, 'auto-submitted');
   if (submitted !== null && !/^no\b/i.test(submitted)) return true;
@@ -83,16 +85,16 @@ export function isFromList(header: Header): boolean {
   return /^(?:bulk|list|junk)$/i.test(firstValue(header, 'precedence') ?? '');
 }
 
-/** RFC 3834 §2 and RFC 2142: names that programs use. */
+/** RFC 3834 §2 and RFC 2142: local parts used by automated senders. */
 const isProgramAddress = (address: string): boolean =>
   /^(?:mailer-daemon|no-?reply|do-?not-?reply|owner-[^@]*|[^@]*-(?:request|owner|bounces?))@/i.test(address);
 
 /**
- * The domain that mails of the gateway to one of our people come from.
+ * The sender domain for messages from the gateway to an internal user.
  *
- * The gateway's own name is the one that the first organisation, or the data centre, has given it. People of another
- * organisation get these mails from their own mail domain.
- * `organisation`: of the address; null or absent: it is a stranger's, or there is one organisation only.
+ * The gateway's host name belongs to the first organisation or to the hosting provider, so users of other organisations
+ * get these messages from their own mail domain. `organisation` is the recipient's; it is null or absent if the
+ * recipient is external or there is only one organisation.
  */
 export function reportDomain(to: string, hostname: string, organisation: string | null | undefined): string {
   const isFirst = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION;
@@ -101,6 +103,9 @@ export function reportDomain(to: string, hostname: string, organisation: string 
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
-/** By the mail domains of all organisations; empty or absent where there is one only. */
+/**
+ * The organisation that owns an address. `owners` maps mail domains to organisations, and is empty or absent if there
+ * is only one.
+ */
 export const ownerOf = (address: string, owners: Readonly<Record<string, string>> = {}): string | null =>
   owners[domainOf(address)] ?? null;

@@ -1,6 +1,4 @@
-/**
- * What rules may ask about a mail itself, read from its header and structure.
- */
+/** The properties of a message that rules can test, read from its header and structure. */
 
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue, type Header } from '#domain/formats/mime/header.ts';
@@ -14,24 +12,24 @@ import { isAutomatic, isFromList } from './notice.ts';
 import { protectionsIn } from './protection-kind.ts';
 import { fileBytes, separateFiles } from './separate-files.ts';
 
-const LABELS_MAX = 50; // Each organisation on the way of a mail adds one.
+const LABELS_MAX = 50; // Each organisation that handles a message adds one.
 const PROPERTY = /^msip_label_([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})_(\w+)$/i;
 
 export interface MailProperties {
   readonly subject: string;
-  /** What the subject has in braces or square brackets; commands only if the rule set defines them. */
+  /** The subject's words in braces or square brackets. They are commands only if the rule set defines them. */
   readonly markedWords: readonly string[];
   readonly sizeBytes: number;
   readonly attachments: readonly AttachmentFacts[];
   readonly filesBytes: number;
   readonly priority: 'high' | 'normal' | 'low';
   readonly sensitivity: 'personal' | 'private' | 'company-confidential' | null;
-  /** By structure, anywhere in the mail; `opaque` S/MIME without a type counts as encrypted. */
+  /** Judged by structure, anywhere in the message. `opaque` S/MIME without a type counts as encrypted. */
   readonly isEncrypted: boolean;
   readonly isSigned: boolean;
   readonly isCalendar: boolean;
   readonly messageId: string | null;
-  /** Made by a program (RFC 3834) or sent by a list. */
+  /** Generated automatically (RFC 3834). */
   readonly isAutomatic: boolean;
   readonly isFromList: boolean;
 }
@@ -57,7 +55,7 @@ export function propertiesOf(octets: Octets, entity: MimeEntity): MailProperties
   };
 }
 
-/** Importance (RFC 2156 §5.3.4) before the fields of old programs: X-Priority 1–5, X-MSMail-Priority, Priority. */
+/** Importance (RFC 2156 §5.3.4) takes precedence over the legacy fields X-Priority (1–5), X-MSMail-Priority and Priority. */
 function priorityOf(header: Header): MailProperties['priority'] {
   const value = ['importance', 'x-priority', 'x-msmail-priority', 'priority']
     .map((name) => firstValue(header, name)?.toLowerCase() ?? '')
@@ -76,14 +74,14 @@ export function sensitivityOf(header: Header): MailProperties['sensitivity'] {
 }
 
 /**
- * Sensitivity labels as Microsoft 365 writes them into a mail. Pure.
+ * The active Microsoft 365 sensitivity labels of a message. A label without `Enabled` counts as active, because labels
+ * restrict more often than they permit.
  *
- * Outlook and Exchange Online keep all of them in one field, one label for each organisation that gave one:
+ * Outlook and Exchange Online put all labels in one field, one for each organisation that applied one:
  *
  *   msip_labels: MSIP_Label_<GUID>_Enabled=True; MSIP_Label_<GUID>_Name=Confidential; MSIP_Label_<GUID>_SiteId=…
  *
- * Some programs write a field for each of these properties instead, or as well: `msip_label_<GUID>_name: Confidential`.
- * Those in force. One whose `Enabled` is missing counts: a label protects more often than it frees.
+ * Some programs write a field per property instead, or in addition: `msip_label_<GUID>_name: Confidential`.
  */
 export function sensitivityLabels(header: Header): SensitivityLabel[] {
   const labels = new Map<string, { name: string; enabled: string[] }>();
@@ -113,5 +111,5 @@ function* propertiesIn({ fields }: Header): Generator<readonly [string, string]>
   }
 }
 
-/** A long name is folded. */
+/** A long name may be folded. */
 const oneLine = (text: string): string => text.replace(/\s+/g, ' ').trim();

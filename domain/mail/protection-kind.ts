@@ -13,11 +13,11 @@ import type { Technology } from './verdict.ts';
 
 interface ProtectionFound {
   readonly technology: Technology;
-  /** `opaque` = application/pkcs7-mime that may be signed or encrypted: only its content tells. */
+  /** `opaque` is application/pkcs7-mime that may be either signed or encrypted; only its content shows which. */
   readonly kind: 'encrypted' | 'signed' | 'opaque' | 'compressed' | 'inline-encrypted' | 'inline-signed';
 }
 
-/** The protection that this entity itself is; its children are not looked at. Null for ordinary content. */
+/** The protection of this entity itself, ignoring its children. Null for ordinary content. */
 export function protectionOf(octets: Octets, entity: MimeEntity): ProtectionFound | null {
   const { value: type, parameters } = entity.contentType;
   if (type === 'multipart/signed' || type === 'multipart/encrypted') return multipartKind(entity);
@@ -49,8 +49,9 @@ function multipartKind(entity: MimeEntity): ProtectionFound | null {
 }
 
 /**
- * Of a multipart/signed: what its signature is tells, then the protocol that should say so (RFC 1847 §2.1) and is often
- * missing, then the name that a gateway left.
+ * Identifies the technology of a multipart/signed by the signature part's type, then by the `protocol` parameter
+ * (required by RFC 1847 §2.1 but often missing), and finally by the file name, which may be all that another gateway
+ * has left.
  */
 export function signatureTechnology(entity: MimeEntity): Technology | null {
   const signature = entity.children[1];
@@ -79,7 +80,7 @@ function pkcs7Kind(smimeType: string): ProtectionFound['kind'] {
   }
 }
 
-/** The object identifier that a CMS message begins with (RFC 5652 §3), behind at most two tags with their lengths. */
+/** Enough for the object identifier at the start of a CMS message (RFC 5652 §3), after at most two tags and their lengths. */
 const CMS_HEAD_OCTETS = 40;
 const CMS_KINDS: readonly (readonly [string, ProtectionFound['kind']])[] = [
   ['06092a864886f70d010702', 'signed'],
@@ -104,7 +105,7 @@ function hasPkcs7Name(entity: MimeEntity): boolean {
   return name.endsWith('.p7m') || name.endsWith('.p7c') || name.endsWith('.p7z');
 }
 
-/** Armour may follow a greeting or a disclaimer, not a novel. */
+/** Armour may follow a greeting or a disclaimer, but is not searched for in long text. */
 const ARMOUR_SEARCH_OCTETS = 65_536;
 const ENCRYPTED = Buffer.from('-----BEGIN PGP MESSAGE-----');
 const SIGNED = Buffer.from('-----BEGIN PGP SIGNED MESSAGE-----');
@@ -116,7 +117,7 @@ function inlineKind(octets: Octets, entity: MimeEntity): ProtectionFound | null 
   return startsLine(start, SIGNED) ? { technology: 'openpgp', kind: 'inline-signed' } : null;
 }
 
-const WHOLE_OCTETS_MAX = 32 * 1024 * 1024; // Read as one; armour of that size is a film.
+const WHOLE_OCTETS_MAX = 32 * 1024 * 1024; // The body is read into memory; real cleartext is far smaller.
 
 /** A cleartext signature with nothing before or after it: the sender's client has signed the whole text. */
 export function isWhollyClearSigned(octets: Octets, entity: MimeEntity): boolean {
@@ -150,7 +151,7 @@ function startsLine(text: Buffer, armour: Buffer): boolean {
   return false;
 }
 
-/** Protections anywhere in the mail; inline PGP only in its first text part. Attached mails are looked into. */
+/** All protections in the message, including attached messages. Inline PGP is detected only in the first text part. */
 export function protectionsIn(octets: Octets, entity: MimeEntity): ProtectionFound[] {
   const found: ProtectionFound[] = [];
   let textSeen = false;

@@ -1,4 +1,4 @@
-/** What an answer to a mail, and a mail that is passed on, are called; as mail programs write it, never twice. Pure. */
+/** The subjects of replies and forwarded messages. As in mail clients, a prefix is never added twice. Pure. */
 const REPLY_PREFIX = /^(re|aw|antw|réf?) ?:/i;
 const FORWARD_PREFIX = /^(fwd?|wg|doorst|tr) ?:/i;
 

@@ -1,17 +1,15 @@
-/**
- * Changes to a mail's header while every other octet stays as it is.
- */
+/** Edits a message's header while preserving all other octets. */
 
 import type { Header } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 
-/** Offsets are those of the mail; `bytes` are whole fields with their line ends. */
+/** Offsets refer to the message. `bytes` are complete fields with their line endings. */
 export type HeaderEdit =
   | { readonly kind: 'delete'; readonly start: number; readonly end: number }
   | { readonly kind: 'replace'; readonly start: number; readonly end: number; readonly bytes: Uint8Array }
-  /** In front of all fields, as trace fields go (RFC 5321 §4.4); the first edit stands first. */
+  /** Inserts before all fields, where trace fields go (RFC 5321 §4.4). The first edit ends up on top. */
   | { readonly kind: 'prepend'; readonly bytes: Uint8Array }
-  /** Behind the last field. */
+  /** Inserts after the last field. */
   | { readonly kind: 'append'; readonly bytes: Uint8Array };
 
 /** Deletes every field of that name (lower case). */
@@ -21,14 +19,14 @@ export function deleteNamed(header: Header, key: string): HeaderEdit[] {
     .map((field) => ({ kind: 'delete', start: field.start, end: field.end }));
 }
 
-/** The first field of that name gets the new octets in its place, the others go; it is appended when there is none. */
+/** Replaces the first field with that name and deletes the others. Appends the field if there is none. */
 export function replaceNamed(header: Header, key: string, bytes: Uint8Array): HeaderEdit[] {
   const [first, ...others] = deleteNamed(header, key);
   if (first === undefined || first.kind !== 'delete') return [{ kind: 'append', bytes }];
   return [{ ...first, kind: 'replace', bytes }, ...others];
 }
 
-/** The mail with its edits, in pieces; edits that overlap are a bug of the caller. */
+/** Streams the edited message. Overlapping edits are a bug in the caller. */
 export function* applyEdits(
   octets: Octets,
   header: Header,
@@ -47,7 +45,7 @@ export function* applyEdits(
   }
   if (header.end > at) yield octets.slice(at, header.end);
   const appended = edits.filter((edit) => edit.kind === 'append');
-  // A header that ended with the mail may lack its last line end.
+  // A message that consists only of a header may lack its final line ending.
   if (appended.length > 0 && header.end > at && octets.slice(header.end - 1, header.end)[0] !== 0x0a) {
     yield Uint8Array.of(0x0d, 0x0a);
   }

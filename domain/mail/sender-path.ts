@@ -1,10 +1,10 @@
 /**
- * The address in an envelope's sender, as real servers write it.
+ * A lenient parser for envelope sender addresses, as real servers write them.
  *
- * Nothing is looked up or encrypted by it: it is where a report would go. So forms are taken that the strict parser
- * refuses because two programs could read them differently: source routes (RFC 5321 appendix C: accepted, and ignored),
- * `%` and `!` of bounce addresses, dots at odd places as some mobile providers give them out (kept in quotes, which says
- * the same), domains with an underscore or a dot at their end.
+ * The address is used only as the destination of reports, never for lookups or encryption. It is therefore safe to
+ * accept forms that the strict parser rejects as ambiguous: source routes (accepted and ignored, RFC 5321 appendix C),
+ * `%` and `!` in bounce addresses, misplaced dots as issued by some mobile providers (kept in quotes, which is
+ * equivalent), and domains with an underscore or a trailing dot.
  */
 import { type AddressRefusal, canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 
@@ -17,12 +17,12 @@ const ROUTED_LOCAL =
   /^[\w#$&'*+\-/=?^`{|}~%!\u0080-\u{10ffff}]+(?:\.[\w#$&'*+\-/=?^`{|}~%!\u0080-\u{10ffff}]+)*$/u;
 const DOTTED_LOCAL = /^[\w#$&'*+\-/=?^`{|}~.]+$/;
 
-/** RFC 5321 appendix C: the hosts in front of an address are accepted and ignored. */
+/** RFC 5321 appendix C: a source route is accepted and ignored. */
 export function withoutRoute(path: string): string {
   return path.replace(SOURCE_ROUTE, '');
 }
 
-/** `path` is what stands in the angle brackets, not empty. */
+/** `path` is the non-empty text between the angle brackets. */
 export function parseSenderPath(path: string): SenderPath {
   const text = withoutRoute(path);
   const strict = parseMailbox(text);
@@ -31,7 +31,7 @@ export function parseSenderPath(path: string): SenderPath {
   const domain = domainOf(text.slice(at + 1));
   if (at < 1 || domain === null) return strict;
   const local = text.slice(0, at);
-  // The strict parser judges all the rest: length, invisible characters, encoded words.
+  // The strict parser checks everything else: length, invisible characters and encoded words.
   const result = parseMailbox(
     `${DOTTED_LOCAL.test(local) ? `"${local}"` : local.replace(/[%!]/g, '_')}@${domain.safe}`,
   );
@@ -40,7 +40,7 @@ export function parseSenderPath(path: string): SenderPath {
   return { ok: true, address: `${written}@${domain.text}` };
 }
 
-/** `safe`: of the same length, for the strict parser. */
+/** `safe` is a substitute of the same length that the strict parser accepts. */
 function domainOf(text: string): { text: string; safe: string } | null {
   const name = text.replace(/\.$/, '');
   const safe = canonicalDomain(name.replaceAll('_', 'x'));

@@ -1,7 +1,7 @@
 /**
- * The files of a mail that can travel apart from it, and the mail with a word about them in their place.
+ * Finds the files that can be sent separately from a message, and replaces them with a notice.
  *
- * What belongs to a signature, a page of text or a meeting stays where it is; all other octets stay as they are.
+ * Parts that belong to a signature, an HTML page or a meeting stay in place. All other octets are preserved.
  */
 import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
 import { structuredField } from '#domain/formats/mime/header.ts';
@@ -16,30 +16,30 @@ import { type BodyNotice, withBodyNotice } from './body-notice.ts';
 const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
 const OPEN = /^multipart\/(?:mixed|alternative|related)$/;
 
-/** In the order of the mail. */
+/** In message order. */
 export function separateFiles(root: MimeEntity): MimeEntity[] {
   const attached = new Set(attachmentsOf(root).map(({ entity }) => entity));
   const collect = (entity: MimeEntity): MimeEntity[] => {
     const { value: type } = entity.contentType;
     if (attached.has(entity)) return CALENDAR.test(type) ? [] : [entity];
     if (!OPEN.test(type)) return [];
-    // Behind the page stand its pictures.
+    // The parts after the first are its inline images.
     return (type === 'multipart/related' ? entity.children.slice(0, 1) : entity.children).flatMap(collect);
   };
   return collect(root);
 }
 
-/** Octets of a file that a line of base64 holds, and those of the line (RFC 2045 §6.8). */
+/** The decoded and encoded size of one base64 line (RFC 2045 §6.8). */
 const LINE = { file: 57, mail: 78 };
 
-/** Of the files themselves, within some octets: nothing is decoded for it. */
+/** Estimates the decoded size to within a few octets, without decoding. */
 export function fileBytes(entity: MimeEntity): number {
   const written = entity.end - entity.bodyStart;
   const isBase64 = entity.encoding === 'base64';
   return isBase64 ? Math.round((written * LINE.file) / LINE.mail) : written;
 }
 
-/** In pieces. `files`: of `separateFiles`. */
+/** Returns the message in chunks. `files` must come from `separateFiles`. */
 export function replaceFilesWithLink(
   octets: Octets,
   root: MimeEntity,
@@ -50,7 +50,7 @@ export function replaceFilesWithLink(
   const emptied = new Set<MimeEntity>(files);
   const isEmptied = (entity: MimeEntity): boolean => {
     if (files.has(entity)) return true;
-    // Each child is looked at: what is emptied is taken out as a whole.
+    // Visit every child, so that each multipart that becomes empty is removed as a whole.
     const left = entity.children.filter((child) => !isEmptied(child));
     const isAll = OPEN.test(entity.contentType.value) && entity.children.length > 0 && left.length === 0;
     if (isAll) emptied.add(entity);
@@ -76,7 +76,7 @@ const textPart = ({ text }: BodyNotice): Uint8Array =>
     ),
   );
 
-/** Where there is no text that it could stand in, or none that can be read. */
+/** Adds the notice as a separate part, for a message without a readable text part. */
 function* prependNotice(
   octets: Octets,
   root: MimeEntity,

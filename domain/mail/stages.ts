@@ -1,6 +1,6 @@
 /**
- * The mail's type from stage to stage. Each stage takes the type that the one before it gives, so a skipped stage does
- * not compile; the verdict is part of the type from `open` on.
+ * The type of a message at each pipeline stage. Each stage takes the type that the previous one returns, so skipping a
+ * stage does not compile. The verdict is part of the type from `open` onwards.
  */
 
 import type { Octets } from '#domain/formats/mime/octets.ts';
@@ -29,33 +29,33 @@ export interface ParsedMail extends ReceivedMail {
 
 export interface ClassifiedMail extends ParsedMail {
   readonly facts: MailFacts;
-  /** Words in braces, lower case, that are commands where a rule book knows them. */
+  /** The lower-case words in braces, which are commands if a rule set defines them. */
   readonly wordsGiven: readonly string[];
-  /** The one From address, canonical; null when there is none or several. */
+  /** The canonical From address; null if there is none or more than one. */
   readonly from: string | null;
-  /** By the recipient's address in the envelope. */
+  /** Keyed by envelope recipient address. */
   readonly recipientFacts: ReadonlyMap<string, RecipientFacts>;
-  /** Recipients who stand in To or Cc; all others are blind copies. Keys by `addressKey`. */
+  /** The `addressKey` of each recipient in To or Cc. All others are Bcc recipients. */
   readonly visible: ReadonlySet<string>;
-  /** What was found out about a mail from outside, before anything was done with it; null: nothing was asked. */
+  /** The authentication results for an incoming message, before any processing. Null if no checks were run. */
   readonly checked?: CheckedMail | null;
 }
 
-/** The mail as some of its recipients get it: opened with their keys, or as it came. */
+/** The message as a subset of its recipients gets it: decrypted with their keys, or as received. */
 export interface Version extends Conversions {
   readonly octets: Octets;
   readonly entity: MimeEntity;
   readonly verdict: Verdict;
   readonly opened: boolean;
-  /** Names of key files that are in the store now, and no longer in the mail; each one word. */
+  /** The names (one word each) of the key files that were imported and removed from the message. */
   readonly takenOut?: readonly string[];
-  /** A `winmail.dat` that is still there was unpacked already: what is left in it has no other form. */
+  /** Any remaining `winmail.dat` has already been unpacked, and is kept only for content that has no MIME equivalent. */
   readonly unpacked?: boolean;
-  /** For the trace: what else was changed, or left for a reason. */
+  /** For the trace: what else was changed, or deliberately left unchanged. */
   readonly notes?: readonly string[];
-  /** The protection covers the header, too: From, To and Subject are what the signer wrote. */
+  /** The protection also covers the header, so From, To and Subject are as the signer wrote them. */
   readonly coversHeader?: boolean;
-  /** The subject stood inside the encryption only: it never stands outside another one. */
+  /** The subject was only inside the encryption, so it must stay hidden if the message is encrypted again. */
   readonly hidesSubject?: boolean;
 }
 
@@ -68,34 +68,34 @@ export interface PlannedMail extends OpenedMail {
   readonly plans: readonly RecipientPlan[];
 }
 
-/** One mail to be queued: its recipients and its octets, in pieces that can be asked for once. */
+/** One message to be queued. `pieces` can be iterated only once. */
 export interface OutgoingMail {
-  /** Stable within this mail: the same on a second run. */
+  /** Stable across repeated runs on the same received message. */
   readonly index: number;
   readonly recipients: readonly EnvelopeRecipient[];
-  /** The recipients of the received mail that this copy is for. */
+  /** The recipients of the received message that this copy is for. */
   readonly plannedFor: readonly string[];
-  /** Beside the one that they get: a delivery failure alerts an administrator, not the sender. */
+  /** An additional copy besides the recipients' own: a delivery failure alerts an administrator, not the sender. */
   readonly beside?: true;
   readonly copy: Copy;
   readonly zone: 'inside' | 'outside';
   readonly sevenBit: boolean;
   readonly pieces: Iterable<Uint8Array>;
-  /** It goes into a mailbox; then `pieces` can be asked for again and again. */
+  /** Set if the message goes to a webmail mailbox. `pieces` can then be iterated repeatedly. */
   readonly mailbox?: MailboxCopy;
-  /** It tells of the mailbox copy with this index, and leaves when a server has that. */
+  /** This message announces the mailbox copy with this index, and is sent once a server has stored that copy. */
   readonly follows?: number;
-  /** For the trace: made, but not quite as it was asked for. */
+  /** For the trace: how the result differs from what was requested. */
   readonly note?: Reason;
 }
 
-/** What a mail for webmail needs beside its sealed octets. */
+/** What a webmail message needs in addition to its encrypted content. */
 export interface MailboxCopy {
-  /** Each gets it. */
+  /** Every one of these servers receives the message. */
   readonly servers: readonly string[];
   readonly delivery: object;
   readonly headerBytes: number;
-  /** Tells its owner when the first server has it; null: not now. */
+  /** The notification sent to the mailbox owner once the first server has the message, or null to send none now. */
   readonly announcement: OutgoingNotice | null;
 }
 
@@ -108,36 +108,36 @@ export interface ReturnedRecipient {
 export interface HeldRecipient {
   readonly recipient: EnvelopeRecipient;
   readonly reason: string;
-  /** Methods that would free it when they become possible; none: a person has to. */
+  /** The methods that would release the message once available. If empty, it must be released manually. */
   readonly waitsFor: readonly Method[];
-  /** The rule whose action `hold` says so. */
+  /** The rule whose `hold` action quarantined the message. */
   readonly rule?: string;
-  /** A PDF that goes on by itself when its password is there. */
+  /** Set for a PDF that is released automatically once its password is available. */
   readonly pdfWait?: PdfWait;
 }
 
-/** A PDF that waits: for the partner to choose a password, for the log to take one, for the messenger to carry one. */
+/** What a PDF is waiting for: the recipient to choose a password, the event log to commit one, or the messenger to deliver one. */
 export interface PdfWait {
   readonly why: 'registration' | 'quorum' | 'messenger';
-  /** Of the mail, not of the pair. */
+  /** The sender of the message, not the sender that the password is stored under. */
   readonly sender: string;
   readonly recipient: string;
-  /** It waits for a mailbox of the webmail, not for a PDF. */
+  /** The message is waiting for a webmail mailbox rather than a PDF password. */
   readonly isMailbox?: true;
 }
 
-/** A mail that the gateway itself writes about this one. */
+/** A message that the gateway generates about this one. */
 export interface OutgoingNotice {
-  /** Tells the notices of one mail apart; the same on a second run. */
+  /** Distinguishes the notices of one message. Stable across repeated runs. */
   readonly key: string;
-  /** `notice` never leads to a report; `mail` is reported on to its sender. */
+  /** A `notice` never causes a delivery report; for a `mail`, reports go to its sender. */
   readonly kind: 'notice' | 'mail';
   /** Envelope sender; null for notices. */
   readonly sender: string | null;
   readonly to: string;
   readonly zone: Zone;
   readonly pieces: readonly Uint8Array[];
-  /** Rules ask for it. */
+  /** The rule notices that this message fulfils. */
   readonly tells?: readonly RuleNotice[];
 }
 
@@ -145,22 +145,22 @@ export interface ProtectedMail extends PlannedMail {
   readonly outgoing: readonly OutgoingMail[];
   readonly returned: readonly ReturnedRecipient[];
   readonly held: readonly HeldRecipient[];
-  /** Of reports to the sender; absent: not one of ours. */
+  /** The language of reports to the sender. Absent if the sender is external. */
   readonly senderLanguage?: Language | undefined;
-  /** In the words of the sender's mail domain; absent: built in. */
+  /** The custom texts of the sender's mail domain. If absent, the built-in ones are used. */
   readonly senderNotices?: NoticeTemplate | undefined;
-  /** Not null: reports to the sender do not name recipients that he did not write to. */
+  /** If set, reports to the sender name only the recipients that the sender wrote to. */
   readonly stranger: ExternalSender | null;
   readonly notices: readonly OutgoingNotice[];
-  /** Mail domain → organisation; absent: there is one organisation only. */
+  /** The organisation of each mail domain. Absent if there is only one organisation. */
   readonly domainOwners?: Readonly<Record<string, string>>;
-  /** Absent: no mail server in a cloud has to do with it. */
+  /** Absent if no cloud mail server is involved. */
   readonly cloud?: CloudRouting | undefined;
 }
 
 /**
- * Who gets what there is to tell about a mail, and whose PDF passwords it goes under.
- * The author where it is one of ours, who may have no envelope sender, or one that is a program's; null: nobody.
+ * The address that receives notices about a message and whose PDF passwords apply. This is the author if internal,
+ * because the envelope sender may be missing or belong to an application. Null if there is none.
  */
 export function responsibleSender({
   header,

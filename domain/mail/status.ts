@@ -1,12 +1,12 @@
 /**
- * The status for the reader, which nobody outside can fake.
+ * Adds the protection status to a message in a way that external senders cannot forge.
  *
- * Ours: `X-Sealgate-Status`, words for programs with a MAC; `X-Sealgate-Report`, a sentence for people; by setting a
- * tag in front of the subject. From every foreign mail, whatever looks like one of these is removed before.
+ * The status consists of `X-Sealgate-Status` (machine-readable, with a MAC), `X-Sealgate-Report` (human-readable) and
+ * an optional subject tag. Anything that resembles these is first removed from every external message.
  *
- * What the MAC covers, UTF-8: the line `sealgate-status 1`, the line of the status words as they stand before `; mac=`,
- * then a line `name:value` for each Message-ID, From and Date of the mail in order (unfolded), then `report:` with the text of
- * the report; each line ends with LF.
+ * The MAC covers these UTF-8 lines, each terminated by LF: `sealgate-status 1`; the status value up to `; mac=`;
+ * `name:value` (unfolded) for each Message-ID, From and Date field, in header order; and `report:` followed by the
+ * report text.
  */
 import { Buffer } from 'node:buffer';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
@@ -23,21 +23,21 @@ import { type SignaturePhrase, subjectTag } from './subject-tags.ts';
 import type { TimeStampReport, Verdict } from './verdict.ts';
 
 interface StatusFacts {
-  /** The mail as it will leave, cleaned of forgeries. */
+  /** The message as it will be sent, with forgeries removed. */
   readonly entity: MimeEntity;
   readonly verdict: Verdict;
-  /** Names of key files that are no longer in the mail, each one word. */
+  /** The names (one word each) of the key files that were removed from the message. */
   readonly takenOut?: readonly string[];
   readonly conversions?: Conversions;
-  /** `problems`: only where something is wrong, or was left closed. */
+  /** `problems` tags the subject only if something is wrong or could not be decrypted. */
   readonly tagSubject: boolean | 'problems';
   readonly spoolId: string;
   readonly language?: Language;
-  /** HMAC under the key for this purpose. */
+  /** An HMAC with the key dedicated to this purpose. */
   mac(data: Uint8Array): Promise<Uint8Array>;
 }
 
-/** The edits that put our status into the mail; none for a mail that was not protected and from which nothing was taken. */
+/** The edits that add the status. Empty if the message was not protected and nothing was removed from it. */
 export async function statusEdits(facts: StatusFacts): Promise<HeaderEdit[]> {
   const { entity, verdict, takenOut = [], conversions = {} } = facts;
   const language = facts.language ?? 'en';
@@ -62,7 +62,7 @@ export async function statusEdits(facts: StatusFacts): Promise<HeaderEdit[]> {
   return [...edits, ...replaceNamed(entity.header, 'subject', textField('Subject', cleanLine(subject)))];
 }
 
-/** For people; empty for a mail that was not protected and from which nothing was taken. */
+/** The human-readable report. Empty if the message was not protected and nothing was removed from it. */
 export function statusReport(
   verdict: Verdict,
   header: Header,
@@ -74,7 +74,7 @@ export function statusReport(
   return oneSpaced(cleanLine(`${statusText(verdict, header, language)} ${takenText}`));
 }
 
-/** For programs: that of a gateway is not `verified`, which says that the sender signed. */
+/** A gateway's signature is not reported as `verified`, which means that the sender signed. */
 const SIGNATURE_WORDS = { valid: 'verified', gateway: 'by-gateway', 'not-verified': 'not-verified' } as const;
 
 function statusWord({ signature, encryption, left, writtenIn }: Verdict): string | null {
@@ -88,7 +88,7 @@ function statusWord({ signature, encryption, left, writtenIn }: Verdict): string
   return SIGNATURE_WORDS[signature];
 }
 
-/** Empty: the subject stays as it is. */
+/** Empty if the subject is not tagged. */
 function tagOf(verdict: Verdict, language: Language, wanted: boolean | 'problems'): string {
   const { encryption, signature } = verdict;
   const isBad =
@@ -117,7 +117,7 @@ function signaturePhrase({ signature, encryption, problem, onBehalf }: Verdict):
   return problem === 'part-only' || problem === 'signed-apart' ? 'partSigned' : 'notVerified';
 }
 
-/** Words for programs: ASCII, nothing from the mail but the signer's address and fingerprint. */
+/** The machine-readable status: ASCII, with nothing from the message but the signer's address and fingerprint. */
 function statusLine(word: string, verdict: Verdict, spoolId: string): string {
   const parts = [`v=1; id=${asToken(spoolId)}; status=${word}`];
   parts.push(`signature=${verdict.signature}; encryption=${verdict.encryption}`);
@@ -142,7 +142,7 @@ function statusLine(word: string, verdict: Verdict, spoolId: string): string {
 const timeStampWord = (stamp: TimeStampReport): string =>
   stamp.outcome === 'valid' ? new Date(stamp.atMs).toISOString() : stamp.outcome;
 
-/** Percent-encoded where it could end the word or the line. */
+/** Percent-encodes characters that could end the token or the line. */
 const asToken = (text: string): string =>
   text
     .slice(0, 300)
@@ -156,8 +156,8 @@ function macInput(line: string, report: string, { fields }: Header): Uint8Array 
 }
 
 /**
- * Whether the status that a mail has is the word of a gateway with the same key, on this very mail: the one that a content
- * scanner got it from. `mac` as for `statusEdits`.
+ * Whether a gateway with the same key added the status to this very message, as when a content scanner hands a message
+ * back. `mac` is the same as for `statusEdits`.
  */
 export async function hasOurStatus(header: Header, mac: StatusFacts['mac']): Promise<boolean> {
   const [status, report] = ['x-sealgate-status', 'x-sealgate-report'].map((name) =>
@@ -170,10 +170,10 @@ export async function hasOurStatus(header: Header, mac: StatusFacts['mac']): Pro
   return Buffer.from(given, 'base64').equals(await mac(macInput(line, text, header)));
 }
 
-/** Whoever passes a mail on may fold its fields anew. */
+/** Relays may refold header fields. */
 const oneSpaced = (text: string): string => text.replace(/\s+/g, ' ').trim();
 
-/** Only of what held: a signature that is not valid protected nothing. */
+/** Counts only layers that were decrypted or verified, because an invalid signature protects nothing. */
 function usedAlgorithms({ layers }: Verdict): string[] {
   const held = layers.flatMap((layer) => {
     if (layer.kind === 'compressed') return [];
@@ -186,7 +186,7 @@ function weakAlgorithms(verdict: Verdict): string[] {
   return [...new Set(verdict.layers.flatMap((layer) => (layer.kind === 'compressed' ? [] : layer.weak)))];
 }
 
-/** One paragraph for people; empty for a mail without protection. */
+/** One human-readable paragraph; empty for an unprotected message. */
 function statusText(verdict: Verdict, header: Header, language: Language): string {
   const t = statusTexts(language);
   const { writtenIn } = verdict;
@@ -220,7 +220,7 @@ function encryptionTexts({ layers, encryption, signature, left }: Verdict, t: St
   for (const method of new Set(closed.flatMap((layer) => layer.unknownMethod ?? []))) {
     sentences.push(t('report.unknownCipher', { method }));
   }
-  // A valid signature inside says more than authenticated encryption would.
+  // A valid inner signature is a stronger guarantee than authenticated encryption.
   const isSigned = signature === 'valid' || signature === 'gateway';
   if (!isSigned && opened.some((layer) => !layer.authenticated && !layer.signedInside))
     sentences.push(t('report.notAuthenticated'));
@@ -253,11 +253,11 @@ function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): strin
   return [`${result} ${t(`report.problems.${problem ?? 'malformed'}`)}${named}.`];
 }
 
-/** When a signature was made means nothing when it is wrong for another reason than its time. */
+/** The signing time is irrelevant if the signature is invalid for some reason other than expiry. */
 const mentionsTime = ({ problem, timeStamp }: Verdict): boolean =>
   problem === null || problem === 'expired' || timeStamp?.outcome !== 'valid';
 
-/** As everybody reads it, whatever the language: `2030-01-15 09:30 UTC`. */
+/** A language-neutral format: `2030-01-15 09:30 UTC`. */
 const timeText = (atMs: number): string =>
   `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 

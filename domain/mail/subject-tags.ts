@@ -53,8 +53,8 @@ const isOwn = (tag: string): boolean => STATUS_TAGS.has(tag) || isDelegateMark(t
 const STATUS_TAGS: ReadonlySet<string> = new Set(Object.values(SUBJECT_TAGS).flat().map(folded));
 
 /**
- * Removes the tags that the gateway writes for its own users from a subject, so that replies do not carry them outside. Pure.
- * In any language and position. Returns the subject unchanged if it has none.
+ * Removes the gateway's own tags from a subject, in any language and position, so that replies do not carry them
+ * outside. Returns the subject unchanged if it has none.
  */
 export function withoutOwnTags(subject: string): string {
   const rest = subject.replace(/\[[^[\]]{1,300}\]/g, (tag) => (isOwn(folded(tag)) ? '' : tag));

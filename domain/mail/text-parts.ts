@@ -1,6 +1,4 @@
-/**
- * The texts that a reader sees in a mail, and the mail with other ones. What is not replaced keeps its octets.
- */
+/** Finds and replaces the text parts that a reader sees in a message. Everything else is preserved byte for byte. */
 import { Buffer } from 'node:buffer';
 import { dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { bodyText } from '#domain/formats/mime/body-text.ts';
@@ -13,7 +11,7 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { protectionOf } from './protection-kind.ts';
 
-/** A text is held as a whole while it is changed; a thread of years has one MiB. */
+/** A text is held in memory while it is edited. A years-long thread has about 1 MiB. */
 const OCTETS_MAX = 4 * 1024 * 1024;
 
 export const isHtml = ({ contentType }: MimeEntity): boolean => contentType.value === 'text/html';
@@ -24,11 +22,11 @@ const isText = (part: MimeEntity): boolean =>
 /** A file, even if clients show it inline. */
 const isNamedText = (part: MimeEntity): boolean => isText(part) && fileNameOf(part) !== '';
 
-/** All that are shown within the mail, those of attached mails too. */
+/** All text parts that are shown inline, including those of attached messages. */
 export const shownTexts = (root: MimeEntity): MimeEntity[] =>
   [...entitiesOf(root)].filter((part) => part.children.length === 0 && isText(part));
 
-/** The text that the mail begins with, in each of its forms; none where it is signed or encrypted for the reader's program. */
+/** Each alternative of the message's opening text. Empty if it is signed or encrypted for the reader's mail client. */
 export function firstTexts(octets: Octets, entity: MimeEntity): MimeEntity[] {
   const { value: type } = entity.contentType;
   if (protectionOf(octets, entity) !== null) return [];
@@ -38,7 +36,7 @@ export function firstTexts(octets: Octets, entity: MimeEntity): MimeEntity[] {
   return first && type.startsWith('multipart/') ? firstTexts(octets, first) : [];
 }
 
-/** Null for what is too long, or in a charset that is not known. */
+/** Null if the part is too large or its charset is unknown. */
 export function textOfPart(octets: Octets, part: MimeEntity): string | null {
   if (part.end - part.bodyStart > OCTETS_MAX) return null;
   const charset = part.contentType.parameters.get('charset');
@@ -47,7 +45,7 @@ export function textOfPart(octets: Octets, part: MimeEntity): string | null {
   return isDeclared ? decodeCharset(charset, bytes) : bodyText(bytes, '', isHtml(part));
 }
 
-/** An entity that stands in the place of another, without the fields of the mail around it. */
+/** An entity and its replacement, which does not include the enclosing message's fields. */
 export type Replacement = readonly [entity: MimeEntity, pieces: Iterable<Uint8Array>];
 
 export function replaceText(part: MimeEntity, text: string): Replacement {
@@ -55,13 +53,13 @@ export function replaceText(part: MimeEntity, text: string): Replacement {
   return [part, entityPieces(contentFields(part, 'quoted-printable', 'utf-8'), body)];
 }
 
-/** Its own first part, as it stands: a signed text without its signature. */
+/** Replaces a multipart/signed with its unchanged first part, dropping the signature. */
 export const replaceWithContent = (octets: Octets, signed: MimeEntity, content: MimeEntity): Replacement => [
   signed,
   entityPieces(contentFields(content, null), octets.chunks(content.bodyStart, content.end)),
 ];
 
-/** No entity of them may stand within another. */
+/** The replaced entities must not be nested. */
 export function* withReplaced(
   octets: Octets,
   root: MimeEntity,
@@ -77,7 +75,7 @@ export function* withReplaced(
   yield* octets.chunks(at, octets.sizeBytes);
 }
 
-/** The same for random access. The replacements are held in memory, everything else stays where it is. */
+/** Like `withReplaced`, with random access. Only the replacements are held in memory. */
 export function octetsWithReplaced(
   octets: Octets,
   root: MimeEntity,

@@ -1,21 +1,21 @@
 /**
- * The verdict on an incoming mail: what protected it and whether that protection held.
+ * The verdict on an incoming message: how it was protected, and whether decryption and verification succeeded.
  *
- * It is part of the mail's type from `open` to `settle`, so no stage can lose it.
+ * It is part of the message's type from `open` to `settle`, so no stage can lose it.
  */
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 
 export type Technology = 'smime' | 'openpgp';
 
-/** Why a signature is not shown as valid. The text for people is made from these words elsewhere. */
+/** Why a signature is not shown as valid. These codes are translated for display elsewhere. */
 export type SignatureProblem =
   | 'bytes-altered' // digest or signature value does not match
   | 'no-signer' // SignedData without SignerInfo
   | 'several-signers' // more than one
-  | 'embedded-and-detached' // content beside a detached signature
+  | 'embedded-and-detached' // embedded content as well as a detached signature
   | 'signer-certificate-missing'
-  | 'signer-key-unknown' // OpenPGP: no such key here
-  | 'not-trusted' // no path to a trust anchor, or the operator has not trusted the key
+  | 'signer-key-unknown' // OpenPGP: the key is not known here
+  | 'not-trusted' // no path to a trust anchor, or the administrator has not trusted the key
   | 'issuer-unavailable' // no path, and a missing CA certificate could not be downloaded
   | 'expired'
   | 'future-dated' // OpenPGP: its creation time is later than its arrival
@@ -23,11 +23,11 @@ export type SignatureProblem =
   | 'revocation-unknown'
   | 'wrong-usage' // key usage / EKU does not allow mail signatures
   | 'address-mismatch' // signer's address is not the one From address
-  | 'gateway-not-trusted' // by the gateway of the sender's domain, as it says, and nobody here has said that it is
+  | 'gateway-not-trusted' // claims to be from the gateway of the sender's domain, but is not trusted as such
   | 'from-ambiguous' // no From, several, or not parseable
-  | 'around-encryption' // over a ciphertext that its signer need not have read, let alone written
+  | 'around-encryption' // signs a ciphertext, which the signer need not have read or written
   | 'part-only' // only a part of the message is signed
-  | 'signed-apart' // each part by itself, by the same signer: they may come from two messages
+  | 'signed-apart' // the same signer signed each part separately, so they may come from different messages
   | 'weak-algorithm' // e.g. SHA-1: never 'valid'
   | 'forbidden-algorithm' // e.g. MD5
   | 'malformed'
@@ -36,45 +36,45 @@ export type SignatureProblem =
 export interface SignerIdentity {
   /** Distinguished name or OpenPGP user id, for display only; already cleaned of control characters. */
   readonly name: string;
-  /** Addresses the certificate or key binds, canonical; the one that the mail names as its sender comes first. */
+  /** The canonical addresses that the certificate or key binds. The message's sender comes first. */
   readonly addresses: readonly string[];
   /** SHA-256 of the certificate, or the OpenPGP fingerprint; hex, lower case. */
   readonly fingerprint: string;
   readonly issuer: string | null;
   /** Claimed signing time (unauthenticated as a fact, RFC 5652 §11.3), milliseconds since 1970. */
   readonly claimedAtMs: number | null;
-  /** The mail domain whose gateway it is, where it signs for everybody there; absent: it signs for its addresses. */
+  /** The mail domain for which the signer signs as a gateway. Absent if it signs only for its own addresses. */
   readonly gatewayOf?: string;
-  /** Set when nobody says whether the certificate is revoked: it names no list and no list is known. */
+  /** The revocation status cannot be checked: the certificate names no CRL, and none is known. */
   readonly revocationUnchecked?: true;
-  /** When the certificate was revoked, where a time stamp proves that the signature is older. */
+  /** When the certificate was revoked, if a time stamp proves that the signature is older. */
   readonly revokedLaterAtMs?: number;
 }
 
-/** What the time stamp in a signature says (RFC 3161). `wrong`: it is not over this signature, or cannot be read. */
+/** The result of checking a signature's time stamp (RFC 3161). `wrong`: it does not cover this signature, or is unreadable. */
 export type TimeStampReport =
   | { readonly outcome: 'valid'; readonly atMs: number; readonly authority: string }
   | { readonly outcome: 'not-trusted'; readonly authority: string }
   | { readonly outcome: 'wrong' };
 
-/** One layer that was found, outermost first. */
+/** One layer of protection. Layers are listed outermost first. */
 export type LayerReport =
   | {
       readonly kind: 'encrypted';
       readonly technology: Technology;
       /** Display names, e.g. `AES-256-GCM`, `RSA-OAEP`. */
       readonly algorithms: readonly string[];
-      /** Subset that is weak by policy, each named to the reader. */
+      /** The algorithms that policy considers weak. Each is named to the reader. */
       readonly weak: readonly string[];
       /** False for CBC/CFB without authentication: HTML is then disarmed. */
       readonly authenticated: boolean;
-      /** Of an attached message: a valid signature inside proves that the plaintext is unchanged. */
+      /** For an attached message: a valid inner signature proves that the plaintext is unchanged. */
       readonly signedInside?: true;
       readonly outcome: 'opened' | 'no-key' | 'failed';
       readonly reason?: string;
-      /** The method that this gateway does not have, by its name. */
+      /** The name of the algorithm that this gateway does not support. */
       readonly unknownMethod?: string;
-      /** False: a part of the message, or a file in it; absent: all of it. */
+      /** False if the layer covers only a part or an attachment. Absent if it covers the whole message. */
       readonly whole?: boolean;
     }
   | {
@@ -86,42 +86,41 @@ export type LayerReport =
       readonly outcome: 'valid' | 'gateway' | 'not-verified';
       readonly problem?: SignatureProblem;
       readonly signer: SignerIdentity | null;
-      /** Nothing is wrong but that the signer is the one in Sender, not the one in From (RFC 8550 §3). */
+      /** The only problem is that the signer matches Sender rather than From (RFC 8550 §3). */
       readonly onBehalf?: true;
       /** The layer covers the whole message, not a part of it. */
       readonly whole: boolean;
-      /** Absent: there is none. */
       readonly timeStamp?: TimeStampReport;
-      /** The signed content was no MIME entity and had to be converted; the signed object is attached. */
+      /** The signed content was not a MIME entity and had to be converted. The signed object is attached. */
       readonly converted?: true;
     }
   | { readonly kind: 'compressed'; readonly technology: Technology };
 
-/** Something protected that the gateway left as it came, and why. */
+/** Protected content that the gateway left untouched, and why. */
 export interface LeftClosed {
   readonly what: 'encrypted' | 'signed';
   readonly why:
-    | 'beside-html' // opened there, HTML of a stranger could send the text away (EFAIL)
+    | 'beside-html' // if it were decrypted, an attacker's HTML could exfiltrate the text (EFAIL)
     | 'in-html'
     | 'attached-mail'
-    | 'quoted' // text within the message that somebody signed whose key is not known: mostly another's, in an answer
-    | 'form'; // not one of the forms that are opened
+    | 'quoted' // inline text signed with an unknown key, usually quoted in a reply
+    | 'form'; // an unsupported form
 }
 
 export interface Verdict {
   readonly layers: readonly LayerReport[];
-  /** Absent: nothing. */
+  /** Absent if nothing was left untouched. */
   readonly left?: readonly LeftClosed[];
-  /** `valid`, `gateway`: only when the one judged signature is, and covers the whole message. */
+  /** `valid` and `gateway` require that the deciding signature has that outcome and covers the whole message. */
   readonly signature: 'valid' | 'gateway' | 'not-verified' | 'none';
   readonly encryption: 'opened' | 'not-opened' | 'none';
   readonly signer: SignerIdentity | null;
   readonly problem: SignatureProblem | null;
-  /** See the layer's. */
+  /** See `LayerReport`. */
   readonly onBehalf?: true;
-  /** Of the signature that counts. */
+  /** The time stamp of the deciding signature. */
   readonly timeStamp?: TimeStampReport;
-  /** By a partner who had signed in there; it came here protected. Absent: in a mail program. */
+  /** Set if a signed-in external user wrote the message in the portal or webmail, so that it arrived protected. */
   readonly writtenIn?: WrittenIn;
 }
 
@@ -133,13 +132,13 @@ export const NO_PROTECTION: Verdict = {
   problem: null,
 };
 
-/** Of a mail that stays as it came although it was opened: its reader has it closed. */
+/** For a message that was decrypted but is delivered as received: reports the layer as not decrypted. */
 export const notShown = (layer: LayerReport): LayerReport =>
   layer.kind === 'encrypted' && layer.outcome === 'opened' ? { ...layer, outcome: 'failed' } : layer;
 
 /**
- * What the layers of a mail say together. The signature that counts is one over the whole mail by its sender, whatever
- * others there are; else one by the gateway of his domain; else the one that comes nearest to it.
+ * Combines the layers into a verdict. The deciding signature is one by the sender over the whole message, regardless of
+ * any others; failing that, one by the gateway of the sender's domain; failing that, the closest match.
  */
 export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClosed[] = []): Verdict {
   const signed = layers.filter((layer) => layer.kind === 'signed');
@@ -169,14 +168,15 @@ export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClo
 
 export interface WrittenIn {
   readonly place: 'portal' | 'webmail';
-  /** Who had signed in. */
+  /** The signed-in user. */
   readonly address: string;
 }
 
 /**
- * Whether a partner has written a mail in a browser, signed in: in the portal or in webmail. Such a mail came protected, so nothing of
- * it goes back in clear. Pure.
- * Only these two name a partner in a session; a device names how it has proved itself, too. Null: it came by SMTP.
+ * Whether a signed-in external user wrote the message in the portal or in webmail. Such a message arrived protected, so
+ * none of it may be sent back unencrypted. Returns null for a message that came by SMTP.
+ *
+ * Only those two listeners authenticate external users; a device's session also has `provenBy`.
  */
 export function writtenIn({ listener, zone, authenticatedAs, provenBy }: SessionFacts): WrittenIn | null {
   if (zone !== 'outside' || authenticatedAs === null || provenBy !== undefined) return null;

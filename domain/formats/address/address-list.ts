@@ -1,9 +1,9 @@
 /**
- * Addresses in header fields (RFC 5322 §3.4): mailbox lists, groups, display names; and the one From address.
+ * Parses address fields (RFC 5322 §3.4): mailbox lists, groups, display names and the single From address.
  *
- * The structure is read here, each address by the strict parser; one that is refused refuses the list. Display names
- * are for people only: nothing is ever decided by them. A comment beside an address is a display name of old; one
- * within it is refused.
+ * This module reads the list structure and passes each address to the strict parser. One invalid address invalidates
+ * the whole list. Display names are for display only and never affect a decision. A comment next to an address is
+ * treated as an old-style display name; a comment inside an address is rejected.
  */
 
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
@@ -17,7 +17,7 @@ interface Field {
 
 interface ListedMailbox {
   readonly address: Address;
-  /** Decoded display name; may hold anything but control characters. Empty when there is none. */
+  /** The decoded display name, without control characters. Empty if there is none. */
   readonly name: string;
 }
 
@@ -37,8 +37,8 @@ type FromResult =
   | { readonly ok: false; readonly reason: FromRefusal; readonly address: AddressRefusal | null };
 
 /**
- * The one From address of a mail, or why there is none. Every field named From counts, wherever it stands.
- * RFC 5322 §3.6.2 allows several authors and RFC 6854 groups; a signature cannot stand for either.
+ * Returns the single From address of a message, or the reason why there is none. Every From field counts, wherever it
+ * appears. RFC 5322 §3.6.2 allows several authors and RFC 6854 allows groups, but a signature cannot vouch for either.
  */
 export function parseFrom(fields: Iterable<Field>): FromResult {
   let from: Field | null = null;
@@ -59,14 +59,14 @@ export function parseFrom(fields: Iterable<Field>): FromResult {
 
 const lists = new WeakMap<Field, AddressListResult>();
 
-/** Read once: several stages ask for the same field. */
+/** Cached, because several stages read the same field. */
 export function addressListIn(field: Field): AddressListResult {
   const list = lists.get(field) ?? parseAddressList(field.value);
   lists.set(field, list);
   return list;
 }
 
-/** An unfolded field value as a list of addresses, groups opened. An empty value is an empty list. */
+/** Parses an unfolded field value and flattens groups. An empty value gives an empty list. */
 export function parseAddressList(value: string): AddressListResult {
   const mailboxes: ListedMailbox[] = [];
   let hasGroup = false;
@@ -84,7 +84,7 @@ export function parseAddressList(value: string): AddressListResult {
     }
     if (piece.stop === ';' && !inGroup) return refuseList('list-syntax');
     if (piece.angle === null && piece.bare.replace(/[( \t]/g, '') === '') {
-      // RFC 5322 §4.4 lets elements be empty; only white space and comments between commas.
+      // RFC 5322 §4.4 allows empty elements: only white space and comments between commas.
       if (piece.stop === ';') inGroup = false;
       continue;
     }
@@ -99,7 +99,7 @@ export function parseAddressList(value: string): AddressListResult {
 
 const refuseList = (reason: AddressRefusal) => ({ ok: false, reason }) as const;
 
-/** What stands between two separators. A comment is one `(` in `bare`, which no address may contain. */
+/** The text between two separators. In `bare`, each comment is replaced by `(`, which no address may contain. */
 interface Piece {
   bare: string;
   words: string;
@@ -131,7 +131,7 @@ function readPiece(value: string, start: number): Piece | null {
       piece.angle = value.slice(i + 1, end);
       i = end;
     } else if (c === '[' && piece.angle === null) {
-      // A domain literal holds colons, which are not a group's.
+      // The colons in a domain literal do not start a group.
       const end = value.indexOf(']', i);
       if (end === -1) return null;
       piece.bare += value.slice(i, end + 1);
@@ -151,7 +151,7 @@ function readPiece(value: string, start: number): Piece | null {
 function readMailbox(piece: Piece): ListedMailbox | ReturnType<typeof refuseList> {
   if (piece.angle !== null) {
     const inAngle = withoutEnds(piece.angle);
-    // An address in a bare display name is read as the address by some: only in quotes, or the same again.
+    // Some parsers take an address in an unquoted display name for the real one, so it must be quoted or identical.
     const unquoted = piece.bare.replace(/"(?:[^"\\]|\\.)*"/g, '').trim();
     if (unquoted.includes('@') && unquoted !== inAngle) return refuseList('several-at');
     const result = parseMailbox(inAngle);

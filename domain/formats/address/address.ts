@@ -1,20 +1,20 @@
 /**
- * The one strict parser of mail addresses; policy, crypto and envelope use nothing else.
+ * The strict email address parser, shared by policy, cryptography and envelope handling.
  *
- * RFC 5321 §4.1.2 `Mailbox`, with RFC 6531 for non-ASCII local parts and domains. What two programs could read
- * differently is refused with a word: obsolete routes, comments, several @, percent and bang routing, controls,
- * encoded words, trailing dots, look-alikes of numbers. Canonical text: local part as written (quotes only where
- * needed), domain in lower case as A-labels.
+ * It accepts RFC 5321 §4.1.2 `Mailbox`, with RFC 6531 for non-ASCII local parts and domains. Anything that two programs
+ * could read differently is rejected with a reason code: obsolete routes, comments, several @ signs, percent and bang
+ * routing, control characters, encoded words, trailing dots and numeric-looking domains. In the canonical form, the
+ * local part is kept as written (quoted only where necessary) and the domain is in lower-case A-labels.
  */
 import { domainToASCII, domainToUnicode } from 'node:url';
 
-const SHORT_MAX = 16; // Going through so few costs less than a table.
+const SHORT_MAX = 16; // Up to this length, a linear search is cheaper than a map.
 
 export type AddressRefusal =
   | 'empty'
   | 'too-long'
-  | 'control-character' // NUL, CR, LF and all others
-  | 'odd-character' // not UTF-8, not NFC, invisible
+  | 'control-character' // NUL, CR, LF or any other
+  | 'odd-character' // not UTF-8, not NFC, or invisible
   | 'route' // `@a,@b:c@d`, `a%b@c`, `a!b@c`
   | 'comment'
   | 'several-at'
@@ -22,12 +22,12 @@ export type AddressRefusal =
   | 'encoded-word'
   | 'local-part-syntax'
   | 'domain-syntax'
-  | 'list-syntax'; // of a header field, not of the address itself
+  | 'list-syntax'; // the header field is malformed, not the address
 
 export interface Address {
   /** Canonical `local@domain`. */
   readonly text: string;
-  /** As it stands in `text`, quotes included where they are needed. */
+  /** The local part as it appears in `text`, including any necessary quotes. */
   readonly local: string;
   readonly domain: string;
 }
@@ -36,7 +36,10 @@ type AddressResult =
   | { readonly ok: true; readonly address: Address }
   | { readonly ok: false; readonly reason: AddressRefusal };
 
-/** RFC 5321 §4.5.3.1.3: a path has 256 octets with its angle brackets. Bounce addresses pass the 64 of a local part. */
+/**
+ * RFC 5321 §4.5.3.1.3 limits a path to 256 octets including its angle brackets. The 64-octet limit on local parts is
+ * not enforced, because bounce addresses exceed it.
+ */
 const ADDRESS_OCTETS_MAX = 254;
 
 const refuse = (reason: AddressRefusal): AddressResult => ({ ok: false, reason });
@@ -44,7 +47,7 @@ const refuse = (reason: AddressRefusal): AddressResult => ({ ok: false, reason }
 /** RFC 5322 §3.2.3 `dot-atom-text` without `%` and `!` (old routing), and RFC 6532 characters. */
 const DOT_ATOM = /^[\w#$&'*+\-/=?^`{|}~\u0080-\u{10ffff}]+(?:\.[\w#$&'*+\-/=?^`{|}~\u0080-\u{10ffff}]+)*$/u;
 
-/** An address without angle brackets, exactly: no white space around it. */
+/** Parses a bare address, with no angle brackets or surrounding white space. */
 export function parseMailbox(text: string): AddressResult {
   if (text === '') return refuse('empty');
   if (text.length > ADDRESS_OCTETS_MAX || utf8Length(text) > ADDRESS_OCTETS_MAX) return refuse('too-long');
@@ -71,26 +74,26 @@ export function parseMailbox(text: string): AddressResult {
 }
 
 /**
- * What two canonical addresses are compared by: ASCII letters in one case, nothing else changed.
- * RFC 5321 §2.4 leaves the case of a local part to its host; two persons who differ in it do not exist in practice.
+ * The comparison key of a canonical address: ASCII letters in lower case, everything else unchanged. RFC 5321 §2.4 lets
+ * a host treat local parts as case-sensitive, but in practice no two users differ only by case.
  */
 export function addressKey(canonical: string): string {
   return canonical.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }
 
-/** A domain name in lower case as A-labels, or an address literal; null when it is not exactly one of these. */
+/** Returns a domain name in lower-case A-labels, or a canonical address literal. Null if the text is neither. */
 export function canonicalDomain(text: string): string | null {
   if (text.startsWith('[')) return canonicalLiteral(text);
   let ascii = text.toLowerCase();
   if (/[^\x00-\x7f]/.test(text)) {
-    // UTS 46 maps much (full width, zero width, `。`); only what was already in its mapped form is unambiguous.
+    // UTS 46 maps many characters (full-width, zero-width, `。`), so only input already in mapped form is unambiguous.
     ascii = domainToASCII(text);
     if (ascii === '' || domainToUnicode(ascii) !== text.toLowerCase()) return null;
   }
   if (ascii.length > 253) return null; // RFC 1035 §2.3.4
   const labels = ascii.split('.');
   if (!labels.every((label) => /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(label))) return null;
-  // `127.1` and `0x7f.1` are IPv4 addresses to some; no top-level domain is a number (RFC 3696 §2).
+  // Some programs read `127.1` and `0x7f.1` as IPv4 addresses. No top-level domain is numeric (RFC 3696 §2).
   return /^(?:\d+|0x[0-9a-f]*)$/.test(labels.at(-1)!) ? null : ascii;
 }
 
@@ -111,12 +114,12 @@ function canonicalLocal(content: string, wasQuoted: boolean): string | AddressRe
   if (content.includes('@')) return refuse('several-at');
   if (/[%!]/.test(content)) return refuse('route');
   if (DOT_ATOM.test(content)) return content;
-  // `<`, `>`, `,` and `;` inside quotes are legal and the classic of parser differences.
+  // `<`, `>`, `,` and `;` are legal inside quotes, but are a classic source of parser differentials.
   if (!wasQuoted || content === '' || /[<>,;:]/.test(content)) return refuse('local-part-syntax');
   return `"${content.replace(/["\\]/g, '\\$&')}"`;
 }
 
-/** RFC 5321 §4.1.2 `Quoted-string` from position 0; `end` is behind the closing quote. */
+/** Reads an RFC 5321 §4.1.2 `Quoted-string` at position 0. `end` is the position after the closing quote. */
 function readQuoted(text: string): { content: string; end: number } | null {
   let content = '';
   for (let i = 1; i < text.length; i += 1) {
@@ -130,7 +133,7 @@ function readQuoted(text: string): { content: string; end: number } | null {
   return null;
 }
 
-/** Replaced octets, text that is not in normal form C (RFC 6532 §3.1), invisible and unassigned characters, spaces. */
+/** Detects replacement characters, non-NFC text (RFC 6532 §3.1), and invisible, unassigned or non-ASCII space characters. */
 function isOdd(text: string): boolean {
   return (
     /[\ufffd\p{C}\p{Zl}\p{Zp}]|(?! )\p{Zs}|\p{Default_Ignorable_Code_Point}/u.test(text) ||
@@ -154,8 +157,8 @@ interface Addressed {
 const tables = new WeakMap<readonly Addressed[], ReadonlyMap<string, Addressed>>();
 
 /**
- * Finds somebody in a list of recipients. A stage asks once for each of them, so a long list is gone through once, not each time.
- * The first one with exactly this address. The list must not change afterwards.
+ * Returns the first entry with exactly this address. Stages call this once per recipient, so a long list is indexed on
+ * first use and must not change afterwards.
  */
 export function withAddress<One extends Addressed>(list: readonly One[], address: string): One | undefined {
   if (list.length <= SHORT_MAX) return list.find((item) => item.address === address);

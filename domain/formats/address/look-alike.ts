@@ -1,12 +1,12 @@
 /**
- * Texts that a person reads as the same although their characters differ: other alphabets, full width,
- * accents, digits for letters, invisible characters, white space and punctuation between letters.
+ * Reduces a text to a skeleton, so that texts that look alike compare equal despite other alphabets, full-width forms,
+ * accents, digits used as letters, invisible characters, or white space and punctuation between letters.
  *
- * Coarse on purpose and used on both sides of a comparison: two texts that look alike have the same skeleton; that some
- * others have it too only removes a tag that was nearly ours.
+ * The mapping is deliberately coarse and is applied to both sides of a comparison. A false positive merely removes a
+ * tag that resembles one of ours.
  */
 
-/** Latin letter, then what looks like it: Cyrillic, Greek, Armenian, small capitals, digits. NFKD brings the rest. */
+/** A Latin letter followed by its look-alikes: Cyrillic, Greek, Armenian, small capitals, digits. NFKD covers the rest. */
 const CONFUSABLES = [
   'aаАαΑᴀɑ4@',
   'bвВβΒʙьЬъƄ68',
@@ -42,10 +42,10 @@ const LATIN_CONFUSABLE = new Map(
 );
 
 const known = new Map<string, string>();
-/** Characters of mail are few; a flood of different ones is not kept. */
+/** Real mail uses few distinct characters. The limit keeps a flood of different ones from growing the cache. */
 const KNOWN_MAX = 5_000;
 
-/** What one character adds to a skeleton: lower case letters, or nothing. */
+/** The skeleton of one character: zero or more lower-case letters. */
 export function skeletonOfCharacter(character: string): string {
   const found = known.get(character);
   if (found !== undefined) return found;
@@ -58,7 +58,7 @@ export function skeletonOfCharacter(character: string): string {
   return skeleton;
 }
 
-/** Pairs of letters that look like one, and German spelling without umlauts; the same on both sides. */
+/** Joins the parts, collapsing letter pairs that look like one letter and German umlaut transcriptions (ae, oe, ue). */
 export function joinSkeleton(parts: Iterable<string>): string {
   return Array.from(parts)
     .join('')
@@ -69,13 +69,13 @@ export function joinSkeleton(parts: Iterable<string>): string {
 
 export const skeletonOf = (text: string): string => joinSkeleton(Array.from(text, skeletonOfCharacter));
 
-/** A skeleton and, for each of its letters, the index of the character that it comes from. */
+/** A skeleton and, for each of its letters, the index of the source character. */
 export interface PlacedSkeleton {
   readonly letters: readonly string[];
   readonly places: readonly number[];
 }
 
-/** Of a longer text in which something is to be found; the letters are those that `joinSkeleton` would give. */
+/** Builds a searchable skeleton of a longer text, with the same letters that `joinSkeleton` would produce. */
 export function placedSkeleton(characters: readonly string[]): PlacedSkeleton {
   let letters: string[] = [];
   let places: number[] = [];

@@ -1,28 +1,28 @@
 /**
- * Addresses as people type and paste them into a field or a file: separated by commas, semicolons, spaces or line breaks,
- * with the names that mail programs put in front. Pure.
+ * Splits addresses as people type or paste them into a field or a file: separated by commas, semicolons, spaces or line
+ * breaks, and possibly preceded by display names. Pure.
  *
- * What it gives is not judged: the strict parser reads each one afterwards. Text whose meaning is not certain comes back
- * as one piece, which that parser refuses.
+ * The results are not validated; callers pass each one to the strict parser. Ambiguous text is returned as a single
+ * item, which that parser rejects.
  */
 
-/** Invisible characters and marks of direction that come along with a copied address. */
+/** Invisible characters and direction marks that often come with a copied address. */
 const INVISIBLE = /[\u00ad\u061c\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff]/g;
-/** As word processors make them of straight ones. */
+/** Word processors substitute these for straight quotes. */
 const CURLY_QUOTES = /[\u201c-\u201f\u00ab\u00bb]/g;
 const COMMENT = /\([^()]*\)/g;
-/** A local part in quotes, a name in quotes, an address in angle brackets, separators, white space, words. */
+/** A quoted local part, a quoted name, an address in angle brackets, separators, white space, or a word. */
 const TOKEN =
   /("(?:[^"\\]|\\.)*"@[^\s,;<>]+)|("(?:[^"\\]|\\.)*")|<([^<>]*)>|([,;\r\n]+)|\s+|([^\s,;<>"]+)|./gu;
-/** What makes a word an address, a domain or a pattern, and not part of a name. */
+/** A word with one of these characters is an address, a domain or a pattern rather than part of a name. */
 const ADDRESS_LIKE = /[@.*?]/;
 
-/** The addresses, domains or patterns in the text, without names, in their order. */
+/** The addresses, domains or patterns in the text, in order and without display names. */
 export function writtenAddresses(text: string): string[] {
   const found: string[] = [];
   let words: string[] = [];
   let quoted: string | null = null;
-  /** Words that are no address by themselves may be the front of a name with a comma: `Doe, Jo <jo@example.org>`. */
+  /** Words that are not an address may be the first half of a name with a comma: `Doe, Jo <jo@example.org>`. */
   let surname: string | null = null;
   const endPiece = (): void => {
     if (quoted !== null && words.length === 0) found.push(...writtenAddresses(quoted));
@@ -46,13 +46,13 @@ export function writtenAddresses(text: string): string[] {
       surname = null;
     } else if (name !== undefined) quoted = name.slice(1, -1).replace(/\\(.)/g, '$1');
     else if (quotedLocal !== undefined || word !== undefined) words.push(bare(quotedLocal ?? all));
-    else if (all.trim() !== '') words.push(all); // A bracket or quote without its other half: refused later.
+    else if (all.trim() !== '') words.push(all); // An unmatched bracket or quote, which is rejected later.
   }
   endPiece();
   return found;
 }
 
-/** A space separates addresses, or domains. Between other words it may be a slip within one. */
+/** A space separates words only if all are addresses or all are domains. Otherwise it may be a typo inside one address. */
 const areAlike = (words: readonly string[]): boolean =>
   words.every((word) => word.includes('@')) ||
   words.every((word) => !word.includes('@') && ADDRESS_LIKE.test(word));
@@ -60,5 +60,5 @@ const areAlike = (words: readonly string[]): boolean =>
 const clean = (text: string): string =>
   text.normalize('NFC').replace(INVISIBLE, '').replace(CURLY_QUOTES, '"').replace(COMMENT, ' ');
 
-/** Without what a link or the end of a sentence adds. */
+/** Strips a `mailto:` prefix and a sentence's full stop. */
 const bare = (word: string): string => word.replace(/^mailto:/i, '').replace(/(?<=[^.])\.$/, '');

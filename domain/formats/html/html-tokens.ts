@@ -1,12 +1,12 @@
 /** Splits HTML into text, tags and style sheets in linear time, however broken it is. Comments and scripts are skipped. */
 
 export type HtmlToken =
-  /** As written, with its character references. */
+  /** The source text, with character references not yet decoded. */
   | { readonly kind: 'text' | 'sheet'; readonly text: string }
   /** `attributes`: the source between the name and the `>`. */
   | { readonly kind: 'open' | 'close'; readonly name: string; readonly attributes: string };
 
-/** Skipped with their content, which is not text for a reader. */
+/** Elements that are skipped along with their content, which is not readable text. */
 const SKIPPED = new Set(
   (
     'script style title template iframe object applet svg math textarea select noembed noframes xmp ' +
@@ -17,8 +17,8 @@ const SKIPPED = new Set(
 export function* htmlTokens(html: string): Generator<HtmlToken> {
   let at = 0;
   let textStart = 0;
-  let quotesAreWhole = true; // Until a quote in a tag is found that never ends.
-  const lastEnd = html.lastIndexOf('>'); // Behind it no tag ends.
+  let quotesAreWhole = true; // Until a tag with an unterminated quote is found.
+  const lastEnd = html.lastIndexOf('>'); // No tag ends after this position.
   for (let open = html.indexOf('<'); open !== -1; open = html.indexOf('<', at)) {
     const isComment = html.startsWith('<!--', open);
     const start = /^<(\/?)([a-z][a-z0-9:-]{0,40})|^<[!?]/i.exec(html.slice(open, open + 45));
@@ -50,7 +50,7 @@ export function* htmlTokens(html: string): Generator<HtmlToken> {
   if (textStart < html.length) yield { kind: 'text', text: html.slice(textStart) };
 }
 
-/** Position of the `>` that ends a tag; -1 when there is none. */
+/** The position of the `>` that ends a tag, or -1. */
 export function endOfTag(html: string, open: number, respectQuotes: boolean): number {
   if (!respectQuotes) return html.indexOf('>', open);
   for (let at = open + 1; at < html.length; at += 1) {
@@ -64,7 +64,7 @@ export function endOfTag(html: string, open: number, respectQuotes: boolean): nu
   return -1;
 }
 
-/** The positions before and after the closing tag; both at the end when there is none. */
+/** The positions before and after the closing tag. Both are the end of the input if the tag is missing. */
 function endOfElement(html: string, from: number, name: string): [number, number] {
   const close = new RegExp(`</${name}[\\s/>]`, 'gi');
   close.lastIndex = from;
@@ -73,7 +73,7 @@ function endOfElement(html: string, from: number, name: string): [number, number
   return [found, end === -1 ? html.length : end + 1];
 }
 
-/** Decoded values by lower-case name. The first attribute of a name counts, as in browsers. */
+/** Decoded values by lower-case name. As in browsers, the first of duplicate attributes wins. */
 export function attributesOf(source: string): Map<string, string> {
   const attributes = new Map<string, string>();
   for (const [, given, ...values] of source.matchAll(
@@ -111,7 +111,7 @@ export function decodeReferences(text: string): string {
   });
 }
 
-/** The characters that a reader sees, without any layout: for comparing texts. */
+/** The visible characters without any layout, for comparing texts. */
 export function textOfHtml(html: string): string {
   let text = '';
   for (const token of htmlTokens(html)) if (token.kind === 'text') text += decodeReferences(token.text);

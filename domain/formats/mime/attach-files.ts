@@ -1,6 +1,6 @@
 /**
- * Adds files to a mail. One that is a multipart/mixed gets them behind its last part; of any other the content becomes the
- * first part of a new multipart/mixed. Its text and files keep their octets.
+ * Attaches files to a message. In a multipart/mixed they are added after the last part; any other content becomes the
+ * first part of a new multipart/mixed. Existing text and files are preserved byte for byte.
  */
 import { Buffer } from 'node:buffer';
 import { encodeBase64 } from './base64.ts';
@@ -11,7 +11,7 @@ import { contentFields, entityPieces, messageFields } from './split-header.ts';
 import { asciiBytes, gather } from './text.ts';
 import type { MimeEntity } from './tree.ts';
 
-/** Small: they are held in memory. */
+/** A file small enough to be held in memory. */
 export interface SmallFile {
   readonly name: string;
   readonly mediaType: string;
@@ -19,7 +19,7 @@ export interface SmallFile {
   readonly octets: Uint8Array;
 }
 
-/** `octets` are the whole mail and `root` its structure; what its author signed or encrypted is not for this. */
+/** `octets` is the whole message and `root` its structure. Not for messages that their author signed or encrypted. */
 export function withFiles(
   octets: Octets,
   root: MimeEntity,

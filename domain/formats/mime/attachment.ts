@@ -1,6 +1,4 @@
-/**
- * Which parts of a mail are attachments to a person's eye, and what they are called.
- */
+/** Determines which parts of a message a reader sees as attachments, and their names. */
 
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { decodeEncodedWords } from './encoded-word.ts';
@@ -9,7 +7,7 @@ import { parseParameterised } from './parameters.ts';
 import type { MimeEntity } from './tree.ts';
 
 interface Attachment {
-  /** As the sender gave it, decoded, without controls and marks that turn it around; empty when there is none. Never to be used as a path. */
+  /** The sender's file name, decoded and without control or bidi characters; empty if there is none. Never use it as a path. */
   readonly name: string;
   readonly type: string;
   readonly entity: MimeEntity;
@@ -23,7 +21,7 @@ const PROTOCOL_TYPES = new Set([
   'application/pgp-encrypted',
 ]);
 
-/** In the order of the mail; an attached mail is one attachment, whatever it holds. */
+/** In message order. An attached message counts as one attachment, whatever it contains. */
 export function attachmentsOf(root: MimeEntity): Attachment[] {
   const list: Attachment[] = [];
   const collect = (entity: MimeEntity, inRelated: boolean): void => {
@@ -45,7 +43,7 @@ function isAttachment(entity: MimeEntity, isRoot: boolean, inRelated: boolean): 
   const disposition = dispositionOf(entity);
   if (isRoot && /^application\/(?:x-)?pkcs7-mime$/.test(type)) return false;
   if (disposition === 'attachment') return true;
-  if (inRelated) return false; // A picture of the text.
+  if (inRelated) return false; // An inline image.
   return !type.startsWith('text/') || fileNameOf(entity) !== '';
 }
 
@@ -64,27 +62,27 @@ export function isWinmail(entity: MimeEntity): boolean {
   );
 }
 
-/** RFC 2183: `inline`, `attachment`, another word, or empty. */
+/** The disposition type (RFC 2183): `inline`, `attachment`, some other token, or empty. */
 export function dispositionOf(entity: MimeEntity): string {
   return parseParameterised(firstValue(entity.header, 'content-disposition') ?? '').value;
 }
 
 const WORD_CHARACTERS_MAX = 60;
 
-/** What a file is called, as one word: among our own words a stranger's name must not read like more of them. */
+/** The file name as a single word, so that an untrusted name cannot pass for part of the gateway's own text. */
 export const fileLabel = (entity: MimeEntity): string =>
   (fileNameOf(entity) || entity.contentType.value)
     .slice(0, WORD_CHARACTERS_MAX)
     .replace(/[^\p{L}\p{N}._@+-]+/gu, '_');
 
-/** RFC 2183 §2.3 `filename`, else the older `name`; encoded words in them are against RFC 2047 and common. */
+/** The `filename` parameter (RFC 2183 §2.3), or else the older `name`. Encoded words there violate RFC 2047 but are common. */
 export function fileNameOf(entity: MimeEntity): string {
   const name = fileNames.get(entity) ?? readFileName(entity);
   fileNames.set(entity, name);
   return name;
 }
 
-/** Nearly every stage asks for it. */
+/** Cached, because nearly every stage needs the name. */
 const fileNames = new WeakMap<MimeEntity, string>();
 
 function readFileName(entity: MimeEntity): string {

@@ -1,17 +1,17 @@
 /**
- * Base64 as a content transfer encoding, as a stream in both directions (RFC 2045 §6.8).
+ * Streaming encoder and decoder for the base64 content transfer encoding (RFC 2045 §6.8).
  *
- * Pieces of any size in, pieces of about the same size out; no more is kept than the rest of a line.
+ * Input chunks can have any size, and output chunks have about the same size. At most a partial line is buffered.
  */
 import { Buffer } from 'node:buffer';
 import { bufferOver } from './text.ts';
 
-/** RFC 2045 §6.8: 76 characters a line. */
+/** RFC 2045 §6.8: 76 characters per line. */
 const LINE_OCTETS = 57;
-/** Encoded at once: 48 KiB in whole lines, so that one large piece does not become one huge text. */
+/** Encodes 48 KiB of whole lines at a time, so that a large chunk does not become one huge string. */
 const RUN_OCTETS = LINE_OCTETS * 862;
 
-/** Lines of 76 characters, each ended by CRLF, the last one too. */
+/** Produces lines of 76 characters. Every line ends with CRLF, including the last. */
 export function* encodeBase64(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
   let rest = Buffer.alloc(0);
   for (const piece of pieces) {
@@ -27,7 +27,7 @@ export function* encodeBase64(pieces: Iterable<Uint8Array>): Generator<Uint8Arra
     for (; from < whole; from = Math.min(from + RUN_OCTETS, whole)) {
       yield encodeLines(buffer.subarray(from, Math.min(from + RUN_OCTETS, whole)));
     }
-    rest = Buffer.from(buffer.subarray(whole)); // Copied: a piece is only lent.
+    rest = Buffer.from(buffer.subarray(whole)); // Copied, because the source may reuse the chunk.
   }
   if (rest.length > 0) yield encodeLines(rest);
 }
@@ -36,11 +36,11 @@ function encodeLines(bytes: Buffer): Buffer {
   const text = bytes.toString('base64');
   const endsBytes = 2 * Math.ceil(text.length / 76);
   const out = Buffer.allocUnsafe(endsBytes + text.length);
-  out.write(text, endsBytes, 'latin1'); // At the end: each line moves forward by the line ends that follow it.
+  out.write(text, endsBytes, 'latin1'); // Written at the end of the buffer; each line then moves up to make room for its CRLF.
   const view = new DataView(out.buffer, out.byteOffset, out.length);
   let to = 0;
   for (let from = endsBytes; from < out.length; to += 2) {
-    // Group by group: a call of `copyWithin` costs as much as three lines.
+    // Copies four bytes at a time, because one call of `copyWithin` costs as much as copying three lines this way.
     for (const end = Math.min(from + 76, out.length); from < end; from += 4, to += 4) {
       view.setUint32(to, view.getUint32(from, true), true);
     }
@@ -49,7 +49,7 @@ function encodeLines(bytes: Buffer): Buffer {
   return out;
 }
 
-/** What is no base64 is skipped (RFC 2045 §6.8); padding ends a group, so joined encodings decode one by one. */
+/** Skips characters outside the alphabet (RFC 2045 §6.8). Padding ends a group, so concatenated encodings decode correctly. */
 export function* decodeBase64(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
   const slow = new Base64Decoder();
   let rest = Buffer.alloc(0);
@@ -65,7 +65,7 @@ export function* decodeBase64(pieces: Iterable<Uint8Array>): Generator<Uint8Arra
         continue;
       }
       const lf = buffer.indexOf(0x0a, at);
-      // A line that may go on in the next piece waits for it, so that the quick way stays open.
+      // Hold back a line that may continue in the next chunk, so that the fast path stays available.
       if (lf === -1 && buffer.length - at < LINE_REST_MAX) break;
       const bytes = slow.decode(buffer.subarray(at, lf === -1 ? buffer.length : lf + 1));
       if (bytes.length > 0) yield bytes;
@@ -77,7 +77,7 @@ export function* decodeBase64(pieces: Iterable<Uint8Array>): Generator<Uint8Arra
   if (last.length > 0) yield last;
 }
 
-/** RFC 5321 §4.5.3.1.6: 1,000; what is longer is no line worth waiting for. */
+/** The line length limit of RFC 5321 §4.5.3.1.6. Longer partial lines are not held back. */
 const LINE_REST_MAX = 1_000;
 
 interface Run {
@@ -86,7 +86,7 @@ interface Run {
   readonly sizeBytes: number;
 }
 
-/** As many lines from `at` as have the length of the first one, in whole groups of four and with CRLF. */
+/** The run of CRLF-terminated lines from `at` that are as long as the first, provided that length is a multiple of four. */
 function evenLines(buffer: Buffer, at: number): Run | null {
   const lf = buffer.indexOf(0x0a, at);
   const characters = lf - 1 - at;
@@ -97,7 +97,7 @@ function evenLines(buffer: Buffer, at: number): Run | null {
   return lines === 0 ? null : { lines, characters, sizeBytes: lines * stride };
 }
 
-/** Null unless every character of the run was one of the alphabet: then the lengths fit, and only then. */
+/** Null unless the run consists only of alphabet characters, which is exactly when the decoded length matches. */
 function nativeDecode(buffer: Buffer, at: number, run: Run): Buffer | null {
   const decoded = Buffer.from(buffer.toString('latin1', at, at + run.sizeBytes), 'base64');
   return decoded.length === (run.lines * run.characters * 3) / 4 ? decoded : null;
@@ -114,10 +114,10 @@ const VALUES = ((): Uint8Array => {
   return values;
 })();
 
-/** Character by character, for lines that are not even. */
+/** The slow path for irregular lines: decodes one character at a time. */
 class Base64Decoder {
   #bits = 0;
-  #count = 0; // Characters in the open group of four.
+  #count = 0; // Characters in the current group of four.
 
   get isBetweenGroups(): boolean {
     return this.#count === 0;

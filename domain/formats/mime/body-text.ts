@@ -1,15 +1,13 @@
-/**
- * The octets of a text part as text, whatever charset it names, or none.
- */
+/** Decodes a text part to a string, whether or not it declares a usable charset. */
 import { decodeCharset } from './encoded-word.ts';
 
-/** RFC 2046 §4.1.2; what is neither known nor UTF-8 is read as what most wrong mails mean. */
+/** RFC 2046 §4.1.2. Text that has no known charset and is not UTF-8 is read in the charset that most mislabelled mail uses. */
 const LAST_RESORT = 'windows-1252';
-/** HTML Standard §13.2.3.2: a declaration stands in the first 1,024 octets. */
+/** HTML Standard §13.2.3.2: the declaration must be within the first 1,024 octets. */
 const DECLARATION_OCTETS = 1_024;
 const DECLARED = /<meta[^>]{0,200}charset\s*=\s*["']?\s*([\w.:-]{1,40})/i;
 
-/** `charset` as the part names it, else empty; in HTML the document may name it. */
+/** `charset` is the part's declared charset, or empty. An HTML document may declare its own. */
 export function bodyText(octets: Uint8Array, charset: string, isHtml: boolean): string {
   const named = charset !== '' && charset.toLowerCase() !== 'us-ascii' ? charset : declaredIn(octets, isHtml);
   const text = named === '' ? null : decodeCharset(named, octets);
@@ -20,7 +18,7 @@ function declaredIn(octets: Uint8Array, isHtml: boolean): string {
   if (!isHtml) return '';
   const start = decodeCharset(LAST_RESORT, octets.subarray(0, DECLARATION_OCTETS))!;
   const name = DECLARED.exec(start)?.[1] ?? '';
-  // A declaration that was readable so far cannot be right about this one.
+  // A declaration that was readable as ASCII cannot be right about UTF-16.
   return /^utf-?16/i.test(name) ? '' : name;
 }
 

@@ -1,9 +1,10 @@
 /**
- * "Prepare for signing" (RFC 8551 §3.1, RFC 3156 §3): a body in the form that passes any relay unchanged.
+ * Prepares a body for signing (RFC 8551 §3.1, RFC 3156 §3), so that it passes through any relay unchanged.
  *
- * 8bit and binary leaves become quoted-printable or base64, line ends CRLF, long lines encoded; delimiters stay.
- * What needs nothing stays byte for byte. What another signature or ciphertext covers is never touched; `sevenBit`
- * tells whether the result is 7-bit all the same. Nothing is held in memory: each call of `body` streams anew.
+ * 8bit and binary leaves become quoted-printable or base64, line endings become CRLF, and long lines are encoded.
+ * Delimiters and parts that need no change are preserved byte for byte. Content covered by another signature or by
+ * encryption is never modified; `sevenBit` reports whether the result is 7-bit regardless. Nothing is buffered: each
+ * call of `body` streams the content again.
  */
 import { Buffer } from 'node:buffer';
 import { isFile } from './attachment.ts';
@@ -19,17 +20,17 @@ import { normaliseField } from './tidy-field.ts';
 import type { MimeEntity } from './tree.ts';
 
 interface PreparedBody {
-  /** The Content-Transfer-Encoding that the body now has; null = that of the entity, unchanged. */
+  /** The body's new Content-Transfer-Encoding, or null if it is unchanged. */
   readonly encoding: 'quoted-printable' | 'base64' | '7bit' | null;
-  /** The charset of a text that needs one and names none; null = nothing to say. */
+  /** The charset to declare for a text that needs one but has none; otherwise null. */
   readonly charset: string | null;
   readonly sevenBit: boolean;
-  /** Nothing had to be done: `body` gives the original bytes. */
+  /** No change was needed: `body` returns the original bytes. */
   readonly unchanged: boolean;
   body(): Iterable<Uint8Array>;
 }
 
-/** OpenPGP text signatures do not cover white space at the end of a line: such lines are encoded (RFC 3156 §5). */
+/** OpenPGP text signatures do not cover trailing white space, so lines that have it are encoded (RFC 3156 §5). */
 export type SigningPurpose = 'smime' | 'openpgp';
 
 export function prepareForSigning(octets: Octets, entity: MimeEntity, purpose: SigningPurpose): PreparedBody {
@@ -53,7 +54,7 @@ type Step =
       readonly transforms: readonly Transform[];
     };
 
-/** `steps` null = the original bytes. */
+/** `steps` is null if the original bytes are kept. */
 interface Plan {
   readonly steps: readonly Step[] | null;
   readonly encoding: PreparedBody['encoding'];
@@ -88,7 +89,7 @@ function* run(octets: Octets, steps: readonly Step[]): Generator<Uint8Array> {
 
 function planBody(context: Context, entity: MimeEntity): Plan {
   const type = entity.contentType.value;
-  // Signed or encrypted by someone else: every octet counts.
+  // Signed or encrypted by someone else, so no byte may change.
   if (type === 'multipart/signed' || type === 'multipart/encrypted') return planUntouched(context, entity);
   if (entity.children.length === 0) return planLeaf(context, entity);
   return planComposite(context, entity);
@@ -103,7 +104,7 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
   const findings = inspect(octets.chunks(entity.bodyStart, entity.end));
   const type = entity.contentType.value;
   const hasStrayBytes = entity.encoding === 'base64' && findings.highOctets > 0;
-  // Either plain text under a wrong label, or base64 with a footer, whose 8-bit bytes decoders skip (RFC 2045 §6.8).
+  // Either mislabelled plain text, or base64 with a footer, whose 8-bit bytes decoders skip (RFC 2045 §6.8).
   const declared = hasStrayBytes && !startsAsBase64(octets, entity) ? '8bit' : entity.encoding;
   if (hasStrayBytes && declared === 'base64' && !findings.hasLongLine && !findings.hasNul) {
     const step: Step = {
@@ -116,7 +117,7 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
   }
   const sevenBit = isSevenBit(findings);
   const isText = type.startsWith('text/');
-  // A line that a relay may change, in text that stands there as it is.
+  // Unencoded text with a line that a relay may alter.
   const endangered =
     isText &&
     isIdentity(declared) &&
@@ -133,11 +134,11 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
     return { steps: null, encoding, sevenBit };
   }
   const known = isIdentity(declared) || declared === 'base64' || declared === 'quoted-printable';
-  // RFC 2046 §5.2: of all message types only rfc822 and global may be other than 7-bit, and none may be encoded.
+  // RFC 2046 §5.2: only message/rfc822 and message/global may be other than 7-bit, and no message type may be encoded.
   if (!known || type.startsWith('message/') || type.startsWith('multipart/')) {
     return { steps: null, encoding: null, sevenBit };
   }
-  // The line ends of a file are content.
+  // A file's line endings are part of its content.
   const isExact = isFile(entity) && (!isIdentity(declared) || findings.hasBareLineEnd || isUnended);
   const encoding = isExact && isIdentity(declared) ? 'base64' : encodingFor(declared, findings, isText);
   const transforms: Transform[] = isText && !findings.hasNul && !isExact ? ['crlf'] : [];
@@ -171,7 +172,7 @@ function encodingFor(
   if (!isText || findings.hasNul) return 'base64';
   const onlyLineEnds = findings.highOctets === 0 && !findings.hasLongLine && !findings.hasFromLine;
   if (onlyLineEnds && !findings.hasTrailingSpace) return '7bit';
-  // Quoted-printable takes two octets more for each, base64 one for every three.
+  // Quoted-printable adds two octets per 8-bit octet; base64 adds one for every three octets.
   return findings.highOctets * 6 > findings.sizeBytes ? 'base64' : 'quoted-printable';
 }
 
@@ -200,11 +201,11 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
   }
   between(entity.epilogueStart, false);
   between(entity.end, true);
-  const label = entity.encoding !== '7bit'; // RFC 2045 §6.4: no other is right for a multipart.
+  const label = entity.encoding !== '7bit'; // RFC 2045 §6.4: a 7-bit multipart needs no other label.
   return { steps: changed ? steps : null, encoding: label && sevenBit ? '7bit' : null, sevenBit };
 }
 
-/** Delimiters, preamble, epilogue. The latter two have no transfer encoding: they are escaped in place when they are not 7-bit. */
+/** Plans a delimiter, preamble or epilogue. The last two have no transfer encoding, so non-7-bit text is escaped in place. */
 function planBetween(octets: Octets, start: number, end: number, isComment: boolean) {
   if (end <= start) return { steps: [], changed: false, sevenBit: true };
   const findings = inspect(octets.chunks(start, end));
@@ -218,8 +219,9 @@ function planBetween(octets: Octets, start: number, end: number, isComment: bool
 }
 
 /**
- * The header of a part with its empty line, in ASCII where that makes it 7-bit. RFC 2046 §5.1: in a part of a multipart only
- * Content fields mean anything, so what filters strip there, and would break the signature by it, goes.
+ * Plans a part's header and the empty line after it, converting fields to ASCII where necessary. Inside a multipart
+ * only Content fields have meaning (RFC 2046 §5.1), so fields that filters would strip, breaking the signature, are
+ * removed.
  */
 function planHeader(octets: Octets, child: MimeEntity, plan: Plan, inMultipart: boolean) {
   const { encoding, charset = null } = plan;

@@ -1,9 +1,10 @@
 /**
- * New MIME structures around streamed content: multipart/signed, application/pkcs7-mime, multipart/encrypted, mixed.
+ * Builds MIME structures around streamed content: multipart/signed, application/pkcs7-mime, multipart/encrypted and
+ * multipart/mixed.
  *
- * Every function takes the fields that stand outside (each ended by CRLF; `messageFields` for a whole mail, empty for
- * an inner entity) and gives the new entity in pieces. Boundaries come in as arguments: 128 random bits in ASCII, so
- * that no content can hold one.
+ * Each function takes the outer header fields (CRLF-terminated; `messageFields` for a whole message, empty for a nested
+ * entity) and returns the new entity in chunks. Callers supply the boundaries: 128 random bits in ASCII, so that no
+ * content can contain one.
  */
 import { Buffer } from 'node:buffer';
 import { encodeBase64 } from './base64.ts';
@@ -14,7 +15,7 @@ import { asciiBytes } from './text.ts';
 
 type Pieces = Iterable<Uint8Array>;
 
-/** A multipart of any kind; each part is a whole entity. */
+/** A multipart of any subtype. Each part is a complete entity. */
 export function* multipart(
   outer: Uint8Array,
   contentType: string,
@@ -30,7 +31,7 @@ export function* multipart(
   yield asciiBytes(`\r\n--${boundary}--\r\n`);
 }
 
-/** RFC 1847 §2.1. `signed` goes out byte for byte as it was signed. */
+/** RFC 1847 §2.1. `signed` is emitted exactly as it was signed. */
 export function multipartSigned(
   outer: Uint8Array,
   signature: { readonly protocol: string; readonly micalg: string; readonly boundary: string },
@@ -54,7 +55,7 @@ function base64Fields(type: string, name: string): Uint8Array {
 const pkcs7Fields = (type: SmimeType, name: string): Uint8Array =>
   base64Fields(`application/pkcs7-mime; smime-type=${type}; name=${name}`, name);
 
-/** The same in every mail, so written once. Their names: RFC 8551 §3.2.1. */
+/** Identical in every message, so built once. The file names are from RFC 8551 §3.2.1. */
 const PKCS7_FIELDS: Readonly<Record<SmimeType, Uint8Array>> = {
   'enveloped-data': pkcs7Fields('enveloped-data', 'smime.p7m'),
   'authEnveloped-data': pkcs7Fields('authEnveloped-data', 'smime.p7m'),

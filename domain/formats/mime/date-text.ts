@@ -1,4 +1,4 @@
-/** Dates as mail writes them (RFC 5322 §3.3), always in UTC: a gateway has no home. */
+/** Formats an RFC 5322 §3.3 date. Always UTC, because a gateway has no time zone of its own. */
 export function dateText(ms: number): string {
   return new Date(ms).toUTCString().replace('GMT', '+0000');
 }

@@ -1,7 +1,6 @@
 /**
- * Lines of a mail as the MIME structure needs them: header blocks, and the delimiters of the multiparts now open.
- *
- * Reads the octets once, forward. RFC 2046 §5.1.1.
+ * The line reader behind the MIME parser. It finds header blocks and the delimiters of the open multiparts (RFC 2046
+ * §5.1.1) in a single forward pass.
  */
 
 import { Buffer } from 'node:buffer';
@@ -9,11 +8,11 @@ import { beginsField, HEADER_BYTES_MAX, isMailboxLine } from './header.ts';
 import type { Octets } from './octets.ts';
 import { bufferOver, latin1Text } from './text.ts';
 
-/** A window that slides over octets once: what has been read is dropped, what is needed next is appended. */
+/** A forward-only sliding window: consumed bytes are dropped and new ones are appended on demand. */
 class ByteWindow {
-  /** The bytes now visible. */
+  /** The bytes currently in the window. */
   bytes: Buffer = Buffer.alloc(0);
-  /** Offset in the octets of `bytes[0]`. */
+  /** The source offset of `bytes[0]`. */
   start = 0;
   readonly #pieces: Iterator<Uint8Array>;
 
@@ -21,14 +20,14 @@ class ByteWindow {
     this.#pieces = octets.chunks()[Symbol.iterator]();
   }
 
-  /** Offset behind the last visible byte. */
+  /** The offset after the last byte in the window. */
   get end(): number {
     return this.start + this.bytes.length;
   }
 
-  /** Forgets what stands before `keepFrom` and shows more; false when there is no more. */
+  /** Drops the bytes before `keepFrom` and appends the next chunk. Returns false at the end of the input. */
   more(keepFrom: number): boolean {
-    // Copied before the next piece is asked for: a piece is only lent until then.
+    // Copy first, because requesting the next chunk invalidates the current one.
     const kept = Buffer.from(this.bytes.subarray(Math.max(0, keepFrom - this.start)));
     this.start = this.end - kept.length;
     const next = this.#pieces.next();
@@ -37,12 +36,12 @@ class ByteWindow {
     return next.done !== true;
   }
 
-  /** A copy of [from, to), which must be visible. */
+  /** A copy of [from, to), which must be inside the window. */
   copy(from: number, to: number): Uint8Array {
     return Uint8Array.from(this.bytes.subarray(from - this.start, to - this.start));
   }
 
-  /** Lets the source go before its end. */
+  /** Releases the source early. */
   close(): void {
     this.#pieces.return?.();
   }
@@ -50,18 +49,18 @@ class ByteWindow {
 
 /** RFC 2046 §5.1.1 says 70; some programs exceed it. */
 export const BOUNDARY_OCTETS_MAX = 200;
-/** A delimiter line with its padding; a longer line is none. */
+/** The longest delimiter line, including padding. Longer lines are never delimiters. */
 const DELIMITER_LINE_OCTETS_MAX = BOUNDARY_OCTETS_MAX + 104;
 
-/** Of these a header has one; its text hardly begins with them. */
+/** Fields that occur once in a header and rarely start a line of body text. */
 const NEEDED = new Set(
   'from to subject message-id mime-version content-type content-transfer-encoding dkim-signature'.split(' '),
 );
 const PEOPLE = new Set(['from', 'to']);
-/** How far they are looked for. */
+/** How many lines to search for those fields. */
 const ODD_LINES_MAX = 20;
 
-/** In lower case, of all lines that begin a field. */
+/** The lower-case names of all fields that start in these lines. */
 const fieldNames = (lines: Uint8Array): string[] =>
   Array.from(latin1Text(lines).matchAll(/^([!-9;-~]{1,40})[ \t]*:/gm), (match) => match[1]!.toLowerCase());
 
@@ -70,24 +69,24 @@ const isBlank = (octet: number): boolean => octet === 0x20 || octet === 0x09;
 const LINE_WITH_DASHES = Buffer.from('\n--');
 
 export interface Delimiter {
-  /** With the line end before it. */
+  /** Includes the preceding line ending. */
   readonly start: number;
-  /** Behind the line end after it; a close delimiter ends before its line end. */
+  /** Includes the following line ending, except for a close delimiter. */
   readonly end: number;
   readonly boundary: string;
   readonly closes: boolean;
 }
 
 interface HeaderLines {
-  /** Behind the last header line. */
+  /** The offset after the last header line. */
   readonly headerEnd: number;
-  /** Behind the empty line. */
+  /** The offset after the empty line. */
   readonly bodyStart: number;
-  /** There was an empty line. */
+  /** The header ended with an empty line. */
   readonly ended: boolean;
-  /** Text began where a field should. */
+  /** Body text started where a field was expected. */
   readonly textFollows: boolean;
-  /** What ended the header when no empty line did. */
+  /** The delimiter that ended the header, if there was no empty line. */
   readonly delimiter: Delimiter | null;
 }
 
@@ -95,13 +94,13 @@ export class DelimiterReader {
   readonly #window: ByteWindow;
   readonly #isAwaited: (boundary: string) => boolean;
 
-  /** `isAwaited` says which boundaries (one character an octet) count at the moment. */
+  /** `isAwaited` decides which boundaries (one character per octet) are currently active. */
   constructor(octets: Octets, isAwaited: (boundary: string) => boolean) {
     this.#window = new ByteWindow(octets);
     this.#isAwaited = isAwaited;
   }
 
-  /** A copy of [from, to) of the header read last. */
+  /** A copy of [from, to) from the most recently read header. */
   copy(from: number, to: number): Uint8Array {
     return this.#window.copy(from, to);
   }
@@ -111,8 +110,8 @@ export class DelimiterReader {
   }
 
   /**
-   * The header block from `start` up to an empty line, a delimiter, the end, or text that follows without an empty line.
-   * Null when it is too long.
+   * Reads the header block from `start` up to an empty line, a delimiter, the end of the input, or body text that
+   * follows without an empty line. Returns null if the header is too long.
    */
   readHeaderLines(start: number): HeaderLines | null {
     let line = start;
@@ -124,7 +123,7 @@ export class DelimiterReader {
       const length = end - line - (lf === -1 ? 0 : 1);
       const first = this.#octet(line);
       if (length === 0 || (length === 1 && first === 0x0d && lf !== -1)) {
-        // An empty line, or nothing at all.
+        // An empty line, or the end of the input.
         return { headerEnd: line, bodyStart: end, ended: lf !== -1, textFollows: false, delimiter: null };
       }
       if (first === 0x2d) {
@@ -137,7 +136,7 @@ export class DelimiterReader {
       if (line === start && isMailboxLine(this.#view(line, end))) mailboxLineEnd = end;
       else if (line === start || !isBlank(first)) {
         if (!beginsField(this.#view(line, end)) && !this.#headerGoesOn(start, line, end)) {
-          const headerEnd = line === mailboxLineEnd ? start : line; // `From` began a sentence.
+          const headerEnd = line === mailboxLineEnd ? start : line; // `From` was the start of a sentence.
           return { headerEnd, bodyStart: headerEnd, ended: false, textFollows: true, delimiter: null };
         }
       }
@@ -149,8 +148,8 @@ export class DelimiterReader {
   }
 
   /**
-   * Whether the line [odd, from), which is no field, is only an odd one (a field that somebody broke in two), and not the
-   * first line of the text: then a field that every mail has once, and has not had yet, follows soon.
+   * Decides whether the non-field line [odd, from) is a damaged header line (a field broken in two) rather than the
+   * first line of the body. That is assumed if a once-only field that has not been seen yet follows soon.
    */
   #headerGoesOn(start: number, odd: number, from: number): boolean {
     const seen = new Set(fieldNames(this.#view(start, odd)));
@@ -158,7 +157,7 @@ export class DelimiterReader {
     let end = from;
     for (let lines = 0; lines < ODD_LINES_MAX; lines += 1) {
       const text = latin1Text(this.#view(line, end));
-      if (/^(?:--|\r?\n)/.test(text)) return false; // The delimiter of a part, or the end of the header.
+      if (/^(?:--|\r?\n)/.test(text)) return false; // A part delimiter, or the end of the header.
       const [name = ''] = fieldNames(this.#view(line, end));
       if (NEEDED.has(name) && !seen.has(name) && (!PEOPLE.has(name) || text.includes('@'))) return true;
       const lf = this.#lineFeedFrom(end, start);
@@ -169,7 +168,7 @@ export class DelimiterReader {
     return false;
   }
 
-  /** Offset of the next LF, -1 at the end of the mail, -2 when the header from `start` grows too long. */
+  /** The offset of the next LF; -1 at the end of the message, -2 if the header that begins at `start` is too long. */
   #lineFeedFrom(from: number, start: number): number {
     let searched = from;
     while (true) {
@@ -190,11 +189,11 @@ export class DelimiterReader {
     return this.#window.bytes[offset - this.#window.start] ?? -1;
   }
 
-  /** The next line that is an awaited delimiter. `at` is the start of a line, or the end of the line before it. */
+  /** Finds the next active delimiter. `at` is the start of a line, or the end of the previous line. */
   find(at: number): Delimiter | null {
     let line = at;
     while (true) {
-      // Enough must be visible to judge a whole delimiter line and the line end before it.
+      // The window must hold a whole delimiter line and the line ending before it.
       const keepFrom = Math.max(0, line - 2);
       let lf = this.#window.bytes.indexOf(0x0a, line - this.#window.start);
       while (
@@ -215,18 +214,18 @@ export class DelimiterReader {
     }
   }
 
-  /** Start of the next line behind `line` that begins with `--`. */
+  /** The start of the next line after `line` that begins with `--`. */
   #nextDashes(line: number): number {
     let from = line;
     while (true) {
       const found = this.#window.bytes.indexOf(LINE_WITH_DASHES, from - this.#window.start);
       if (found !== -1) return this.#window.start + found + 1;
-      from = Math.max(from, this.#window.end - 2); // `\n-` may stand at the very end.
+      from = Math.max(from, this.#window.end - 2); // The window may end with `\n-`.
       if (!this.#window.more(Math.max(0, from - 2))) return -1;
     }
   }
 
-  /** The line [line, lf) as a delimiter, when it is an awaited one. */
+  /** Parses the line [line, lf) as a delimiter. Null unless it is an active one. */
   #delimiterAt(line: number, notBefore: number, lf: number): Delimiter | null {
     if (lf - line > DELIMITER_LINE_OCTETS_MAX) return null;
     const text = this.#window.bytes.toString('latin1', line - this.#window.start, lf - this.#window.start);

@@ -1,8 +1,8 @@
 /**
- * RFC 2047 encoded words in both directions; decoding is for display and for rules, never for addresses.
+ * Encodes and decodes RFC 2047 encoded words. Decoding is for display and for rules, never for addresses.
  *
- * Decoding is tolerant on purpose: what some reader would show decoded must be seen decoded here too.
- * An unknown charset or broken text leaves the word as it stands.
+ * Decoding is deliberately lenient: whatever some mail client would decode must be decoded here too. A word with an
+ * unknown charset or malformed text is left as it is.
  */
 import { Buffer } from 'node:buffer';
 import { latin1Text } from './text.ts';
@@ -16,10 +16,10 @@ const ENCODED_WORD = /=\?([^?*\s]{1,40})(?:\*[^?\s]*)?\?([bq])\?([^?]*(?:(?<!=)\
 /** RFC 2047 §2: an encoded word has at most 75 characters. 45 octets are 60 in base64, plus `=?UTF-8?B?` and `?=`. */
 const OCTETS_PER_WORD_MAX = 45;
 
-/** Decodes a charset (lower case) that the platform does not know; null = the word stays as it stands. */
+/** A fallback decoder for a charset (lower case) that the platform does not support. Null leaves the word as it is. */
 type UnknownCharset = (charset: string, bytes: Uint8Array) => string | null;
 
-/** Text with all its encoded words decoded (RFC 2047 §6.2: white space between two of them vanishes). */
+/** Decodes all encoded words in a text. White space between two of them is dropped (RFC 2047 §6.2). */
 export function decodeEncodedWords(text: string, unknown: UnknownCharset = () => null): string {
   if (!text.includes('=?')) return text;
   let out = '';
@@ -42,7 +42,7 @@ export function decodeEncodedWords(text: string, unknown: UnknownCharset = () =>
   return out + textOf(open, unknown) + text.slice(end);
 }
 
-/** Adjacent words of one charset: a character of several octets may be cut between two, so they are decoded together. */
+/** Adjacent words in the same charset. They are decoded together, because a multi-byte character may be split between two. */
 interface Run {
   readonly charset: string;
   readonly bytes: Buffer[];
@@ -55,7 +55,7 @@ function textOf(run: Run | null, unknown: UnknownCharset): string {
   return decodeCharset(run.charset, bytes) ?? unknown(run.charset, bytes) ?? run.raw;
 }
 
-/** Charsets that we do not know and a reader might: UTF-7 (RFC 2152), else the octets as they are. */
+/** Decodes a charset that the platform lacks but a mail client may support: UTF-7 (RFC 2152), otherwise as Latin-1. */
 export function decodeLeniently(charset: string, bytes: Uint8Array): string {
   const text = latin1Text(bytes);
   if (!/utf-?7/.test(charset)) return text;
@@ -84,19 +84,20 @@ const standardLabel = (charset: string): string =>
   CODE_PAGES.get(charset.replace(/^(?:cp|ms|windows)-?/i, '')) ??
   charset.replace(/^(?:iso[-_]?)?8859_/i, 'iso-8859-').replace(/^(latin|utf)[-_](?=\d$)/i, '$1');
 
-/** Bytes in a named charset as text; null when the charset is unknown. */
+/** Returns null if the charset is unknown. */
 export function decodeCharset(charset: string, bytes: Uint8Array): string | null {
   try {
     const decoder = new TextDecoder(standardLabel(charset));
     return decoder.decode(decoder.encoding === 'iso-2022-jp' ? withoutIdleEscapes(bytes) : bytes);
   } catch {
-    return null; // RangeError: a label the platform does not know.
+    return null; // RangeError: the platform does not know the label.
   }
 }
 
 /**
- * ISO-2022-JP without escape sequences that another one follows at once: the decoder makes U+FFFD of them. Each encoded
- * word ends in ASCII and begins anew (RFC 2047 §3), so that they stand wherever two words were joined.
+ * Removes ISO-2022-JP escape sequences that are immediately followed by another, which the decoder would turn into
+ * U+FFFD. They occur wherever two encoded words are joined, because each word switches back to ASCII at its end (RFC
+ * 2047 §3).
  */
 function withoutIdleEscapes(bytes: Uint8Array): Buffer {
   return Buffer.from(latin1Text(bytes).replace(/\x1b[($][@BIJ](?=\x1b[($][@BIJ])/g, ''), 'latin1');
@@ -117,7 +118,7 @@ function decodeQ(text: string): Buffer {
   return out.subarray(0, n);
 }
 
-/** Any text as UTF-8 encoded words with a space between; pure ASCII, decodes to the same text. */
+/** Encodes any text as space-separated UTF-8 encoded words. The result is pure ASCII and decodes to the same text. */
 export function encodeWords(text: string): string {
   const words: string[] = [];
   let current = '';

@@ -1,12 +1,10 @@
-/**
- * Kinds of header fields by name (lower case): structure, traces of transport, what a person sees.
- */
+/** Classifies header fields by their lower-case name: structural, trace and user-facing fields. */
 
 /**
- * Names of header fields that mail programs write (lower case), to tell a field from a line of text with a colon.
+ * Field names that mail clients write, used to tell a field from a line of text that contains a colon.
  *
- * Asked only where a header has no empty line behind it. `Status`, `Path`, `Language` and the like are registered too,
- * but stand in the texts of scripts more often than in a header, so they are not here.
+ * Consulted only when a header is not followed by an empty line. `Status`, `Path`, `Language` and similar names are
+ * also registered, but are omitted because they are more common in script-generated text than in headers.
  */
 const NAMES = new Set(
   (
@@ -49,7 +47,7 @@ const TRACES = new Set([
   'x-received',
 ]);
 
-/** Written by servers on the way; never copied into a protected part and never taken from one. */
+/** Fields added by servers in transit. They are never copied into or out of a protected part. */
 export function isTrace(key: string): boolean {
   return TRACES.has(key) || /^(?:arc-|resent-|x-sealgate-)/.test(key);
 }
@@ -63,10 +61,10 @@ const STRIPPED = new Set([
   'received',
 ]);
 
-/** What ready-made filters of mail servers take out, in the headers of parts, too: a signature over it would break. */
+/** Fields that stock mail server filters remove, even from the headers of parts, which would break a signature over them. */
 export const isStrippedInTransit = (key: string): boolean => STRIPPED.has(key);
 
-/** Bcc is not the business of any recipient; HP-Outer is the protection's own (RFC 9788 §2.2). */
+/** Bcc must not be shown to any recipient, and HP-Outer belongs to header protection itself (RFC 9788 §2.2). */
 export const isNeverProtected = (key: string): boolean =>
   isStructural(key) || isTrace(key) || key === 'bcc' || key === 'hp-outer';
 
@@ -95,7 +93,7 @@ const SHOWN = new Set([
   'autocrypt',
 ]);
 
-/** RFC 9788 §1.1.2: what a mail program shows or acts upon. Of a protected mail only the protected ones count. */
+/** RFC 9788 §1.1.2: fields that a mail client displays or acts on. In a protected message, only the protected copies count. */
 export const isShown = (key: string): boolean => SHOWN.has(key);
 
 export const isKnownName = (key: string): boolean =>

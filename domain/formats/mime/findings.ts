@@ -1,6 +1,4 @@
-/**
- * What in a run of octets would not pass every relay unchanged (RFC 5321 §2.3.7 and §4.5.3.1.6, RFC 8551 §3.1.3).
- */
+/** Finds content that would not pass through every relay unchanged (RFC 5321 §2.3.7 and §4.5.3.1.6, RFC 8551 §3.1.3). */
 import { Buffer } from 'node:buffer';
 import type { Octets } from './octets.ts';
 
@@ -81,14 +79,14 @@ export function inspect(pieces: Iterable<Uint8Array>): Findings {
   return { sizeBytes, highOctets, hasNul, hasBareLineEnd, hasLongLine, hasFromLine, hasTrailingSpace };
 }
 
-/** Nearly all octets of nearly all mail: skipped at once. */
+/** The fast path: skips printable ASCII, which makes up nearly all mail. */
 function endOfPrintable(piece: Uint8Array, start: number): number {
   let end = start;
   while (end < piece.length && (piece[end]! - 0x20) >>> 0 < 0x5f) end += 1;
   return end;
 }
 
-/** Seven bits, short lines, whole line ends: what RFC 2045 §2.7 calls 7bit. */
+/** 7bit data as defined by RFC 2045 §2.7: no 8-bit octets or NULs, short lines, and only CRLF line endings. */
 export function isSevenBit(findings: Findings): boolean {
   return findings.highOctets === 0 && !findings.hasNul && !findings.hasBareLineEnd && !findings.hasLongLine;
 }
@@ -98,7 +96,7 @@ export function endsWithCrlf(octets: Octets, end: number): boolean {
   return first === CR && second === LF;
 }
 
-/** Every line end as CRLF; the rest as it is. */
+/** Converts every line ending to CRLF. */
 export function* lineEndsToCrlf(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
   let afterCr = false;
   for (const piece of pieces) {
@@ -120,9 +118,9 @@ export function* lineEndsToCrlf(pieces: Iterable<Uint8Array>): Generator<Uint8Ar
   if (afterCr) yield Uint8Array.of(LF);
 }
 
-/** Whether a line has more octets than relays pass on (RFC 5322 §2.1.1). Looks at one octet in hundreds of nearly all mail. */
+/** Whether any line is longer than relays accept (RFC 5322 §2.1.1). On typical mail it reads only one octet in hundreds. */
 export function hasLongLine(pieces: Iterable<Uint8Array>): boolean {
-  /** Octets of the last line that are in the pieces before. */
+  /** How many octets of the current line were in earlier chunks. */
   let begun = 0;
   for (const piece of pieces) {
     const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);

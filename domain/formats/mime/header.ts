@@ -1,19 +1,19 @@
 /**
- * Header blocks: raw fields with their offsets, read; new fields, written.
+ * Parses header blocks into raw fields with their offsets, and writes new fields.
  *
- * Reading never changes a byte and never fails on odd lines: what is not a field is listed as malformed.
- * RFC 5322 §2.2 and §3.6.8 (with white space before the colon, §4.5), RFC 6532.
+ * Parsing never changes a byte and never fails on a bad line: lines that are not fields are listed as malformed. See
+ * RFC 5322 §2.2 and §3.6.8 (allowing white space before the colon, §4.5) and RFC 6532.
  */
 
 import { encodeWords } from './encoded-word.ts';
 import { bufferOver, fieldText, isAscii, latin1Text, utf8Bytes, withoutEnds } from './text.ts';
 
-/** Postfix cuts at 100 KiB, Exchange refuses at 256 KiB; long `To` and `Received` lists stay far below. */
+/** Postfix truncates at 100 KiB and Exchange rejects at 256 KiB. Long `To` and `Received` lists stay far below that. */
 export const HEADER_BYTES_MAX = 262_144;
 /** The longest real headers (lists, many hops, ARC sets) have about 200 fields. */
 export const HEADER_FIELDS_MAX = 1_000;
 
-/** One field. `start` and `end` are offsets in the mail; `end` is behind the line end of its last line. */
+/** One field. `start` and `end` are offsets in the message; `end` includes the final line ending. */
 export class HeaderField {
   readonly start: number;
   readonly end: number;
@@ -30,7 +30,7 @@ export class HeaderField {
     this.end = start + raw.length;
   }
 
-  /** The octets as they stand, name, folding and last line end included. */
+  /** The original octets, including the name, folding and final line ending. */
   get raw(): Uint8Array {
     return this.#raw;
   }
@@ -40,13 +40,13 @@ export class HeaderField {
     return this.#name;
   }
 
-  /** The name in lower case, to compare with. */
+  /** The name in lower case, for comparisons. */
   get key(): string {
     this.#key ??= this.name.toLowerCase();
     return this.#key;
   }
 
-  /** Unfolded (RFC 5322 §2.2.3: only the line ends vanish), white space at both ends removed, encoded words kept. */
+  /** The value, unfolded (RFC 5322 §2.2.3: only line endings are removed) and trimmed. Encoded words are not decoded. */
   get value(): string {
     this.#value ??= withoutEnds(fieldText(this.#raw.subarray(this.#colon + 1)).replace(/\r?\n/g, ''));
     return this.#value;
@@ -55,14 +55,14 @@ export class HeaderField {
 
 export interface Header {
   readonly start: number;
-  /** Behind the line end of the last field; the empty line is not in it. */
+  /** The offset after the last field's line ending. The empty line is not included. */
   readonly end: number;
   readonly fields: readonly HeaderField[];
-  /** Lines that are no field and continue none. */
+  /** Lines that neither start nor continue a field. */
   readonly malformed: readonly { readonly start: number; readonly end: number; readonly raw: Uint8Array }[];
 }
 
-/** A block of lines without its empty line; null when it is beyond the limits. `bytes` is kept. */
+/** Parses a header block without its empty line. Returns null if it exceeds the limits. The result refers to `bytes`. */
 export function parseHeader(bytes: Uint8Array, start: number): Header | null {
   if (bytes.length > HEADER_BYTES_MAX) return null;
   const buffer = bufferOver(bytes);
@@ -86,7 +86,7 @@ export function fieldsNamed(header: Header, key: string): HeaderField[] {
   return header.fields.filter((field) => field.key === key);
 }
 
-/** Value of the first field of that name (lower case); null when there is none. */
+/** The value of the first field with that name (lower case), or null. */
 export function firstValue(header: Header, key: string): string | null {
   return header.fields.find((field) => field.key === key)?.value ?? null;
 }
@@ -98,20 +98,20 @@ function endOfLine(buffer: Uint8Array, from: number): number {
 
 const isBlank = (octet: number): boolean => octet === 0x20 || octet === 0x09;
 
-/** `From user Fri Dec 18 10:00:00 2026`: what a mailbox file puts before a mail. */
+/** The separator line of an mbox file: `From user Fri Dec 18 10:00:00 2026`. */
 const MAILBOX_LINE = /^>*From \S+ .*\d\d:\d\d/;
 
 export function isMailboxLine(line: Uint8Array): boolean {
   return (line[0] === 0x46 || line[0] === 0x3e) && MAILBOX_LINE.test(latin1Text(line.subarray(0, 200)));
 }
 
-/** Whether a line (its first one, where it is folded) begins a field; a web address does not. */
+/** Whether a line starts a field. A URL does not count. */
 export function beginsField(line: Uint8Array): boolean {
   const colon = colonOf(line, 0, line.length);
   return colon !== -1 && !(line[colon + 1] === 0x2f && line[colon + 2] === 0x2f);
 }
 
-/** Position of the colon when a field name (RFC 5322 §3.6.8 `ftext`) stands before it, else -1. */
+/** The position of the colon if a field name (RFC 5322 §3.6.8 `ftext`) precedes it, otherwise -1. */
 function colonOf(buffer: Uint8Array, start: number, end: number): number {
   let at = start;
   while (at < end && buffer[at]! > 0x20 && buffer[at]! < 0x7f && buffer[at] !== 0x3a) at += 1;
@@ -120,7 +120,7 @@ function colonOf(buffer: Uint8Array, start: number, end: number): number {
   return at < end && buffer[at] === 0x3a ? at : -1;
 }
 
-/** A field that must not be written; `code` says why. Whoever gives foreign text to a field expects it. */
+/** Thrown when a field cannot be written safely. Callers that pass untrusted text must handle it. */
 export class HeaderFieldRefused extends Error {
   readonly code: 'field-name' | 'line-break' | 'control-character' | 'not-ascii' | 'line-too-long';
   constructor(code: HeaderFieldRefused['code']) {
@@ -130,13 +130,13 @@ export class HeaderFieldRefused extends Error {
   }
 }
 
-/** RFC 5322 §2.1.1: should and must, without CRLF. */
+/** The recommended and the maximum line length of RFC 5322 §2.1.1, excluding CRLF. */
 const LINE_SHOULD = 78;
 const LINE_MUST = 998;
 
 /**
- * A field of free text (Subject, Comments): folded at 78, encoded (RFC 2047) as soon as it is not plain ASCII.
- * Parsed and decoded it is the same text again.
+ * Writes an unstructured field (Subject, Comments), folded at 78 characters and encoded (RFC 2047) unless it is plain
+ * ASCII. Parsing and decoding the result yields the same text.
  */
 export function textField(name: string, text: string): Uint8Array {
   refuseControls(text);
@@ -145,26 +145,26 @@ export function textField(name: string, text: string): Uint8Array {
   return writeField(name, plain ? text : encodeWords(text));
 }
 
-/** A field with a syntax of its own (addresses, parameters): ASCII already, folded at its spaces, else unchanged. */
+/** Writes a structured field (addresses, parameters). The value must be ASCII; it is folded at spaces and not otherwise changed. */
 export function structuredField(name: string, value: string): Uint8Array {
   refuseControls(value);
   if (!isAscii(value)) throw new HeaderFieldRefused('not-ascii');
   return writeField(name, value);
 }
 
-/** The same with UTF-8 where an address has no other form (RFC 6532). */
+/** Like `structuredField`, but allows UTF-8 for addresses that have no ASCII form (RFC 6532). */
 export function utf8Field(name: string, value: string): Uint8Array {
   refuseControls(value);
   return writeField(name, value);
 }
 
-/** A field with one canonical address; UTF-8 stays UTF-8 (RFC 6532), for mails that go by SMTPUTF8. */
+/** Writes a field with one canonical address. UTF-8 is kept (RFC 6532), for messages sent with SMTPUTF8. */
 export function addressField(name: string, address: string): Uint8Array {
   refuseControls(address);
   return writeField(name, `<${address}>`);
 }
 
-/** The same behind a name for people (RFC 5322 §3.4), which is quoted, or encoded (RFC 2047 §5) where it is not ASCII. */
+/** Like `addressField`, with a display name (RFC 5322 §3.4) that is quoted, or encoded (RFC 2047 §5) if it is not ASCII. */
 export function namedAddressField(name: string, person: string, address: string): Uint8Array {
   refuseControls(person);
   refuseControls(address);
@@ -181,7 +181,7 @@ function writeField(name: string, value: string): Uint8Array {
   if (!/^[\x21-\x39\x3b-\x7e]{1,100}$/.test(name)) throw new HeaderFieldRefused('field-name');
   const lines: string[] = [];
   let line = `${name}:`;
-  // A word keeps the white space before it, so that unfolding gives the value again.
+  // Each word keeps its leading white space, so that unfolding restores the value.
   for (const word of ` ${value}`.match(/[ \t]+[^ \t]*/g)!) {
     if (line.length + word.length > LINE_SHOULD && lines.length + line.length > 0 && word.trim() !== '') {
       if (line.length > name.length + 1 || lines.length > 0) {

@@ -1,24 +1,24 @@
 /**
- * Files that can be taken out of a mail without harm to the rest: parts of a multipart/mixed that belong to no signature, no
- * attached mail and no page of text with its pictures. All other octets stay as they are.
+ * Finds and removes files that can be detached without affecting the rest of a message: parts of a multipart/mixed that
+ * do not belong to a signature, an attached message or an HTML page with its images. All other octets are preserved.
  */
 import { fileNameOf } from './attachment.ts';
 import { joinOctets, type Octets, windowOf } from './octets.ts';
 import type { MimeEntity } from './tree.ts';
 
-/** In the order of the mail. */
+/** In message order. */
 export function looseFiles(root: MimeEntity): MimeEntity[] {
   if (root.contentType.value !== 'multipart/mixed') return [];
   const names = root.children.map(fileNameOf);
   return root.children.flatMap((part, at) => {
     if (part.children.length > 0) return looseFiles(part);
     const name = names[at] ?? '';
-    // A signature of the file lies beside it: `bob.asc.sig`.
+    // Keep a file that is accompanied by a detached signature, such as `bob.asc.sig`.
     return names.some((other) => name !== '' && other.startsWith(`${name}.`)) ? [] : [part];
   });
 }
 
-/** A multipart keeps its last part, whatever is asked. `taken`: those that are out. */
+/** Never empties a multipart. `taken` lists the parts that were actually removed. */
 export function withoutFiles(
   octets: Octets,
   root: MimeEntity,
@@ -32,7 +32,7 @@ export function withoutFiles(
     const isEmptied = multipart.children.every((part) => files.has(part));
     for (const part of multipart.children) {
       if (files.has(part) && !isEmptied) {
-        // With the delimiter in front of it.
+        // Also remove the preceding delimiter.
         rest.push(windowOf(octets, at, before));
         at = part.end;
         taken.push(part);

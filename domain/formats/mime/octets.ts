@@ -1,21 +1,21 @@
 /**
- * Octets: a mail (or a part of one) as bytes at offsets, wherever they are kept.
+ * Random access to the bytes of a message or part, regardless of where they are stored.
  *
- * A small mail is one buffer; a large one stays sealed on disk and is read range by range, so no stage ever
- * needs the whole of it in memory. Ranges are half open, in octets. Reading is synchronous: the mail line runs in
- * its own worker threads, and the bytes come from the page cache.
+ * A small message is a single buffer. A large one stays encrypted on disk and is read range by range, so no stage needs
+ * all of it in memory. Ranges are half-open. Reads are synchronous, because the pipeline runs in its own worker threads
+ * and the bytes come from the page cache.
  */
 import { gather, sizeOf } from './text.ts';
 
 export interface Octets {
   readonly sizeBytes: number;
-  /** The bytes [start, end) as one array; for small ranges (headers, signatures). May alias; never modify. */
+  /** The bytes [start, end) as one array, for small ranges (headers, signatures). May alias the source; do not modify it. */
   slice(start: number, end: number): Uint8Array;
-  /** The bytes [start, end) in order, in pieces of any size. May alias; never modify, never keep. */
+  /** The bytes [start, end) in chunks of any size. Chunks may alias the source; do not modify or retain them. */
   chunks(start?: number, end?: number): Iterable<Uint8Array>;
 }
 
-/** Octets over one array in memory. */
+/** Wraps an in-memory array. */
 export function octetsOf(bytes: Uint8Array): Octets {
   return {
     sizeBytes: bytes.length,
@@ -26,7 +26,7 @@ export function octetsOf(bytes: Uint8Array): Octets {
   };
 }
 
-/** The window [start, end) of other octets, with offsets counted from its own start. */
+/** A view of [start, end), with offsets relative to `start`. */
 export function windowOf(octets: Octets, start: number, end: number): Octets {
   return {
     sizeBytes: end - start,
@@ -35,7 +35,7 @@ export function windowOf(octets: Octets, start: number, end: number): Octets {
   };
 }
 
-/** Several octets one behind the other. */
+/** Concatenates without copying. */
 export function joinOctets(parts: readonly Octets[]): Octets {
   const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes, 0);
   function* chunks(start = 0, end = sizeBytes): Iterable<Uint8Array> {
@@ -63,8 +63,8 @@ export function joinOctets(parts: readonly Octets[]): Octets {
 }
 
 /**
- * Octets that are made anew each time they are read: large files stay in the form that takes the least memory.
- * `pieces` must give the same octets each time.
+ * Octets that are regenerated on every read, so that large files can stay in their most compact form. `pieces` must
+ * produce the same bytes each time.
  */
 export function replayed(pieces: () => Iterable<Uint8Array>): Octets {
   const sizeBytes = sizeOf(pieces());

@@ -1,21 +1,22 @@
 /**
- * Fields with parameters: Content-Type and Content-Disposition (RFC 2045 §5.1, RFC 2183), with RFC 2231.
+ * Parses and formats fields with parameters: Content-Type and Content-Disposition (RFC 2045 §5.1, RFC 2183, RFC 2231).
  *
- * Reading is tolerant, since senders are not strict; what was odd is flagged. Of a parameter given twice the first counts.
+ * Parsing is lenient because senders are careless; irregularities set `malformed`. The first of duplicate parameters
+ * wins.
  */
 import { Buffer } from 'node:buffer';
 import { decodeCharset } from './encoded-word.ts';
 import { isAscii } from './text.ts';
 
 export interface Parameterised {
-  /** What stands before the first `;`, in lower case, without comments. */
+  /** The text before the first `;`, in lower case and without comments. */
   readonly value: string;
   /** Names in lower case; RFC 2231 continuations joined and decoded. */
   readonly parameters: ReadonlyMap<string, string>;
   readonly malformed: boolean;
 }
 
-/** Real fields have at most about ten, or thirty pieces of one long file name. */
+/** Real fields have at most about ten parameters, or thirty sections of one long file name. */
 const PARAMETERS_MAX = 100;
 
 export function parseParameterised(text: string): Parameterised {
@@ -55,7 +56,7 @@ export function parseParameterised(text: string): Parameterised {
   return { value: parts.list[0]!.trim().toLowerCase(), parameters, malformed };
 }
 
-/** RFC 2231 §4.1: the charset stands in the first piece; the octets of all are decoded together. */
+/** RFC 2231 §4.1: the first section names the charset, and all sections are decoded together. */
 function joinPieces(list: ReadonlyMap<number, { text: string; extended: boolean }>): string | null {
   const first = list.get(0);
   if (first === undefined) return null;
@@ -106,7 +107,7 @@ function splitParts(text: string): { list: string[]; malformed: boolean } {
   const list: string[] = [];
   let current = '';
   let malformed = false;
-  let inValue = false; // In an unquoted value a parenthesis is a character of it.
+  let inValue = false; // Inside an unquoted value, a parenthesis is an ordinary character.
   // Scripts omit the semicolon before a file name. After a media type, the tree reader repairs that.
   const isDisposition = /^\s*(?:attachment|inline)\s/i.test(text);
   let isFileName = false;
@@ -173,7 +174,7 @@ function unquote(text: string): string {
   return text.slice(1, end).replace(/\\(.)/g, '$1');
 }
 
-/** `name=value` for a new field: quoted where needed, RFC 2231 for what is not ASCII. No CR or LF (the field refuses). */
+/** Formats `name=value`, quoted where necessary and RFC 2231-encoded if not ASCII. The field writers reject CR and LF. */
 export function formatParameter(name: string, value: string): string {
   if (/^[\w!#$%&'*+.^`{|}~-]+$/.test(value)) return `${name}=${value}`;
   if (isAscii(value)) return `${name}="${value.replace(/["\\]/g, '\\$&')}"`;
@@ -183,12 +184,12 @@ export function formatParameter(name: string, value: string): string {
     encoded += /[\w.-]/.test(c) ? c : `%${octet.toString(16).toUpperCase().padStart(2, '0')}`;
   }
   if (encoded.length <= 60) return `${name}*=UTF-8''${encoded}`;
-  // RFC 2231 §4.1: pieces, so that a line stays short; never cut inside `%XX`.
+  // RFC 2231 §4.1: split into sections to keep lines short, but never inside `%XX`.
   const pieces = encoded.match(/(?:%[0-9A-F]{2}|[^%]){1,20}/g)!;
   return pieces.map((piece, i) => `${name}*${i}*=${i === 0 ? "UTF-8''" : ''}${piece}`).join('; ');
 }
 
-/** A whole value for a new field from what was read, however odd: always ASCII, without controls, of bounded length. */
+/** Formats a field value from parsed input, however malformed. The result is ASCII, free of controls and bounded in length. */
 export function formatParameterised(value: string, parameters: Iterable<readonly [string, string]>): string {
   const token = (text: string): string =>
     text.replace(/[^\w!#$&'*+.^`{|}~/-]/g, '_').slice(0, TOKEN_CHARACTERS_MAX);
@@ -199,7 +200,7 @@ export function formatParameterised(value: string, parameters: Iterable<readonly
   return [token(value), ...list].join('; ');
 }
 
-/** Real names of types have up to 80 characters. */
+/** Real media type names have up to 80 characters. */
 const TOKEN_CHARACTERS_MAX = 100;
-/** A line has 998; each character may need a backslash. File names have at most 255. */
+/** A line can hold 998 characters, and each may need a backslash. File names have at most 255. */
 const VALUE_CHARACTERS_MAX = 400;

@@ -1,13 +1,13 @@
 /**
- * Quoted-printable as a stream in both directions (RFC 2045 §6.7).
+ * Streaming encoder and decoder for quoted-printable (RFC 2045 §6.7).
  *
- * The encoder takes text with CRLF line ends: these stay line ends, every other CR or LF is encoded. No line it writes
- * begins with `From `, `.` or `--`, so neither a relay (RFC 8551 §3.1.3) nor a boundary can meet it.
- * The decoder never fails: what is no encoding stands for itself.
+ * The encoder keeps CRLF as a line ending and encodes any other CR or LF. No output line starts with `From `, `.` or
+ * `--`, so relays leave it alone (RFC 8551 §3.1.3) and it cannot collide with a boundary. The decoder never fails:
+ * invalid escapes are passed through.
  */
 import { Buffer } from 'node:buffer';
 
-/** RFC 2045 §6.7 (5): 76 characters a line, one of them the soft break's `=`. */
+/** RFC 2045 §6.7 (5): 76 characters per line, including the `=` of a soft break. */
 const LINE_CHARACTERS = 75;
 
 const CR = 0x0d;
@@ -31,11 +31,11 @@ class Encoder {
   #out = Buffer.alloc(0);
   #n = 0;
   #column = 0;
-  #space = 0; // A space or tab whose fate depends on what follows; 0 = none.
+  #space = 0; // A pending space or tab, whose encoding depends on what follows; 0 if none.
   #cr = false;
 
   encode(piece: Uint8Array): Buffer {
-    // Three characters an octet, a soft break of three in 25 octets, and what was waiting.
+    // Worst case: three characters per octet, a three-character soft break per 25 octets, and any pending output.
     this.#out = Buffer.allocUnsafe(piece.length * 3 + Math.ceil(piece.length / 8) + 32);
     this.#n = 0;
     for (let i = 0; i < piece.length; i += 1) this.#take(piece[i]!);
@@ -54,7 +54,7 @@ class Encoder {
     if (this.#cr) {
       this.#cr = false;
       if (octet === LF) {
-        this.#flushSpace('encoded'); // RFC 2045 §6.7 (3): never white space at the end of a line.
+        this.#flushSpace('encoded'); // RFC 2045 §6.7 (3): a line must not end with white space.
         this.#out[this.#n] = CR;
         this.#out[this.#n + 1] = LF;
         this.#n += 2;
@@ -84,7 +84,7 @@ class Encoder {
 
   #literal(octet: number): void {
     if (this.#column >= LINE_CHARACTERS) this.#softBreak();
-    // `F`, `.`, `-` at the start of a line: see the head of this file.
+    // Encode `F`, `.` and `-` at the start of a line; see the comment at the top of this file.
     if (this.#column === 0 && (octet === 0x46 || octet === 0x2e || octet === 0x2d)) {
       this.#encoded(octet);
       return;
@@ -122,14 +122,14 @@ export function* decodeQuotedPrintable(pieces: Iterable<Uint8Array>): Generator<
   if (last.length > 0) yield last;
 }
 
-/** White space before a line end is deleted (RFC 2045 §6.7 (3)); more than this in a row is content. */
+/** Trailing white space is deleted (RFC 2045 §6.7 (3)), but a run longer than this is treated as content. */
 const SPACES_KEPT_MAX = 1_000;
 
 class Decoder {
   #out = Buffer.alloc(0);
   #n = 0;
   #spaces: number[] = [];
-  /** Where in `=XX` or in a soft break: behind `=`, behind its first digit, behind white space or CR. */
+  /** The position within `=XX` or a soft break: after `=`, after the first digit, or after white space or CR. */
   #state: 'text' | 'equals' | 'digit' | 'break' = 'text';
   #digit = 0;
 
@@ -158,7 +158,7 @@ class Decoder {
       this.#put(EQUALS);
       this.#put(this.#digit);
     }
-    return this.#out.subarray(0, this.#n); // A lone `=` and white space at the end vanish.
+    return this.#out.subarray(0, this.#n); // A trailing `=` or trailing white space is dropped.
   }
 
   #takeText(octet: number): void {
@@ -198,7 +198,7 @@ class Decoder {
       return;
     } else {
       this.#state = 'text';
-      this.#put(EQUALS); // No soft break after all: what followed it is text.
+      this.#put(EQUALS); // Not a soft break after all, so what followed is text.
     }
     this.#takeText(octet);
   }
@@ -209,9 +209,9 @@ class Decoder {
   }
 }
 
-/** Where text that stands for itself ends: before `=`, a line end, or white space that may belong to one. */
+/** The end of a run of literal text: before `=`, a line ending, or white space that may precede one. */
 function endOfPlainRun(piece: Uint8Array, start: number): number {
-  const stop = Math.min(piece.length, start + SPACES_KEPT_MAX); // So that the walk back is paid for by progress.
+  const stop = Math.min(piece.length, start + SPACES_KEPT_MAX); // Bounds the backward scan, which keeps the time linear.
   let end = start;
   while (end < stop) {
     const octet = piece[end]!;

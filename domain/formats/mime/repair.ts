@@ -1,10 +1,11 @@
 /**
- * Mends what programs write wrongly and mail readers read differently, or not at all: so that every text of a mail is
- * shown to whom it goes to. What is in order keeps its octets; a mail without a fault is not even copied.
+ * Repairs malformed messages that mail clients would read differently or not at all, so that recipients see all of the
+ * text. Well-formed content is preserved byte for byte, and a message without defects is not even copied.
  *
- * The empty line behind a header is put in, fields become such as every relay takes (`normaliseField`), a Content-Type that
- * is none gets one, a multipart its boundary. Text that a fault leaves outside all parts (`strayTexts`) becomes a
- * part of its own. A well-formed message keeps its structure. What somebody signed or encrypted is never touched.
+ * The repairs insert a missing empty line after a header, make fields acceptable to any relay (`normaliseField`),
+ * replace an invalid Content-Type and declare a missing boundary. Text that a defect leaves outside all parts
+ * (`strayTexts`) becomes a part of its own. A well-formed message keeps its structure. Signed or encrypted content is
+ * never modified.
  */
 import { Buffer } from 'node:buffer';
 import { inspect, isSevenBit } from './findings.ts';
@@ -26,7 +27,10 @@ import { decodedBody } from './transfer.ts';
 import type { MimeEntity } from './tree.ts';
 import { endOfScriptFields } from './unended-header.ts';
 
-/** The mended mail, to be parsed anew; null when there is nothing to mend. `newBoundary` gives one that nothing holds. */
+/**
+ * Returns the repaired message, which must be parsed again, or null if it needs no repair. `newBoundary` must return a
+ * boundary that does not occur in the message.
+ */
 export function repairMail(octets: Octets, root: MimeEntity, newBoundary: () => string): Octets | null {
   const writer = new Writer(octets);
   repairEntity(writer, root, newBoundary);
@@ -35,8 +39,8 @@ export function repairMail(octets: Octets, root: MimeEntity, newBoundary: () => 
 }
 
 /**
- * The mail with the empty line behind its header, where programs would read that end differently; null when it has one.
- * All that is done to mail that must keep its octets.
+ * Inserts the empty line after the header, without which programs disagree about where the header ends. Returns null if
+ * it is not missing. This is the only repair applied to a message that must otherwise stay unchanged.
  */
 export function withHeaderEnded(octets: Octets, root: MimeEntity): Octets | null {
   const { headerEnd, bodyStart, end } = root;
@@ -84,10 +88,10 @@ class Writer {
   }
 }
 
-/** Within another multipart their readers would no longer know them. */
+/** Clients would no longer recognise these types if they were wrapped in another multipart. */
 const SEALED = /^(?:multipart\/(?:signed|encrypted)|application\/(?:x-)?pkcs7-mime)$/;
 
-/** `newBoundary` null: inside an attached mail, which is evidence; only its form is mended. */
+/** `newBoundary` is null inside an attached message, which may serve as evidence: only its syntax is repaired. */
 function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => string) | null): void {
   const type = entity.contentType.value;
   const isSealed = SEALED.test(type);
@@ -155,7 +159,7 @@ function writeHeader(writer: Writer, entity: MimeEntity, fieldsEnd: number): voi
   }
 }
 
-/** Null: the one that stands there is right, or there is none. */
+/** Null if the existing Content-Type is correct or absent. */
 function guessedContentType(octets: Octets, entity: MimeEntity): Uint8Array | null {
   const { contentType, defects, bodyStart, end } = entity;
   const parameters = new Map(contentType.parameters);
@@ -191,7 +195,7 @@ function writeBody(
   writer.copy(at, end);
 }
 
-/** The entity and the texts that stood beside its parts, in their order, as parts of a multipart/mixed. */
+/** Writes the entity and its stray texts, in order, as the parts of a new multipart/mixed. */
 function wrap(writer: Writer, entity: MimeEntity, stray: StrayTexts, newBoundary: () => string): void {
   const boundary = newBoundary();
   const others = entity.header.fields.filter((field) => !isContentField(field)).map((f) => normaliseField(f));

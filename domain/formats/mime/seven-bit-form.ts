@@ -1,9 +1,9 @@
 /**
- * A mail for a next hop that does not take its content as it stands: 8-bit and binary parts become quoted-printable or
+ * Downgrades a message for a next hop that cannot accept it as it is: 8-bit and binary parts become quoted-printable or
  * base64 (RFC 6152 §3, RFC 3030 §3).
  *
- * What a signature or ciphertext covers is left alone, since it would not fit any more; `findings` tell whether the result can
- * go all the same. Nothing is held in memory: each call of `pieces` streams anew.
+ * Signed or encrypted content is left alone, because converting it would invalidate it; `findings` shows whether the
+ * result can still be sent. Nothing is buffered: each call of `pieces` streams the content again.
  */
 import { Buffer } from 'node:buffer';
 import { prepareForSigning } from './canonical.ts';
@@ -19,7 +19,7 @@ export interface SevenBitForm {
   pieces(): Iterable<Uint8Array>;
 }
 
-/** Null: the structure is beyond the limits. */
+/** Returns null if the MIME structure exceeds the parser's limits. */
 export function sevenBitForm(octets: Octets): SevenBitForm | null {
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') return null;

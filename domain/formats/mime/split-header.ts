@@ -1,6 +1,4 @@
-/**
- * The two halves of a mail's header: what describes the content goes with it into a protected part, the rest stays.
- */
+/** Splits a header in two: the fields that describe the content move with it into a protected part, and the rest stay outside. */
 import { Buffer } from 'node:buffer';
 import { type HeaderField, structuredField } from './header.ts';
 import { formatParameterised } from './parameters.ts';
@@ -12,8 +10,8 @@ import type { MimeEntity } from './tree.ts';
 export const isContentField = (field: HeaderField): boolean => field.key.startsWith('content-');
 
 /**
- * The fields of the content, as they stand; with `encoding` given, that Content-Transfer-Encoding instead of theirs, with
- * `charset` the type with it. What is signed must be 7-bit with short lines, so fields that are not are written anew.
+ * The Content fields. A non-null `encoding` replaces the Content-Transfer-Encoding, and a non-null `charset` is set on
+ * the Content-Type. Signed content must be 7-bit with short lines, so fields that are not are rewritten.
  */
 export function contentFields(
   entity: MimeEntity,
@@ -36,7 +34,7 @@ export function contentFields(
   return Buffer.concat(pieces);
 }
 
-/** All other fields, as they stand, in their order; MIME-Version is added when it is missing (RFC 2045 §4). */
+/** All other fields, unchanged and in order. MIME-Version is added if it is missing (RFC 2045 §4). */
 export function messageFields(entity: MimeEntity): Uint8Array {
   const pieces: Uint8Array[] = [];
   let hasVersion = false;
@@ -49,7 +47,7 @@ export function messageFields(entity: MimeEntity): Uint8Array {
   return Buffer.concat(pieces);
 }
 
-/** A whole entity from its fields (each ended by CRLF) and its body. */
+/** Builds an entity from its CRLF-terminated fields and its body. */
 export function* entityPieces(fields: Uint8Array, body: Iterable<Uint8Array>): Generator<Uint8Array> {
   yield fields;
   yield asciiBytes('\r\n');

@@ -1,6 +1,7 @@
 /**
- * Text that a malformed message has outside all its parts, where no mail client shows it; and the boundary that a multipart
- * uses but does not name. The preamble and epilogue of a well-formed multipart are not stray text (RFC 2046 §5.1.1).
+ * Finds text that lies outside all parts of a malformed message, where no mail client shows it, and boundaries that a
+ * multipart uses but does not declare. The preamble and epilogue of a well-formed multipart are not stray text (RFC
+ * 2046 §5.1.1).
  */
 import { Buffer } from 'node:buffer';
 import { isMailboxLine, structuredField } from './header.ts';
@@ -9,7 +10,7 @@ import type { Octets } from './octets.ts';
 import { asciiBytes, isAscii, latin1Text } from './text.ts';
 import { type MimeEntity, PARTS_MAX } from './tree.ts';
 
-/** Held in memory: a footer, a sentence. What is longer stays where it is. */
+/** Stray text is held in memory, and is usually a footer or a sentence. Longer text stays where it is. */
 const TEXT_OCTETS_MAX = 1024 * 1024;
 
 /** Parts are held in memory while they are repaired. */
@@ -19,12 +20,11 @@ export interface StrayTexts {
   readonly before: readonly Uint8Array[];
   /** Whole entities, unlike `before`. */
   readonly after: readonly Uint8Array[];
-  /** The entity goes on without them: they are in `before` and `after`. */
+  /** The preamble or epilogue has moved to `before` or `after`, and must be dropped from the entity. */
   readonly takesPreamble: boolean;
   readonly takesEpilogue: boolean;
 }
 
-/** Null when there is none. */
 export function strayTexts(octets: Octets, entity: MimeEntity): StrayTexts | null {
   const odd = entity.header.malformed.filter(({ raw }) => !isMailboxLine(raw)).map(({ raw }) => raw);
   const before: Uint8Array[] = odd.length > 0 ? [Buffer.concat(odd)] : [];
@@ -45,7 +45,7 @@ export function strayTexts(octets: Octets, entity: MimeEntity): StrayTexts | nul
   };
 }
 
-/** RFC 2046 §5.1.1: a notice for programs without MIME stands before the parts by right. */
+/** RFC 2046 §5.1.1: a notice for non-MIME clients is a legitimate preamble. */
 const NOTICE = /mime|multi-?part/i;
 
 const CONTENT_FIELD = /^content-(?:type|disposition|transfer-encoding):/i;
@@ -67,7 +67,7 @@ export function hasPartInEpilogue(octets: Octets, { contentType, epilogueStart, 
   return false;
 }
 
-/** Each as a whole entity. */
+/** Returns complete entities. */
 function partsInEpilogue(octets: Octets, { epilogueStart, end }: MimeEntity, boundary: string): Uint8Array[] {
   if (end - epilogueStart > REPAIRED_BYTES_MAX) return [];
   const escaped = boundary.replace(/\W/g, '\\$&');
@@ -99,11 +99,11 @@ const PARAMETER = /^(?:(?:file)?name[*\d]*|boundary|charset)=/i;
 function textIn(octets: Octets, start: number, end: number, boundary: string): Buffer | null {
   if (end <= start || end - start > TEXT_OCTETS_MAX) return null;
   const text = latin1Text(octets.slice(start, end));
-  const lines = text.split('\n').filter((line) => !line.startsWith(`--${boundary}`)); // Closed twice.
+  const lines = text.split('\n').filter((line) => !line.startsWith(`--${boundary}`)); // Drops repeated close delimiters.
   return /\S/.test(lines.join('')) ? Buffer.from(lines.join('\n').trimEnd(), 'latin1') : null;
 }
 
-/** A text with the header that it needs as a part. */
+/** Wraps a text in the header that it needs as a part. */
 export function textEntity(text: Uint8Array): Uint8Array {
   const fields = isAscii(latin1Text(text))
     ? []
@@ -114,7 +114,7 @@ export function textEntity(text: Uint8Array): Uint8Array {
   return Buffer.concat([...fields, asciiBytes('\r\n'), text]);
 }
 
-/** Of text that does not say it: UTF-8 where it is that, else what old programs in the West write. */
+/** Guesses the charset of undeclared text: UTF-8 if it is valid, otherwise the legacy Western code page. */
 export function guessedCharset(pieces: Iterable<Uint8Array>): 'utf-8' | 'windows-1252' {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   try {
@@ -122,14 +122,14 @@ export function guessedCharset(pieces: Iterable<Uint8Array>): 'utf-8' | 'windows
     decoder.decode();
     return 'utf-8';
   } catch {
-    return 'windows-1252'; // TypeError: an octet that UTF-8 has not.
+    return 'windows-1252'; // TypeError: invalid UTF-8.
   }
 }
 
-/** Only near the start of a body a delimiter is looked for. */
+/** Only the start of a body is searched for a delimiter. */
 const SEARCH_OCTETS = 65_536;
 
-/** A line `--…` with a header or an empty line behind it, in a multipart that names no boundary or another. */
+/** Finds the real boundary of a multipart that declares none or a wrong one: a `--…` line followed by a header or an empty line. */
 export function usedBoundary(octets: Octets, { bodyStart, end }: MimeEntity): string | null {
   const text = latin1Text(octets.slice(bodyStart, Math.min(end, bodyStart + SEARCH_OCTETS)));
   const found = /^--([^\s"\\]{1,70})[ \t]*\r?\n(?=\r?\n|content-[\w-]+:)/im.exec(text);

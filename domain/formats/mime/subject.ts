@@ -1,12 +1,10 @@
-/**
- * Subject lines: decoded text, and the commands in braces that senders give in them.
- */
+/** Decodes subject lines and extracts the commands that senders write in braces. */
 
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { decodeEncodedWords, decodeLeniently } from './encoded-word.ts';
 import { firstValue, type Header } from './header.ts';
 
-/** Decoded, controls as spaces; empty when there is none. */
+/** The decoded subject with control characters replaced by spaces; empty if there is none. */
 export function subjectOf(header: Header): string {
   return cleanLine(decodeEncodedWords(firstValue(header, 'subject') ?? ''));
 }
@@ -16,17 +14,20 @@ export function subjectForRules(header: Header): string {
   return cleanLine(decodeEncodedWords(firstValue(header, 'subject') ?? '', decodeLeniently));
 }
 
-/** Text that fits into one line of a header field or a page, and turns nothing around that stands beside it there. */
+/** Makes text safe for one line of a header field or a page, where it cannot change the direction of the text around it. */
 export function cleanLine(text: string): string {
   return stripBidiControls(text)
     .replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]+/g, ' ')
     .trim();
 }
 
-/** A word of at most 60 characters in braces (also full-width), perhaps with `=` and a value of at most 130 behind it; nothing nested. */
+/**
+ * A word of at most 60 characters in braces (including full-width ones), optionally followed by `=` and a value of at
+ * most 130 characters. Braces do not nest.
+ */
 const COMMAND = /[{｛]\s*([^{}\s](?:[^{}]{0,59}?|[^{}=]{0,59}=[^{}]{1,130}?))\s*[}｝]/gu;
 
-/** What stands in braces, as `commandWord` has it, in order; whether it is a command is the rule book's to say. */
+/** The words in braces, in order and normalised by `commandWord`. The rule set decides which of them are commands. */
 export function wordsInBraces(subject: string): string[] {
   return textsInBraces(subject).map(commandWord);
 }
@@ -48,23 +49,24 @@ export function markedWords(subject: string): string[] {
   ];
 }
 
-/** The same for each way to write it: letters of any case and composition (macOS takes ü apart), and spaces of a folded line. */
+/** Normalises case, Unicode composition (macOS decomposes ü) and the white space of folded lines. */
 export function commandWord(text: string): string {
   return text.normalize('NFC').toLowerCase().replace(/\s+/g, ' ').trim();
 }
 
-/** The same as it was written: a command may carry a value. */
+/** Like `wordsInBraces`, but not normalised, because a command may carry a value. */
 export function textsInBraces(subject: string): string[] {
   return [...subject.matchAll(COMMAND)].map((match) => match[1]!);
 }
 
 /**
- * The subject without those commands; unchanged when it has none of them. `commands` by `commandWord`, no braces; one
- * that ends with `=` takes its value along, and one in square brackets is written with those instead of braces.
+ * Removes the given commands from a subject, or returns it unchanged if it has none. `commands` are normalised by
+ * `commandWord` and have no braces. One that ends with `=` is removed along with its value; one in square brackets
+ * matches square brackets instead of braces.
  */
 export function withoutCommands(subject: string, commands: ReadonlySet<string>): string {
   let rest = subject;
-  // `{sec{secure}ure}` is one only when the inner one is gone.
+  // `{sec{secure}ure}` becomes a command once the inner one is removed.
   for (let depth = 0; depth < DEPTH_MAX; depth += 1) {
     const next = withoutWhole(rest, commands);
     if (next === rest) return rest;
@@ -73,7 +75,7 @@ export function withoutCommands(subject: string, commands: ReadonlySet<string>):
   return rest.replace(/[{}[\]｛｝［］]/g, '');
 }
 
-const DEPTH_MAX = 10; // Nobody writes them like this but to get one through.
+const DEPTH_MAX = 10; // Deeper nesting can only be an attempt to smuggle a command through.
 
 function withoutWhole(subject: string, commands: ReadonlySet<string>): string {
   const rest = subject

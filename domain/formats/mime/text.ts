@@ -1,9 +1,7 @@
-/**
- * Octets to text and back, for header fields: ASCII, Latin-1 as one character an octet, UTF-8.
- */
+/** Conversions between octets and text for header fields: ASCII, Latin-1 (one character per octet) and UTF-8. */
 import { Buffer, isUtf8 } from 'node:buffer';
 
-/** The same memory as a Buffer, for its native searches. */
+/** A Buffer view of the same memory, for its native search methods. */
 export function bufferOver(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
@@ -16,9 +14,9 @@ export function latin1Text(bytes: Uint8Array): string {
 const WESTERN = new TextDecoder('windows-1252');
 
 /**
- * Text of a header field: UTF-8 (RFC 6532), else what old programs in the West write, as mail programs read it; never an
- * error. Single octets that are wrong in UTF-8 become U+FFFD. Raw octets inside an encoded word are escaped, so that they are
- * decoded in the charset of that word.
+ * Decodes a header field as mail clients do: as UTF-8 (RFC 6532), otherwise as Windows-1252. Never throws; isolated
+ * invalid octets in UTF-8 become U+FFFD. Raw octets inside an encoded word are escaped, so that they are decoded in
+ * that word's charset.
  */
 export function fieldText(bytes: Uint8Array): string {
   const latin1 = latin1Text(bytes);
@@ -50,7 +48,7 @@ export function utf8Bytes(text: string): Uint8Array {
   return Buffer.from(text, 'utf8');
 }
 
-/** Bytes of text known to be ASCII; anything else is a bug of the caller. */
+/** Throws if the text is not ASCII, which is a bug in the caller. */
 export function asciiBytes(text: string): Uint8Array {
   if (!isAscii(text)) throw new RangeError('text is not ASCII');
   return Buffer.from(text, 'latin1');
@@ -64,8 +62,8 @@ export function isAscii(text: string): boolean {
 }
 
 /**
- * Without these characters at both ends. A pattern that is anchored at the end would begin anew at each blank within the
- * text, which takes minutes for a field full of them.
+ * Trims these characters from both ends. An end-anchored regular expression would restart at every blank in the text,
+ * which takes minutes on a field full of them.
  */
 export function withoutEnds(text: string, characters = ' \t'): string {
   let start = 0;
@@ -75,14 +73,14 @@ export function withoutEnds(text: string, characters = ' \t'): string {
   return text.slice(start, end);
 }
 
-/** All pieces as one array; for small things only (headers, notices). */
+/** Concatenates all chunks into one array. Only for small data (headers, notices). */
 export function gather(pieces: Iterable<Uint8Array>): Uint8Array {
   const list: Uint8Array[] = [];
-  for (const piece of pieces) list.push(Uint8Array.from(piece)); // Copied: a piece is only lent.
+  for (const piece of pieces) list.push(Uint8Array.from(piece)); // Copied, because the source may reuse the chunk.
   return Buffer.concat(list);
 }
 
-/** How many octets the pieces hold; the first pass where a length must be known before the bytes. */
+/** The total size of the chunks. Used as a first pass where a length must be written before the data. */
 export function sizeOf(pieces: Iterable<Uint8Array>): number {
   let sizeBytes = 0;
   for (const piece of pieces) sizeBytes += piece.length;

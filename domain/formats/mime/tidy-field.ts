@@ -1,9 +1,10 @@
 /**
- * Fields as every relay takes them: ASCII, whole line ends, folded. Programs of senders write raw UTF-8 or Latin-1, and
- * lists of hundreds of recipients in one line; the next server refuses that or breaks it, and with it a signature.
+ * Normalises fields so that any relay accepts them: ASCII, folded, with CRLF line endings. Some senders write raw UTF-8
+ * or Latin-1, or hundreds of recipients on one line. The next server would reject or rewrite that, breaking any
+ * signature.
  *
- * What is in order keeps its octets. Text becomes encoded words (RFC 2047), a parameter RFC 2231, a domain A-labels
- * (RFC 5890). Only a local part has no other form than UTF-8 (RFC 6531).
+ * Valid fields are preserved byte for byte. Text becomes encoded words (RFC 2047), parameters use RFC 2231, and domains
+ * become A-labels (RFC 5890). Only a local part has no alternative to UTF-8 (RFC 6531).
  */
 import { domainToASCII } from 'node:url';
 import { decodeEncodedWords, encodeWordsOnce } from './encoded-word.ts';
@@ -11,10 +12,10 @@ import { type HeaderField, structuredField, utf8Field } from './header.ts';
 import { formatParameterised, parseParameterised } from './parameters.ts';
 import { isAscii, latin1Text } from './text.ts';
 
-/** RFC 5322 §2.1.1 allows 998; `HP-Outer: ` must fit before it. */
+/** RFC 5322 §2.1.1 allows 998, but there must be room for an `HP-Outer: ` prefix. */
 const LINE_OCTETS_MAX = 980;
 
-/** Lines longer than `octetsMax` are folded anew; unfolded the value is the same. */
+/** Lines longer than `octetsMax` are refolded without changing the unfolded value. */
 export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX): Uint8Array {
   if (isShortLine(field.raw, octetsMax)) return field.raw;
   const text = latin1Text(field.raw);
@@ -22,7 +23,7 @@ export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX):
   if ((!isLong && isAscii(text)) || field.name.length > NAME_CHARACTERS_MAX) return terminatedField(field);
   const value = field.value
     .replace(/[\u0000-\u0008\u000a-\u001f\u007f\u0085\u2028\u2029]/g, ' ')
-    .replace(/[ \t]+/g, (blanks) => blanks.slice(0, BLANKS_MAX)); // No line could hold them.
+    .replace(/[ \t]+/g, (blanks) => blanks.slice(0, BLANKS_MAX)); // A longer run might not fit on a line.
   if (PARAMETERISED.test(field.key)) {
     const parsed = parseParameterised(value);
     // Clients do not look for encoded words inside an RFC 2231 value.
@@ -37,7 +38,7 @@ export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX):
   return structuredField(field.name, staysAsWritten ? breakable(value) : encodeWordsOnce(value));
 }
 
-/** Most fields: one line of ASCII with its CRLF. */
+/** The common case: a single ASCII line that ends with CRLF. */
 function isShortLine(raw: Uint8Array, octetsMax: number): boolean {
   const end = raw.length - 2;
   if (raw.length > octetsMax || raw[end] !== 0x0d || raw[end + 1] !== 0x0a) return false;
@@ -51,16 +52,16 @@ const PARAMETERISED = /^content-(?:type|disposition)$/;
 const PEOPLE =
   /^(?:resent-)?(?:from|sender|reply-to|to|cc|bcc)$|^(?:disposition-notification|return-receipt|errors|mail-followup|mail-reply)-to$/;
 const IDS = /^(?:resent-)?message-id$|^(?:in-reply-to|references|content-id)$/;
-/** Encoded words would break their syntax. */
+/** Fields whose syntax encoded words would break. */
 const isStructured = (key: string): boolean =>
   /^(?:received|return-path|date|mime-version|autocrypt|openpgp|authentication-results)$|^(?:arc|dkim|list|content|x-ms|x-sealgate)-|-signature$/.test(
     key,
   );
 
-/** The same for an id wherever it stands, so that threads hold together. */
+/** An ID is encoded the same way in every field, so that threading still works. */
 const hex = (text: string): string => encodeURIComponent(text.toWellFormed());
 
-/** A field that ended with its mail, or with LF alone, gets whole line ends; a CR alone becomes a space. */
+/** Ends every line of a field with CRLF, including an unterminated last line. A bare CR becomes a space. */
 export function terminatedField(field: HeaderField): Uint8Array {
   const text = latin1Text(field.raw);
   const whole = text.replace(/\r*\n/g, '\r\n').replace(/\r(?!\n)/g, ' ');
@@ -69,10 +70,11 @@ export function terminatedField(field: HeaderField): Uint8Array {
 }
 
 /**
- * Pieces of an address list: a phrase or bare address with its quoted strings, a comment, an address in brackets.
+ * The elements of an address list: a phrase or bare address with its quoted strings, a comment, or an address in angle
+ * brackets.
  *
- * An opening character without its other half is passed over. A search for that half ends where the next one could begin,
- * and `\"` is never taken for a beginning: else a field full of them would be read once for each.
+ * An unmatched opening character is skipped. The search for its closing character stops where the next opening one
+ * could begin, and `\"` never opens a string. Otherwise a field full of them would take quadratic time.
  */
 const PIECES = /\((?:[^()\\]|\\[^(])*\)|<[^<>]*>|(?:"(?:[^"\\]|\\.)*"|\\.|[^"(<,;:\\])+/gu;
 const QUOTED = /\\.|"((?:[^"\\]|\\.)*)"/gu;
@@ -101,7 +103,7 @@ const UNBROKEN_MAX = 900;
 const isUnbroken = (value: string): boolean =>
   (value.match(/\S+/gu) ?? []).some((word) => word.length >= UNBROKEN_MAX);
 
-/** With white space where the syntax allows it, and at last somewhere, as every relay would do it. */
+/** Inserts white space for folding where the syntax allows it and, failing that, anywhere, as any relay would. */
 function breakable(value: string): string {
   if (!isUnbroken(value)) return value;
   const spaced = value.replace(/\\.|"(?:[^"\\]|\\.)*"|,(?=\S)|>(?=<)|;(?=\S)/gu, (found) =>

@@ -1,6 +1,4 @@
-/**
- * The body of an entity as its content: the transfer encoding undone (RFC 2045 §6).
- */
+/** Decodes the content transfer encoding of an entity's body (RFC 2045 §6). */
 
 import { Buffer } from 'node:buffer';
 import { decodeBase64 } from './base64.ts';
@@ -11,14 +9,14 @@ import type { MimeEntity } from './tree.ts';
 
 const DATA = /^[ -`]{1,86}$/;
 
-/** A stream; may be asked for again. An unknown encoding gives the octets as they stand (RFC 2045 §6.4). */
+/** Streams the decoded body; can be called repeatedly. An unknown encoding yields the raw octets (RFC 2045 §6.4). */
 export function decodedBody(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
   return decoded(octets.chunks(entity.bodyStart, entity.end), octets, entity);
 }
 
 const PREFIX_OCTETS = 256;
 
-/** The same for who reads only its first octets: a small piece comes first, so that no large one is decoded in vain. */
+/** Like `decodedBody`, for callers that read only the start. The first chunk is small, to avoid decoding a large one needlessly. */
 export function decodedPrefix(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
   function* body(): Generator<Uint8Array> {
     const front = Math.min(entity.bodyStart + PREFIX_OCTETS, entity.end);

@@ -1,12 +1,13 @@
 /**
- * The MIME structure of a mail as a tree of offsets into its original bytes.
+ * Parses the MIME structure of a message into a tree of offsets into its original bytes.
  *
- * One pass over the bytes; kept are header blocks and offsets, never a body. What is broken stays a leaf with a word
- * in `defects`; only what is beyond a limit fails. Lines end with CRLF or LF: mail readers take both.
+ * The parser makes one pass and keeps header blocks and offsets, never bodies. A malformed entity becomes a leaf with
+ * an entry in `defects`; parsing fails only when a limit is exceeded. Like mail clients, it accepts both CRLF and LF.
  *
- * RFC 2046 §5.1.1: the line end before a delimiter belongs to the delimiter. Order of a multipart's offsets:
- * start … header … headerEnd, empty line, bodyStart … preamble … preambleEnd, delimiter, child, delimiter, child,
- * close delimiter, epilogueStart … epilogue … end.
+ * The line ending before a delimiter belongs to the delimiter (RFC 2046 §5.1.1). A multipart's offsets are in this
+ * order:
+ * start … header … headerEnd, empty line, bodyStart … preamble … preambleEnd, delimiter, child, delimiter, child, close
+ * delimiter, epilogueStart … epilogue … end.
  */
 import { Buffer } from 'node:buffer';
 import { failed, type Outcome, proceed } from '#domain/kernel/outcome.ts';
@@ -16,19 +17,19 @@ import type { Octets } from './octets.ts';
 import { type Parameterised, parseParameterised } from './parameters.ts';
 import { endOfFields } from './unended-header.ts';
 
-/** Triple wrapping takes four; forwarded threads of twenty attached mails with two levels each fit. */
+/** Enough for triple wrapping (four levels) plus a chain of twenty forwarded messages with two levels each. */
 export const DEPTH_MAX = 50;
-/** The largest digests and image galleries have some hundreds. */
+/** The largest digests and image galleries have a few hundred. */
 export const PARTS_MAX = 1_000;
-/** All header blocks together: 1,000 parts with 4 KiB each. They are kept in memory. */
+/** The total size of all header blocks, which are kept in memory: 1,000 parts of 4 KiB each. */
 const HEADERS_BYTES_MAX = 4 * 1024 * 1024;
 
 type MimeDefect =
-  | 'header-malformed' // a line that is no field: text behind the fields, or that of a mailbox file before them
+  | 'header-malformed' // a line that is not a field: body text after the fields, or an mbox separator before them
   | 'header-not-ended' // no empty line
   | 'content-type-twice'
   | 'content-type-malformed'
-  | 'content-type-guessed' // no `type/subtype`: another one is assumed
+  | 'content-type-guessed' // not `type/subtype`, so a type was guessed
   | 'boundary-missing' // multipart without a usable boundary: a leaf
   | 'no-parts' // the boundary never occurs: a leaf
   | 'not-closed' // no close delimiter
@@ -42,9 +43,9 @@ export interface MimeEntity {
   readonly header: Header;
   /** `type/subtype` in lower case with its parameters, defaults applied (RFC 2045 §5.2). */
   readonly contentType: Parameterised;
-  /** Content-Transfer-Encoding in lower case; `7bit` when absent, `8bit` for a word that is none. */
+  /** The Content-Transfer-Encoding in lower case; `7bit` if absent, `8bit` if unrecognised. */
   readonly encoding: string;
-  /** Parts of a multipart, or the one mail inside a message/rfc822. */
+  /** The parts of a multipart, or the single message inside a message/rfc822. */
   readonly children: readonly MimeEntity[];
   /** Where the preamble ends and the epilogue starts; both `end` for a leaf. */
   readonly preambleEnd: number;
@@ -59,7 +60,7 @@ type Draft = { -readonly [K in keyof MimeEntity]: MimeEntity[K] } & {
 /** `message/global` is the same with UTF-8 header fields (RFC 6532 §3.7). */
 const isMessage = (type: string): boolean => type === 'message/rfc822' || type === 'message/global';
 
-/** Reads the structure; fails with `too-complex` and nothing else. */
+/** The only possible failure is `too-complex`. */
 export function parseMime(octets: Octets): Outcome<MimeEntity> {
   const reader = new TreeReader(octets);
   try {
@@ -80,9 +81,9 @@ class TreeReader {
   readonly lines: DelimiterReader;
   readonly #sizeBytes: number;
   root: Draft | null = null;
-  /** Entities not yet ended, outermost first. */
+  /** The open entities, outermost first. */
   readonly #open: Draft[] = [];
-  /** Delimiters that count now: boundary → the multiparts that wait for it, innermost last. */
+  /** The active boundaries, each with the open multiparts that use it, innermost last. */
   readonly #awaited = new Map<string, Draft[]>();
   #parts = 0;
   #headersBytes = 0;
@@ -93,7 +94,7 @@ class TreeReader {
     this.#sizeBytes = octets.sizeBytes;
   }
 
-  /** Null, or the limit that was passed. */
+  /** Returns null on success, or a description of the limit that was exceeded. */
   read(): string | null {
     let next: Delimiter | null | string = this.#openEntity('text/plain');
     while (true) {
@@ -118,7 +119,7 @@ class TreeReader {
     return null;
   }
 
-  /** Reads a header at the current place; gives the delimiter when one ended it, or the limit that was passed. */
+  /** Reads a header at the current position. Returns the delimiter that ended it, if any, or the limit that was exceeded. */
   #openEntity(defaultType: string): Delimiter | null | string {
     this.#parts += 1;
     if (this.#parts > PARTS_MAX) return `more than ${PARTS_MAX} parts`;
@@ -150,7 +151,8 @@ class TreeReader {
     const type = entity.contentType.value;
     const isMultipart = type.startsWith('multipart/');
     if (!isMultipart && !isMessage(type)) return null;
-    // RFC 2045 §6.4. A multipart says so by mistake when its delimiters can be read; mail readers heed only these.
+    // RFC 2045 §6.4. If a multipart's delimiters are readable, its encoding label is a mistake that mail clients
+    // ignore.
     if (!/^(?:7bit|8bit|binary)$/.test(entity.encoding)) {
       entity.defects.push('encoded-composite');
       if (!isMultipart) return null;
@@ -161,7 +163,7 @@ class TreeReader {
       entity.defects.push('boundary-missing');
       return null;
     }
-    entity.defects.push('no-parts', 'not-closed'); // Until they come.
+    entity.defects.push('no-parts', 'not-closed'); // Cleared when the delimiters are found.
     const waiting = this.#awaited.get(boundary);
     if (waiting === undefined) this.#awaited.set(boundary, [entity]);
     else waiting.push(entity);
@@ -183,7 +185,7 @@ class TreeReader {
     }
   }
 
-  /** The multipart waits for its boundary no longer. */
+  /** Deactivates the multipart's boundary. */
   #forget(multipart: Draft): void {
     const boundary = boundaryOf(multipart);
     const waiting = this.#awaited.get(boundary);
@@ -193,7 +195,7 @@ class TreeReader {
   }
 }
 
-/** One character an octet, as the delimiter lines are compared. RFC 2046 §5.1.1: it cannot end with a space. */
+/** One character per octet, for comparison with delimiter lines. A boundary cannot end with a space (RFC 2046 §5.1.1). */
 function boundaryOf(entity: Draft): string {
   return Buffer.from(entity.contentType.parameters.get('boundary') ?? '', 'utf8')
     .toString('latin1')
@@ -229,7 +231,7 @@ function draftOf(header: Header, bodyStart: number, defaultType: string): Draft 
   };
 }
 
-/** What readers decode; of any other word the octets are shown as they stand. */
+/** The encodings that mail clients decode. With any other, they show the raw octets. */
 const ENCODINGS = /^(?:7bit|8bit|binary|base64|quoted-printable|(?:x-)?uue(?:ncode)?)$/;
 
 function encodingOf(header: Header): string {
@@ -242,8 +244,8 @@ function encodingOf(header: Header): string {
 }
 
 /**
- * For a Content-Type without `type/subtype`. RFC 2045 §5.2 recommends text/plain; what is named as a file or of another
- * kind is no text. A missing semicolon (`text/html charset=utf-8`) is put in.
+ * Guesses the type for a Content-Type without `type/subtype`. RFC 2045 §5.2 recommends text/plain, but that is wrong
+ * for a named file or a non-text major type. A missing semicolon (`text/html charset=utf-8`) is inserted.
  */
 function guessedType(given: string, disposition: string): Parameterised {
   const whole = /^\s*([\w.+-]+\/[\w.+-]+)[\s,:]+(?=\S)/.exec(given);

@@ -1,26 +1,26 @@
 /**
- * Where the fields end in a header that has no empty line behind it, as scripts write it.
+ * Finds the end of a header that is not followed by an empty line, as is common in messages written by scripts.
  *
- * `Server: db1` is a field by its form and a text by its meaning. So the last lines belong to the text when no mail
- * program writes a field of that name, or when the field stood before already. Readers must then be given the empty
- * line, or some of them will show no text at all.
+ * `Server: db1` has the syntax of a field but is meant as text. Trailing lines are therefore treated as body text if no
+ * mail client writes a field of that name, or if the field has already occurred. The empty line must then be inserted,
+ * or some clients will show no text at all.
  */
 import { isKnownName, isSingleton } from './field-classes.ts';
 import type { Header, HeaderField } from './header.ts';
 import { latin1Text } from './text.ts';
 
-/** Offset in the mail, between the start and the end of the header. */
+/** Returns an offset in the message, between the start and the end of the header. */
 export function endOfFields({ start, fields, malformed }: Header): number {
   let count = fields.length;
   while (count > 0 && isText(fields, count - 1)) count -= 1;
   const last = fields[count - 1];
   if (last !== undefined) return last.start + ownLinesOf(last);
-  return malformed[0]?.end ?? start; // The line of a mailbox file, or nothing.
+  return malformed[0]?.end ?? start; // An mbox separator line, or nothing.
 }
 
 /**
- * The same where the empty line between two paragraphs of the text passes for the end of the header: in a mail that no
- * mail program wrote, the last fields with one word for a name (`Host: db1`) are text.
+ * Like `endOfFields`, for a message in which a paragraph break in the text looks like the end of the header. If the
+ * message has no MIME fields, trailing fields with one-word names (`Host: db1`) are treated as text.
  */
 export function endOfScriptFields(header: Header): number {
   const { fields, end } = header;
@@ -37,8 +37,9 @@ function isText(fields: readonly HeaderField[], index: number): boolean {
 }
 
 /**
- * The least that a field of that name holds: `Date: yesterday` and `To: be done` are text. Not so `To: admin` or an empty `Cc:`,
- * nor whatever stands in the first From, without which many servers refuse a mail.
+ * The minimum that a real field of each name contains. `Date: yesterday` and `To: be done` are text, but `To: admin`
+ * and an empty `Cc:` are fields. So is the first From, whatever its value, because many servers reject a message
+ * without one.
  */
 const FORMS = new Map([
   ['date', /\d:\d\d|\d[ -][a-z]{3}[ -]\d/i],
@@ -46,12 +47,12 @@ const FORMS = new Map([
   ...['sender', 'reply-to', 'to', 'cc'].map((key) => [key, /[@:]|^\S*$/] as const),
 ]);
 
-/** RFC 5322 §2.1.1. A program folds where the next word would pass it. */
+/** RFC 5322 §2.1.1. Programs fold a line when the next word would exceed this length. */
 const LINE_SHOULD = 78;
-/** Some fold earlier. */
+/** Some programs fold this many characters earlier. */
 const FOLDED_EARLY = 18;
 
-/** Octets of the field without indented text: a line that was folded is long, or ends where a list goes on. */
+/** The size of the field without any indented body text. A folded line is either long or ends in the middle of a list. */
 function ownLinesOf(field: HeaderField): number {
   const lines = latin1Text(field.raw).match(/[^\n]*\n|[^\n]+$/g) ?? [];
   let size = lines[0]?.length ?? 0;

@@ -1,17 +1,17 @@
 /**
- * Patterns of addresses as rules hold them: a list as people write it, each in the form that mail addresses have here.
+ * Parses the address patterns of rules from a free-form list into canonical form.
  *
- * An address in a mail is canonical (`address.ts`): domain in lower case as A-labels. A pattern that is written otherwise
- * would never match, and the rule that it stands in would never hold.
+ * Addresses in a message are canonical (`address.ts`), with the domain in lower-case A-labels. A pattern in any other
+ * form would never match, so its rule would never apply.
  */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
 import { isRegExp, regExpProblem } from './regexp-pattern.ts';
 
-/** `/one/, /two/`: no address holds a comma behind a slash and a slash behind that. */
+/** Splits `/one/, /two/`. No address contains a slash, a comma and another slash in sequence. */
 const BETWEEN_REGEXPS = /(?<=\/)\s*[,;]\s*(?=\/)/;
 
-/** Each pattern of a list in canonical form; regular expressions as they are. */
+/** The canonical form of each pattern in a list. Regular expressions are left unchanged. */
 export function addressPatterns(written: string | readonly string[]): string[] {
   return [written].flat().flatMap((text) => {
     const trimmed = text.trim();
@@ -27,7 +27,7 @@ function canonicalPattern(pattern: string): string {
   return pattern.slice(0, at + 1).toLowerCase() + canonicalDomainPattern(pattern.slice(at + 1));
 }
 
-/** Label by label, since a name with `*` or `?` in it is none as a whole. */
+/** Converts label by label, because a name that contains `*` or `?` is not a valid domain. */
 function canonicalDomainPattern(domain: string): string {
   const lower = domain.toLowerCase();
   if (/^[\x00-\x7f]*$/.test(lower)) return lower;
@@ -37,16 +37,16 @@ function canonicalDomainPattern(domain: string): string {
     .join('.');
 }
 
-/** Some address matches a pattern from `addressPatterns`: one is made of it and asked of the strict parser. */
+/** Whether any address can match a pattern from `addressPatterns`. Builds a sample address and runs the strict parser on it. */
 function canMatch(pattern: string): boolean {
-  // `%` and `!` are refused in some places only.
+  // `%` and `!` are rejected only in some contexts.
   const filled = pattern.replace(/[*?%!]/g, 'a');
   if (filled.startsWith('.')) return parseMailbox(`a@a${filled}`).ok;
   if (filled.startsWith('@')) return parseMailbox(`a${filled}`).ok;
   return parseMailbox(filled.includes('@') ? filled : `a@${filled}`).ok;
 }
 
-/** Of a list as it is written: what is no regular expression, and what no address can match. */
+/** Reports the invalid regular expressions in a list, and the patterns that no address can match. */
 export function addressPatternProblems(written: string | readonly string[]): string[] {
   const patterns = addressPatterns(written);
   if (patterns.length === 0) return ['an address or a domain is missing'];

@@ -1,6 +1,4 @@
-/**
- * Patterns of addresses and texts in rules: exact, wildcard, domain, subdomains, regular expression.
- */
+/** Matchers for the address and text patterns of rules: exact, wildcard, domain, subdomains and regular expression. */
 import { comparable } from '#domain/kernel/text/comparable.ts';
 import { addressPatterns } from './address-pattern.ts';
 import { compileRegExp } from './regexp-pattern.ts';
@@ -12,11 +10,14 @@ export function compilePatterns(patterns: string | readonly string[], kind: 'add
   return kind === 'address' ? compileAddresses(patterns) : compileTexts([patterns].flat());
 }
 
-/** Of a pattern from `addressPatterns`: it matches this one address, in any case, and no other. */
+/** Whether a pattern from `addressPatterns` matches exactly one address, ignoring case. */
 export const isWholeAddress = (pattern: string): boolean =>
   !/^[./]|[*?]/.test(pattern) && pattern.lastIndexOf('@') > 0;
 
-/** Thousands of addresses and domains cost a look into a set; only patterns with `*`, `?` or slashes are tried one by one. */
+/**
+ * Plain addresses and domains cost one set lookup, even by the thousand. Only patterns with `*`, `?` or slashes are
+ * tried in turn.
+ */
 function compileAddresses(written: string | readonly string[]): Matcher {
   const patterns = addressPatterns(written);
   const [only] = patterns;
@@ -25,13 +26,13 @@ function compileAddresses(written: string | readonly string[]): Matcher {
 
 let last = { given: '', lower: '' };
 
-/** One address is shown to rule after rule. */
+/** Caches the last result, because one address is tested against many rules in a row. */
 function lowerCase(address: string): string {
   if (address !== last.given) last = { given: address, lower: address.toLowerCase() };
   return last.lower;
 }
 
-/** Most conditions have one, and there may be a thousand of them. */
+/** The fast path for a single pattern. Most conditions have only one, and there may be a thousand conditions. */
 function compileAddress(pattern: string): Matcher {
   const regexp = compileRegExp(pattern);
   if (regexp) return regexp;
@@ -79,7 +80,7 @@ function compileJokers(pattern: string): Matcher {
   return pattern.startsWith('@') ? domainMatcher(pattern.slice(1)) : wildcard(pattern);
 }
 
-/** Texts compared as a whole. */
+/** Matches the whole value. */
 function compileTexts(patterns: readonly string[]): Matcher {
   const exact = new Set<string>();
   const others: Matcher[] = [];
@@ -94,7 +95,7 @@ function compileTexts(patterns: readonly string[]): Matcher {
   return (value) => exact.has(comparable(value)) || others.some((matches) => matches(value));
 }
 
-/** Texts that stand somewhere in the value. */
+/** Matches anywhere in the value. */
 export function compileParts(patterns: readonly string[]): Matcher {
   const matchers = patterns.map(
     (pattern): Matcher =>
@@ -104,7 +105,7 @@ export function compileParts(patterns: readonly string[]): Matcher {
   return (value) => matchers.some((matches) => matches(value));
 }
 
-/** No character of it is a joker. */
+/** Matches a literal substring, without wildcards. */
 export function compilePart(text: string): Matcher {
   const part = comparable(text);
   return (value) => comparable(value).includes(part);
@@ -115,7 +116,7 @@ function compileText(pattern: string): Matcher {
   return (value) => matches(comparable(value));
 }
 
-/** An expression may also ask for what `comparable` takes away. */
+/** Also tests the original value, because an expression may look for characters that `comparable` removes. */
 function compileTextRegExp(pattern: string): Matcher | null {
   const matches = compileRegExp(pattern);
   if (!matches) return null;
@@ -138,10 +139,13 @@ function domainOf(address: string): string {
 const STAR = 0x2a;
 const QUESTION = 0x3f;
 
-/** `*` and `?` only; linear time: no regular expression is made of what an operator wrote. */
+/**
+ * Supports only `*` and `?`. Runs in linear time, because the administrator's pattern is never turned into a regular
+ * expression.
+ */
 function wildcard(pattern: string): Matcher {
   if (!/[*?]/.test(pattern)) return (value) => value === pattern;
-  // What stands before the first and behind the last joker decides nearly always, and costs a comparison.
+  // Comparing the literal prefix and suffix is cheap and nearly always decides the match.
   const head = /^[^*?]*/.exec(pattern)?.[0] ?? '';
   const tail = /[^*?]*$/.exec(pattern)?.[0] ?? '';
   return (value) => value.endsWith(tail) && value.startsWith(head) && matchesWildcard(pattern, value);

@@ -1,10 +1,10 @@
-/** Patterns between slashes: regular expressions that cannot take long, whatever text they are asked about. */
+/** Patterns between slashes: regular expressions with a bounded running time on any input. */
 import { linearRegExp } from '#domain/kernel/text/linear-regexp.ts';
 
 export const isRegExp = (pattern: string): boolean =>
   pattern.length > 1 && pattern.startsWith('/') && pattern.endsWith('/');
 
-/** Why a new rule book cannot have it. */
+/** Why the pattern is not allowed in a new rule set, or null if it is valid. */
 export function regExpProblem(pattern: string): string | null {
   return (
     formProblem(pattern) ??
@@ -14,12 +14,12 @@ export function regExpProblem(pattern: string): string | null {
   );
 }
 
-/** What no version has ever matched with. */
+/** Problems that make a pattern unusable in every version. */
 function formProblem(pattern: string): string | null {
   const source = pattern.slice(1, -1);
   if (/\(\?[=!<]|\\[1-9]|\\k</.test(source))
     return `${pattern}: look-around and back references are not allowed`;
-  // It would do no harm here. But an older gateway of the same cluster takes it for one that matches nothing.
+  // Harmless here, but an older gateway in the same cluster treats such a pattern as matching nothing.
   if (/\([^()]*[*+{][^()]*\)[*+{]/.test(source))
     return `${pattern}: a repetition inside a repeated group is not allowed`;
   try {
@@ -30,19 +30,19 @@ function formProblem(pattern: string): string | null {
   }
 }
 
-/** Of those among the patterns that are expressions. */
+/** Checks the regular expressions among the patterns. */
 export const regExpProblems = (patterns: string | readonly string[]): string[] =>
   [patterns]
     .flat()
     .filter(isRegExp)
     .flatMap((pattern) => regExpProblem(pattern) ?? []);
 
-/** Null for any other pattern, and for an expression that no version has matched with. */
+/** Returns null if the pattern is not a regular expression, or is one that no version supports. */
 export function compileRegExp(pattern: string): ((value: string) => boolean) | null {
   if (!isRegExp(pattern) || formProblem(pattern) !== null) return null;
   const source = pattern.slice(1, -1);
   const matches = linearRegExp(source);
   if (matches) return matches;
-  const regexp = new RegExp(source, 'iu'); // Of a book that was published before such ones were refused.
+  const regexp = new RegExp(source, 'iu'); // For rule sets published before such patterns were rejected.
   return (value) => regexp.test(value);
 }

@@ -1,22 +1,26 @@
 /**
- * Envelope and session facts of one received mail: what SMTP said, never what the header says (RFC 5321).
+ * The envelope and session data of a received message. Everything here comes from SMTP (RFC 5321), never from the
+ * header.
  *
- * These types are also the storage format of a spooled mail's header (`SpoolHeader.v`), so a field is only ever added.
+ * These types are also the storage format of the spool header (`SpoolHeader.v`), so fields may only be added.
  */
 
-/** A recipient as RCPT TO named it. `address` is the strict parser's canonical text, `local@domain`. */
+/** A recipient from RCPT TO. `address` is in the strict parser's canonical form, `local@domain`. */
 export interface EnvelopeRecipient {
   readonly address: string;
-  /** RFC 3461 §4.1; absent = the default (failure, perhaps delay). */
+  /** RFC 3461 §4.1. If absent, the default applies (failure, and possibly delay). */
   readonly notify?: readonly ('NEVER' | 'SUCCESS' | 'FAILURE' | 'DELAY')[];
-  /** RFC 3461 §4.2, as received (`rfc822;user@host`, xtext undone). */
+  /** RFC 3461 §4.2, as received but with xtext decoded: `rfc822;user@host`. */
   readonly orcpt?: string;
   /**
-   * What reports to the sender name instead: he wrote to this address, and one of ours passes the mail on to another one,
-   * which is not his business (RFC 3464 §4.2).
+   * The address to show in delivery reports instead. The sender wrote to it, and must not learn where the message was
+   * forwarded (RFC 3464 §4.2).
    */
   readonly knownAs?: string;
-  /** Of a queued mail: another organisation of this cluster has the address, so that it comes in again and its rules open it. */
+  /**
+   * For a queued message: the address belongs to another organisation on this cluster, so the message is received again
+   * and decrypted under that organisation's rules.
+   */
   readonly comesBack?: true;
 }
 
@@ -24,7 +28,7 @@ export interface Envelope {
   /** MAIL FROM; null for the null reverse-path `<>`. */
   readonly sender: string | null;
   readonly recipients: readonly EnvelopeRecipient[];
-  /** RFC 6152 / 3030; what the sender declared. */
+  /** The body type that the sender declared (RFC 6152, RFC 3030). */
   readonly body: '7BIT' | '8BITMIME' | 'BINARYMIME';
   /** RFC 6531: at least one address or header may be UTF-8. */
   readonly smtpUtf8: boolean;
@@ -33,33 +37,33 @@ export interface Envelope {
   readonly dsn: { readonly ret?: 'FULL' | 'HDRS'; readonly envid?: string };
 }
 
-/** Which side the connection proves; never a sender address. */
+/** The side that the connection is proven to come from. Never derived from a sender address. */
 export type Zone = 'inside' | 'outside';
 
-/** What a TLS client showed. A name in it proves something only together with its authority. */
+/** The certificate that a TLS client presented. Its names prove something only in combination with its CA. */
 export interface ClientCertificate {
   /** SHA-256 of the whole certificate (DER) and of its public key (SubjectPublicKeyInfo), hexadecimal. */
   readonly sha256: string;
   readonly keySha256: string;
-  /** It has begun and not ended. */
+  /** The certificate is within its validity period. */
   readonly isInTime: boolean;
   /** DNS names, lower case. */
   readonly names: readonly string[];
   readonly issuer: string;
   /**
-   * Who vouches for it: `public` = an authority that all the world trusts, or the SHA-256 of one that an operator named;
-   * null = nobody, or it is not valid.
+   * The CA that vouches for it: `public` for a publicly trusted CA, or the SHA-256 of a CA that an administrator
+   * configured. Null if there is none or the certificate is invalid.
    */
   readonly authority: string | null;
 }
 
-/** A mail server of ours in a cloud, proven to have sent this mail. */
+/** The configured cloud mail server that is proven to have sent this message. */
 export interface CloudOrigin {
-  /** Its name in the log. */
+  /** The server's name in the event log. */
   readonly server: string;
-  /** `stranger`: somebody outside wrote it, and it came by way of the tenant. */
+  /** `stranger`: an external sender wrote the message, and the tenant relayed it. */
   readonly by: 'tenant' | 'stranger';
-  /** What the gateway wrote into it when it had it before, on its way to the world or into a mailbox; not checked yet. */
+  /** The loop marks that the gateway added on an earlier outbound or inbound pass. Not yet verified. */
   readonly outMark?: string;
   readonly inMark?: string;
 }
@@ -75,48 +79,52 @@ export interface SessionFacts {
   readonly peerName?: string;
   readonly peerPort: number;
   readonly localPort: number;
-  /** The name given with EHLO/HELO, as received. */
+  /** The name given with EHLO or HELO, as received. */
   readonly helo: string;
   readonly esmtp: boolean;
   readonly tls: { readonly protocol: string; readonly cipher: string } | null;
-  /** Name of the device that proved itself, or address of the partner who answers in the portal. */
+  /** The name of the authenticated device, or the address of the external user who is replying in the portal. */
   readonly authenticatedAs: string | null;
-  /** By what. Absent: no device. */
+  /** How the device authenticated. Absent if the client is not a device. */
   readonly provenBy?: 'password' | 'certificate' | 'address';
-  /** Absent: none was asked for, or shown. */
+  /** Absent if no certificate was requested or presented. */
   readonly clientCertificate?: ClientCertificate;
   readonly cloud?: CloudOrigin;
   /** Wall clock at the final dot, milliseconds since 1970. */
   readonly receivedAtMs: number;
 }
 
-/** To the sender, and to those whom a rule of that name alerts. */
+/** A notice that a rule requests: an acknowledgement to the sender, or an alert to the recipients of the named rule. */
 export type RuleNotice = 'acknowledge' | `alert ${string}`;
 
-/** The sealed header in front of every spooled mail. */
+/** The encrypted header that precedes every spooled message. */
 export interface SpoolHeader {
   readonly v: 1;
   /** `<node>.<epoch>.<ulid>` */
   readonly spoolId: string;
   readonly envelope: Envelope;
   readonly session: SessionFacts;
-  /** Octets of the mail that follows: CRLF line ends, dot-stuffing removed, our Received field included. */
+  /** The size of the message that follows, with CRLF line endings, without dot-stuffing, and including our Received field. */
   readonly sizeBytes: number;
-  /** `Message-ID` made at reception when the mail had none (so that a second run is the same mail), else null. */
+  /** The Message-ID generated on receipt if the message had none, so that reprocessing gives the same result; otherwise null. */
   readonly messageIdMade: string | null;
-  /** It has waited for a PDF password: its sender is notified when it is released. */
+  /** The message has waited for a PDF password, so its sender is notified when it is released. */
   readonly pdfWaited?: true;
-  /** Notices that a rule asks for and that were sent before it was held: nobody gets the same one twice. */
+  /** The rule notices that were sent before the message was quarantined, so that none is sent twice. */
   readonly told?: readonly RuleNotice[]; // legacy name
-  /** Rules that held it and that an operator let it pass: their `hold` is not asked again. */
+  /** The rules that quarantined the message and that an administrator overrode. Their `hold` action no longer applies. */
   readonly pastRules?: readonly string[];
-  /** When an operator last released it past a rule. */
+  /** When an administrator last overrode a rule to release the message. */
   readonly releasedAtMs?: number;
-  /** An operator returns it: no rule is asked, and its sender gets a report with this text; empty: the gateway's own. */
+  /**
+   * An administrator bounced the message. Rules are skipped, and the sender gets a report with this text (or a default
+   * if empty).
+   */
   readonly sendBack?: { readonly text: string };
   /**
-   * The partner's own copy of an answer given in the portal: no rule is asked, it becomes a PDF under the password of
-   * this pair (`sender` may be `*`). `writer`: the one of ours that was answered.
+   * Marks the external user's own copy of a portal reply. Rules are skipped, and it becomes a PDF encrypted with the
+   * password of this sender and recipient (`sender` may be `*`). `writer` is the internal user whose message was
+   * replied to.
    */
   readonly portalCopy?: { readonly sender: string; readonly recipient: string; readonly writer: string };
 }

@@ -1,7 +1,7 @@
-/** Reads little-endian numbers and octets one after the other; what is behind the end is a TnefError. */
+/** Reads little-endian numbers and octets sequentially. Reading past the end throws TnefError. */
 import type { Buffer } from 'node:buffer';
 
-/** Why a `winmail.dat` is not unpacked; the message is a short phrase for the trace, about a thing called "it". */
+/** Why a `winmail.dat` cannot be unpacked. The message is a short phrase for the trace that refers to the file as "it". */
 export class TnefError extends Error {}
 
 export class ByteCursor {
@@ -35,7 +35,7 @@ export class ByteCursor {
     return this.take(4).readUInt32LE(0);
   }
 
-  /** All that is left, without moving. */
+  /** The remaining bytes, without advancing. */
   rest(): Buffer {
     return this.#octets.subarray(this.#at);
   }

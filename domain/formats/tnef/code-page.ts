@@ -1,4 +1,4 @@
-/** Code pages of Windows by the names that mail uses. */
+/** Maps Windows code pages to MIME charset names. */
 import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
 
 const CHARSETS: Readonly<Record<number, string>> = {
@@ -21,17 +21,17 @@ const CHARSETS: Readonly<Record<number, string>> = {
   65001: 'utf-8',
 };
 
-/** The page that Western Windows has, and what is meant where none is named. */
+/** The Western European code page, which is also the default. */
 export const WESTERN = 1252;
 
-/** Null for one that no mail program is sure to read, such as those of DOS. */
+/** Null for code pages that mail clients may not support, such as those of DOS. */
 export function charsetOfCodePage(codePage: number): string | null {
   if (codePage >= 1250 && codePage <= 1258) return `windows-${codePage}`;
   if (codePage >= 28591 && codePage <= 28605) return `iso-8859-${codePage - 28590}`;
   return CHARSETS[codePage] ?? null;
 }
 
-/** Text in an unknown code page is read as Western: letters without accents are the same in all of them. */
+/** An unknown code page is read as Western European, because unaccented letters are the same in all of them. */
 export function decodeCodePage(codePage: number, octets: Uint8Array): string {
   const charset = charsetOfCodePage(codePage) ?? charsetOfCodePage(WESTERN)!;
   return decodeCharset(charset, octets) ?? Buffer.from(octets).toString('latin1');

@@ -1,5 +1,6 @@
 /**
- * Rich text as Outlook compresses it ([MS-OXRTFCP]): runs out of a window of 4 KiB that begins with common words of RTF.
+ * Decompresses Outlook's compressed RTF ([MS-OXRTFCP]), which refers back into a 4 KiB window preloaded with common RTF
+ * strings.
  */
 import { Buffer } from 'node:buffer';
 import { ByteCursor, TnefError } from './byte-cursor.ts';
@@ -7,16 +8,16 @@ import { ByteCursor, TnefError } from './byte-cursor.ts';
 const COMPRESSED = 0x75465a4c;
 const UNCOMPRESSED = 0x414c454d;
 const WINDOW_BYTES = 4096;
-/** §3.1.1.1.3: what the window begins with. */
+/** §3.1.1.1.3 */
 const INITIAL_DICTIONARY = Buffer.from(
   '{\\rtf1\\ansi\\mac\\deff0\\deftab720{\\fonttbl;}{\\f0\\fnil \\froman \\fswiss \\fmodern \\fscript \\fdecor MS Sans SerifSymbolArialTimes New RomanCourier{\\colortbl\\red0\\green0\\blue0\r\n\\par \\pard\\plain\\f0\\fs20\\b\\i\\u\\tab\\tx',
   'latin1',
 );
 
-/** Throws TnefError, also for more than `bytesMax`: eight octets may come out of one. */
+/** Throws TnefError on invalid input, or if the result would exceed `bytesMax`: the data can expand eightfold. */
 export function decompressRtf(octets: Buffer, bytesMax: number): Buffer {
   const head = new ByteCursor(octets);
-  head.u32(); // Its own size, which some programs count otherwise.
+  head.u32(); // The compressed size, which programs calculate inconsistently.
   const rawBytes = head.u32();
   const kind = head.u32();
   const checksum = head.u32();
@@ -50,7 +51,7 @@ function expand(body: Buffer, rawBytes: number): Buffer {
       const reference = body.readUInt16BE(next);
       next += 2;
       const from = reference >> 4;
-      if (from === at) return out.subarray(0, size); // §3.1.1.2.3: the end.
+      if (from === at) return out.subarray(0, size); // §3.1.1.2.3: the end marker.
       const length = (reference & 0xf) + 2;
       for (let i = 0; i < length; i += 1) put(window[(from + i) % WINDOW_BYTES]!);
     }
@@ -58,7 +59,7 @@ function expand(body: Buffer, rawBytes: number): Buffer {
   return out.subarray(0, size);
 }
 
-/** §3.1.3.2: as CRC-32, but it begins with 0 and is not turned around at the end. */
+/** §3.1.3.2: CRC-32 with an initial value of 0 and no final inversion. */
 export function crc32(octets: Uint8Array): number {
   let crc = 0;
   for (const octet of octets) crc = CRC_TABLE[(crc ^ octet) & 0xff]! ^ (crc >>> 8);

@@ -1,18 +1,16 @@
-/**
- * A list of MAPI properties as `winmail.dat` holds it ([MS-OXTNEF] §2.1.3.4), by their numbers in [MS-OXPROPS].
- */
+/** Reads the MAPI property lists in `winmail.dat` ([MS-OXTNEF] §2.1.3.4). Property IDs are those of [MS-OXPROPS]. */
 import type { Buffer } from 'node:buffer';
 import { type ByteCursor, TnefError } from './byte-cursor.ts';
 import { decodeCodePage } from './code-page.ts';
 
 const TYPE = { boolean: 0x000b, object: 0x000d, string8: 0x001e, unicode: 0x001f, binary: 0x0102 } as const;
-/** [MS-OXCDATA] §2.11.1: octets by type, padded to four. */
+/** [MS-OXCDATA] §2.11.1: the size of each fixed-length type, padded to four octets. */
 const FIXED_BYTES: Readonly<Record<number, number>> = {
   ...{ 2: 4, 3: 4, 4: 4, 5: 8, 6: 8, 7: 8, 10: 4, 11: 4, 20: 8, 64: 8, 72: 16 },
 };
 const VARIABLE: ReadonlySet<number> = new Set([TYPE.object, TYPE.string8, TYPE.unicode, TYPE.binary]);
 const MULTIPLE = 0x1000;
-/** Numbers from here on belong to a set that is named beside them. */
+/** IDs from here on are named properties, followed by their property set and name. */
 const NAMED_FROM = 0x8000;
 const GUID_BYTES = 16;
 
@@ -23,14 +21,14 @@ interface Property {
 
 export class MapiProperties {
   readonly #byId = new Map<string, Property>();
-  /** Of texts that are not Unicode. */
+  /** The code page of non-Unicode strings. */
   readonly #codePage: number;
 
   constructor(codePage: number) {
     this.#codePage = codePage;
   }
 
-  /** Reads one list; the first value of each property counts. Throws TnefError. */
+  /** Reads one list, keeping the first value of each property. Throws TnefError. */
   read(from: ByteCursor): this {
     for (let left = from.u32(); left > 0; left -= 1) {
       const tag = from.u32();
@@ -49,7 +47,7 @@ export class MapiProperties {
     return this;
   }
 
-  /** Empty when there is none. */
+  /** Empty if the property is absent. */
   text(id: number | string): string {
     const found = this.#byId.get(`${id}`);
     if (found === undefined) return '';
@@ -59,7 +57,7 @@ export class MapiProperties {
     return withoutEnd(text);
   }
 
-  /** Octets, also of a text that is stored as such. */
+  /** The raw value of a binary or 8-bit string property. */
   octets(id: number | string): Buffer | null {
     const found = this.#byId.get(`${id}`);
     return found === undefined || found.type === TYPE.object || found.type === TYPE.unicode
@@ -67,7 +65,7 @@ export class MapiProperties {
       : found.value;
   }
 
-  /** An object: what kind it is, and its octets. */
+  /** An embedded object's interface ID and data. */
   object(id: number): { readonly kind: string; readonly octets: Buffer } | null {
     const found = this.#byId.get(`${id}`);
     if (found?.type !== TYPE.object || found.value.length < GUID_BYTES) return null;
@@ -85,7 +83,7 @@ export class MapiProperties {
     return found?.type === TYPE.boolean && found.value.readUInt16LE(0) !== 0;
   }
 
-  /** FILETIME: units of 100 ns since 1601. Null also for a time that nobody means. */
+  /** Reads a FILETIME (units of 100 ns since 1601). Null if it is absent or implausible. */
   timeMs(id: number | string): number | null {
     const value = this.#byId.get(`${id}`)?.value;
     if (value?.length !== 8) return null;
@@ -97,13 +95,13 @@ export class MapiProperties {
 const EPOCH_MS = 11_644_473_600_000;
 const YEAR_3000_MS = 32_503_680_000_000;
 
-/** Texts end with one NUL or more. */
+/** Cuts a string at its terminating NUL. */
 export const withoutEnd = (text: string): string => {
   const end = text.indexOf('\0');
   return end < 0 ? text : text.slice(0, end);
 };
 
-/** As `MapiProperties` knows a property of a named set; `set` is its GUID in hex as stored. */
+/** The key of a named property in `MapiProperties`. `set` is the property set's GUID in hex, in stored byte order. */
 export const named = (set: string, id: number): string => `${set}/${id}`;
 
 function namedKey(from: ByteCursor): string {
@@ -115,6 +113,6 @@ function namedKey(from: ByteCursor): string {
 function sized(from: ByteCursor): Buffer {
   const sizeBytes = from.u32();
   const value = from.take(sizeBytes);
-  from.take(Math.min(-sizeBytes & 3, from.left)); // The last one may lack its padding.
+  from.take(Math.min(-sizeBytes & 3, from.left)); // The last value may lack its padding.
   return value;
 }

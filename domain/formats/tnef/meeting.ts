@@ -1,21 +1,21 @@
 /**
- * A meeting request, its answer or its end as a calendar that all programs read ([MS-OXCICAL], RFC 5545, RFC 5546).
+ * Converts a meeting request, reply or cancellation to iCalendar ([MS-OXCICAL], RFC 5545, RFC 5546).
  *
- * Only single meetings: the pattern of a series is left to Outlook.
+ * Only single meetings are converted; recurring ones are left to Outlook.
  */
 import { Buffer } from 'node:buffer';
 import { cleanLine } from '#domain/formats/mime/subject.ts';
 import { named } from './mapi-properties.ts';
 import type { OutlookMessage } from './outlook-message.ts';
 
-/** As the header of the mail names them; addresses. */
+/** The addresses from the message header. */
 export interface MailParticipants {
   readonly author: string;
   readonly to: readonly string[];
   readonly cc: readonly string[];
 }
 
-/** The second name is that of Microsoft Schedule+, which `winmail.dat` keeps ([MS-OXTNEF] §2.1.3.2.5). */
+/** The second name in each pattern is from Microsoft Schedule+, which `winmail.dat` still uses ([MS-OXTNEF] §2.1.3.2.5). */
 const KINDS: readonly (readonly [RegExp, string, string])[] = [
   [/^IPM\.(?:Schedule\.Meeting\.Request|Microsoft Schedule\.MtgReq)/i, 'REQUEST', 'NEEDS-ACTION'],
   [/^IPM\.(?:Schedule\.Meeting\.Cancell?ed|Microsoft Schedule\.MtgCncl)/i, 'CANCEL', 'NEEDS-ACTION'],
@@ -53,7 +53,7 @@ export const isMeeting = ({ messageClass }: OutlookMessage): boolean =>
 export const isCounterProposal = ({ properties }: OutlookMessage): boolean =>
   properties.isTrue(PROPERTY.isCounterProposal);
 
-/** Null when not all is known that a calendar needs. */
+/** Null if data that iCalendar requires is missing. */
 export function meetingOf(
   { messageClass, subject, text, properties }: OutlookMessage,
   people: MailParticipants,
@@ -101,7 +101,7 @@ export function meetingOf(
   return { method, text: lines.map((line) => `${folded(cleanLine(line))}\r\n`).join('') };
 }
 
-/** The whole text stands in the mail. */
+/** The full text is in the message body anyway. */
 const DESCRIPTION_CHARS_MAX = 20_000;
 
 /** `20261102T090000Z` */
@@ -129,7 +129,7 @@ function folded(line: string): string {
 const FOREIGN_ID = 'vCal-Uid\x01\0\0\0';
 const HEAD_BYTES = 40;
 
-/** [MS-OXCICAL] §2.1.3.1.1.20.26: that of another program stands in it as text; the date of one meeting is left out. */
+/** [MS-OXCICAL] §2.1.3.1.1.20.26: a UID from another program is embedded as text. Otherwise the instance date is zeroed. */
 function uidOf(octets: Buffer | null): string | null {
   if (octets === null || octets.length < HEAD_BYTES) return null;
   const data = octets.toString('latin1', HEAD_BYTES);

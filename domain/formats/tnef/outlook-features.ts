@@ -21,7 +21,7 @@ const PROPERTY = {
 const ORDINARY =
   /^(?:IPM(?:\.(?:Note(?:\.(?:Rules|SMIME)\b.*)?|Post|Document(?:\..*)?|Microsoft Mail\.Note))?)?$/i;
 
-/** Phrases for the trace, also for the messages that are attached to this one. */
+/** Lists the features as phrases for the trace, including those of attached messages. */
 export function outlookOnlyFeatures(message: OutlookMessage, people: MailParticipants): string[] {
   const { properties, messageClass, files } = message;
   const features: string[] = [];

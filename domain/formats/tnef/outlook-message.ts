@@ -1,9 +1,9 @@
-/** A message as Outlook packs it: what `winmail.dat` holds, before it becomes parts of a mail. */
+/** The content of a `winmail.dat`, before it is converted to MIME parts. */
 import type { Buffer } from 'node:buffer';
 import type { MapiProperties } from './mapi-properties.ts';
 
 export interface OutlookMessage {
-  /** `IPM.Note` for a letter. */
+  /** `IPM.Note` for an ordinary message. */
   readonly messageClass: string;
   readonly subject: string;
   readonly text: string;
@@ -11,12 +11,12 @@ export interface OutlookMessage {
   readonly files: readonly OutlookFile[];
   readonly people: readonly OutlookPerson[];
   readonly properties: MapiProperties;
-  /** What is in it and cannot be said in other words; each a phrase for the trace. */
+  /** Content that cannot be converted, as phrases for the trace. */
   readonly notRead: readonly string[];
 }
 
 export interface OutlookHtml {
-  /** As it is stored, so that nothing changes. */
+  /** The stored bytes, unchanged. */
   readonly octets: Buffer;
   readonly charset: string;
   readonly text: string;
@@ -25,7 +25,7 @@ export interface OutlookHtml {
 interface FileFacts {
   /** As the sender gave it; may be empty. */
   readonly name: string;
-  /** Without its brackets; empty when the text does not name it. */
+  /** Without angle brackets; empty if the body does not refer to the file. */
   readonly contentId: string;
 }
 
@@ -35,7 +35,7 @@ export type OutlookFile =
 
 export interface OutlookPerson {
   readonly name: string;
-  /** Empty when only Exchange knows one. */
+  /** Empty if the recipient has only an Exchange-internal address. */
   readonly address: string;
   readonly role: 'to' | 'cc' | 'bcc';
 }

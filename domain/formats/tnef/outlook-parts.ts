@@ -1,6 +1,4 @@
-/**
- * An Outlook message as ordinary parts of a mail: text, HTML with its pictures, a calendar, files, forwarded mails.
- */
+/** Converts an Outlook message to ordinary MIME parts: text, HTML with its images, a calendar, files and forwarded messages. */
 import { Buffer } from 'node:buffer';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { multipart } from '#domain/formats/mime/compose.ts';
@@ -15,22 +13,22 @@ import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import { type MailParticipants, meetingOf } from './meeting.ts';
 import type { OutlookFile, OutlookMessage, OutlookPerson } from './outlook-message.ts';
 
-/** A whole entity; gives the same octets each time. */
+/** Produces a complete entity, with the same octets on every call. */
 export type Part = () => Iterable<Uint8Array>;
 
 export interface PartSettings {
   readonly newBoundary: () => string;
-  /** By the name of a file; empty when it is not known. */
+  /** The media type for a file name; empty if it is unknown. */
   readonly mediaTypeOf: (name: string) => string;
 }
 
 export interface OutlookParts {
   readonly plain: Part | null;
-  /** HTML, with the pictures that it shows. */
+  /** The HTML body with its inline images. */
   readonly rich: Part | null;
   readonly calendar: Part | null;
   readonly files: readonly Part[];
-  /** The message is signed or encrypted by Outlook: this is all of it, octet by octet. */
+  /** If Outlook signed or encrypted the message: its entire content, byte for byte. */
   readonly sealed: Part | null;
 }
 
@@ -68,7 +66,7 @@ export function partsOf(
   };
 }
 
-/** One part stays as it is; the last of several forms is the best (RFC 2046 §5.1.4). Null for none. */
+/** List the preferred form last (RFC 2046 §5.1.4). A single part is returned as it is; null if there are none. */
 export function alternative(parts: readonly (Part | null)[], settings: PartSettings): Part | null {
   return oneOf('multipart/alternative', parts, settings);
 }
@@ -107,7 +105,7 @@ function entity(fields: readonly (readonly [string, string])[], octets: Uint8Arr
   return () => entityPieces(header, encodeBase64([octets]));
 }
 
-/** A picture that the page names is no attachment to its reader. */
+/** An image that the HTML refers to is inline, not an attachment. */
 const isShownIn = ({ contentId }: OutlookFile, page: string): boolean =>
   contentId !== '' && page.toLowerCase().includes(`cid:${contentId.toLowerCase()}`);
 
@@ -132,7 +130,7 @@ function filePart(
   );
 }
 
-/** A file in base64 is never a multipart or a message (RFC 2045 §6.4). */
+/** A base64-encoded file must not have a multipart or message type (RFC 2045 §6.4). */
 function mediaTypeOf(given: string, name: string, settings: PartSettings): string {
   const { value } = parseParameterised(given);
   const isUsable = /^[\w.+-]+\/[\w.+-]+$/.test(value) && !/^(?:multipart|message)\//.test(value);
@@ -140,7 +138,7 @@ function mediaTypeOf(given: string, name: string, settings: PartSettings): strin
   return settings.mediaTypeOf(name) || 'application/octet-stream';
 }
 
-/** [MS-OXOSMIME] §2.1.3: one file, which is the entity as it was signed, or the bare CMS message. */
+/** [MS-OXOSMIME] §2.1.3: a single file, which is either the entity as it was signed or the bare CMS message. */
 function sealedPart(files: readonly OutlookFile[]): Part | null {
   const [file, ...others] = files;
   if (file?.kind !== 'file' || others.length > 0) return null;
@@ -174,7 +172,7 @@ const PROPERTY = {
   senderSmtp: 0x5d01,
 } as const;
 
-/** A forwarded mail, with the header that Outlook knows of it. */
+/** A forwarded message, with a header rebuilt from its Outlook properties. */
 function messagePart(
   message: OutlookMessage,
   name: string,
@@ -232,7 +230,7 @@ function personField(name: string, person: string, address: string): Uint8Array[
   return person === '' && address === '' ? [] : [addressesField(name, [{ name: person, address }])];
 }
 
-/** Who has no address that the Internet knows is a group without members (RFC 6854). */
+/** A name without an Internet address is written as an empty group (RFC 6854). */
 function addressesField(
   field: string,
   people: readonly { readonly name: string; readonly address: string }[],

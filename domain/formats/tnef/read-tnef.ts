@@ -1,8 +1,9 @@
 /**
- * Reads `winmail.dat` ([MS-OXTNEF] §2.1): attributes one after the other, each file in those that follow its first one.
+ * Parses `winmail.dat` ([MS-OXTNEF] §2.1), a sequence of attributes in which each attachment's attributes are
+ * consecutive.
  *
- * Files come out as views of the octets given. Throws TnefError for what cannot be read as a whole: half a file is worse than
- * a `winmail.dat`.
+ * Files are returned as views of the input. Throws TnefError unless everything can be read, because a partial file is
+ * worse than an unconverted `winmail.dat`.
  */
 import { Buffer } from 'node:buffer';
 import { ByteCursor, TnefError } from './byte-cursor.ts';
@@ -13,7 +14,7 @@ import type { OutlookFile, OutlookHtml, OutlookMessage, OutlookPerson } from './
 import { readRtfBody } from './rtf-body.ts';
 
 const SIGNATURE = 0x223e9f78;
-/** §2.1.3.3; the upper half of the number is the type of its data. */
+/** §2.1.3.3. The upper 16 bits, omitted here, are the data type. */
 const ATTRIBUTE = {
   subject: 0x8004,
   messageClass: 0x8008,
@@ -48,13 +49,16 @@ const PROPERTY = {
 } as const;
 /** IID_IMessage, as stored. */
 const MESSAGE_OBJECT = '0703020000000000c000000000000046';
-/** [MS-OXCMSG] §2.2.2.9: an object for OLE. */
+/** [MS-OXCMSG] §2.2.2.9: the attachment method of an OLE object. */
 const OLE = 6;
-/** As the parts of a mail. */
+/** The same as the limit on MIME parts. */
 const FILES_MAX = 1_000;
-/** Mails within mails; each level is read from the octets of the one around it. Real threads have two or three. */
+/**
+ * The nesting limit for attached messages, each of which is parsed from the one around it. Real threads have two or
+ * three levels.
+ */
 const DEPTH_MAX = 10;
-/** To all of a company, each with some hundred octets. */
+/** Enough for a message to a whole company, at a few hundred octets per recipient. */
 const PEOPLE_MAX = 10_000;
 
 interface FileDraft {
@@ -65,10 +69,10 @@ interface FileDraft {
 
 export const isTnef = (octets: Buffer): boolean => octets.length >= 6 && octets.readUInt32LE(0) === SIGNATURE;
 
-/** Rich text of all messages of a mail together: a thread of years has two MiB. Four may take some seconds to read. */
+/** The total RTF in one message and those attached to it. A years-long thread has 2 MiB; 4 MiB can take seconds to parse. */
 const RTF_BYTES_MAX = 4 * 1024 * 1024;
 
-/** What is left of the limits of one mail. */
+/** The remaining allowance for one message. */
 export interface TnefBudget {
   rtfBytes: number;
 }
@@ -90,7 +94,7 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
     const attribute = from.u16();
     from.u16();
     const data = from.take(from.u32());
-    from.u16(); // A sum, which some programs get wrong.
+    from.u16(); // The checksum, which some programs get wrong.
     if (attribute === ATTRIBUTE.codePage && data.length >= 4) codePage = data.readUInt32LE(0) || WESTERN;
     else if (attribute === ATTRIBUTE.messageProperties)
       properties = new MapiProperties(codePage).read(new ByteCursor(data));
@@ -188,7 +192,7 @@ function bodyOf(draft: BodyDraft): Pick<OutlookMessage, 'text' | 'html'> {
   return { text, html: { octets: Buffer.from(body.text, 'utf8'), charset: 'utf-8', text: body.text } };
 }
 
-/** In the code page of the Internet, which is another one than that of its properties. */
+/** The HTML uses the Internet code page, which differs from the code page of the properties. */
 function htmlOf(properties: MapiProperties, codePage: number): OutlookHtml | null {
   const unicode = properties.text(PROPERTY.html);
   const stored = properties.octets(PROPERTY.html);
@@ -204,7 +208,7 @@ function htmlOf(properties: MapiProperties, codePage: number): OutlookHtml | nul
   return { octets, charset, text: decodeCodePage(page, octets) };
 }
 
-/** [MS-OXTNEF] §2.1.3.5.1: a list of properties for each. */
+/** [MS-OXTNEF] §2.1.3.5.1: one property list per recipient. */
 function peopleIn(data: Buffer, codePage: number): OutlookPerson[] {
   const from = new ByteCursor(data);
   const count = from.u32();

@@ -1,6 +1,6 @@
 /**
- * The text of a mail out of its rich text: the HTML or plain text that it was made of ([MS-OXRTFEX]), else HTML with the looks
- * that people give a letter.
+ * Extracts a message body from RTF: the HTML or plain text that it encapsulates ([MS-OXRTFEX]), or else HTML with the
+ * basic formatting of the rich text.
  */
 import type { Buffer } from 'node:buffer';
 import { TnefError } from './byte-cursor.ts';
@@ -12,9 +12,9 @@ export interface RtfBody {
   readonly hasPictures: boolean;
 }
 
-/** Text grows by its markup: more is an attack. */
+/** Markup makes the text grow, but only an attack would exceed this. */
 const CHARACTERS_MAX = 16 * 1024 * 1024;
-/** The origin stands in the header ([MS-OXRTFEX] §2.2.3.1). */
+/** The original format is declared in the RTF header ([MS-OXRTFEX] §2.2.3.1). */
 const HEADER_OCTETS = 4_096;
 
 /** Throws TnefError. */
@@ -48,7 +48,7 @@ class Pieces {
   }
 }
 
-/** What was HTML or plain text comes out as it went in. */
+/** Reproduces encapsulated HTML or plain text. */
 class PlainWriter implements RtfWriter {
   colours: readonly (string | null)[] = [];
   readonly #out = new Pieces();
@@ -73,7 +73,7 @@ class PlainWriter implements RtfWriter {
 const escaped = (text: string): string =>
   text.replace(/[&<>"]/g, (c) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;' })[c] ?? '&quot;');
 
-/** Paragraphs, tables, links and the looks of letters. */
+/** Renders paragraphs, tables, links and character formatting as HTML. */
 class PageWriter implements RtfWriter {
   colours: readonly (string | null)[] = [];
   readonly #out = new Pieces();
@@ -117,7 +117,7 @@ class PageWriter implements RtfWriter {
   }
 
   link(address: string): void {
-    // Anything else could run in a browser.
+    // Other schemes could run code in a browser.
     this.#isInLink = /^(?:https?:\/\/|mailto:)/i.test(address);
     if (this.#isInLink) this.#line += `<a href="${escaped(address)}">`;
   }

@@ -1,7 +1,7 @@
 /**
- * Walks through rich text and tells a writer what a reader would see: runs of text with their looks, and what ends a line.
+ * Walks through RTF and passes the visible content to a writer: runs of styled text, and line and table breaks.
  *
- * Fonts tell the code page of their text; `\uN` stands for itself and for the substitute behind it.
+ * The font determines the code page of its text. `\uN` replaces the fallback characters that follow it.
  */
 import { Buffer } from 'node:buffer';
 import { TnefError } from './byte-cursor.ts';
@@ -13,9 +13,9 @@ export interface RtfStyle {
   readonly italic: boolean;
   readonly underline: boolean;
   readonly struck: boolean;
-  /** In half points; 0: as the text around it. */
+  /** In half points; 0 inherits the surrounding size. */
   readonly size: number;
-  /** Of the table of colours; 0: as the text around it. */
+  /** An index into the colour table; 0 inherits the surrounding colour. */
   readonly colour: number;
 }
 
@@ -25,25 +25,25 @@ type Destination = 'text' | 'html' | 'fonts' | 'colours' | 'field' | 'skipped';
 interface State {
   destination: Destination;
   font: number;
-  /** Octets of substitute behind `\uN`. */
+  /** The number of fallback octets after `\uN`. */
   substitute: number;
-  /** What only RTF readers show (\htmlrtf). */
+  /** Content that only RTF readers show (\htmlrtf). */
   forRtfOnly: boolean;
   look: RtfStyle;
 }
 
 export interface RtfWriter {
-  /** `isMarkup`: HTML as its author wrote it, out of a tag. */
+  /** `isMarkup` is true for the author's original HTML, taken from an encapsulated tag. */
   text(text: string, style: RtfStyle, isMarkup: boolean): void;
-  /** A word that ends something or stands for a character: par, line, tab, cell, row. */
+  /** A structural control word: par, line, tab, cell or row. */
   mark(word: string): void;
-  /** The address of a link, before its text. */
+  /** Called with a link's URL, before its text. */
   link(address: string): void;
   endLink(): void;
 }
 
 const PLAIN: RtfStyle = { bold: false, italic: false, underline: false, struck: false, size: 0, colour: 0 };
-/** Word writes some tens. */
+/** Word nests a few dozen levels. */
 const DEPTH_MAX = 1_000;
 
 /** [MSFT-RTF] "Font table": \fcharset to code page. */
@@ -63,22 +63,22 @@ const SKIPPED = new Set([
   ...['footerr', 'footerf', 'footnote', 'filetbl', 'mhtmltag', 'private', 'xe', 'tc', 'comment'],
 ]);
 
-/** The word that says what the text was before it became rich. */
+/** The format of the text before it was converted to RTF. */
 export type RtfOrigin = 'html' | 'text' | 'rich';
 
 export class RtfReader {
   readonly colours: (string | null)[] = [];
   origin: RtfOrigin = 'rich';
-  /** Pictures and objects within the text, which are not read. */
+  /** The text has embedded pictures or objects, which are not read. */
   hasPictures = false;
   readonly #writer: RtfWriter;
   readonly #fonts = new Map<number, number>();
   readonly #outer: State[] = [];
   #now: State = { destination: 'text', font: -1, substitute: 1, forRtfOnly: false, look: PLAIN };
   #codePage = WESTERN;
-  /** Of one run, decoded together: a character may have several. */
+  /** The octets of the current run. They are decoded together, because a character may span several. */
   #octets: Buffer[] = [];
-  /** Of those, the last ones, which were written one by one. */
+  /** The run's most recent octets, which were escaped individually. */
   #single: number[] = [];
   #toSkip = 0;
   #isStarred = false;
@@ -149,7 +149,7 @@ export class RtfReader {
     }
   }
 
-  /** True when the group goes elsewhere from here on. */
+  /** Returns true if the word changes the group's destination. */
   #takeDestination(word: string, isStarred: boolean): boolean {
     const { destination } = this.#now;
     if (destination === 'skipped') return true;
@@ -212,7 +212,7 @@ export class RtfReader {
     this.#flush();
     const unit = String.fromCharCode(parameter & 0xffff);
     this.#toSkip = this.#now.substitute;
-    // Both halves of a character beyond 16 bits come one after the other.
+    // The halves of a surrogate pair arrive one after the other.
     if (/[\ud800-\udbff]/.test(unit)) this.#surrogate = unit;
     else {
       this.#write(this.#surrogate + unit);
@@ -230,7 +230,7 @@ export class RtfReader {
     if (this.#octets.length === 0) return;
     const octets = this.#octets.length === 1 ? this.#octets[0]! : Buffer.concat(this.#octets);
     this.#octets = [];
-    // [MS-OXRTFEX] §2.1.3.1.4: tags are in the page of the document, text in that of its font.
+    // [MS-OXRTFEX] §2.1.3.1.4: tags use the document's code page, and text uses that of its font.
     const own = this.#now.destination === 'html' ? undefined : this.#fonts.get(this.#now.font);
     this.#write(decodeCodePage(own ?? this.#codePage, octets));
   }

@@ -1,6 +1,4 @@
-/**
- * Rich text as tokens: groups, control words, and octets of text ([MSFT-RTF], "Conventions of an RTF reader").
- */
+/** Tokenises RTF into groups, control words and text ([MSFT-RTF], "Conventions of an RTF reader"). */
 import type { Buffer } from 'node:buffer';
 
 export type RtfToken =
@@ -19,7 +17,7 @@ const isLetter = (octet: number | undefined): boolean =>
   octet !== undefined && ((octet >= 0x61 && octet <= 0x7a) || (octet >= 0x41 && octet <= 0x5a));
 const isDigit = (octet: number | undefined): boolean => octet !== undefined && octet >= 0x30 && octet <= 0x39;
 
-/** Words are short; a longer one is text of somebody who knows no RTF. */
+/** Control words are short; anything longer is not valid RTF. */
 const WORD_LETTERS_MAX = 32;
 const DIGITS_MAX = 10;
 
@@ -47,7 +45,7 @@ export function* rtfTokens(rtf: Buffer): Generator<RtfToken> {
 const isSpecial = (octet: number): boolean =>
   octet === BACKSLASH || octet === OPEN || octet === CLOSE || octet === CR || octet === LF;
 
-/** `at`: behind the backslash. */
+/** `at` is the position after the backslash. */
 function controlAt(rtf: Buffer, at: number): { readonly token: RtfToken; readonly end: number } {
   if (!isLetter(rtf[at])) return symbolAt(rtf, at);
   let end = at;
@@ -57,7 +55,7 @@ function controlAt(rtf: Buffer, at: number): { readonly token: RtfToken; readonl
   if (rtf[end] === 0x2d && isDigit(rtf[end + 1])) end += 1;
   while (isDigit(rtf[end]) && end - numberStart < DIGITS_MAX) end += 1;
   const parameter = end === numberStart ? null : Number(rtf.toString('latin1', numberStart, end));
-  if (rtf[end] === 0x20) end += 1; // It belongs to the word.
+  if (rtf[end] === 0x20) end += 1; // The space is part of the control word.
   return { token: { kind: 'word', word, parameter }, end };
 }
 

@@ -1,6 +1,6 @@
 /**
- * Whether the text that stands beside a `winmail.dat` says what is in it: Exchange sends the text twice, other servers may have
- * written something of their own.
+ * Checks whether the text next to a `winmail.dat` duplicates the text inside it. Exchange sends the text twice, but
+ * other servers may have added text of their own.
  */
 
 import { textOfHtml } from '#domain/formats/html/html-tokens.ts';
@@ -12,10 +12,10 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { OutlookMessage } from './outlook-message.ts';
 
-/** A letter of some pages; longer ones are taken for others. */
+/** Longer texts are assumed to differ. */
 const TEXT_OCTETS_MAX = 4 * 1024 * 1024;
 
-/** The text that a reader sees first, if it stands before the file. */
+/** The body text, if it precedes the file. */
 export function textBefore(parent: MimeEntity, file: MimeEntity): MimeEntity | null {
   const [first] = parent.children;
   if (first === undefined || first === file || dispositionOf(first) === 'attachment') return null;
@@ -24,7 +24,7 @@ export function textBefore(parent: MimeEntity, file: MimeEntity): MimeEntity | n
     : null;
 }
 
-/** Exchange writes the addresses of links and the names of pictures into its plain text. */
+/** Exchange adds link targets and image names to its plain text. */
 const bare = (text: string): string =>
   text.replace(/<(?:https?:|mailto:|file:)[^>]*>|\[cid:[^\]]*\]/gi, '').replace(/[^\p{L}\p{N}]+/gu, '');
 

@@ -1,9 +1,9 @@
 /**
- * Puts ordinary parts in the place of each `winmail.dat` of a mail ([MS-OXTNEF]). All other octets stay.
+ * Replaces each `winmail.dat` ([MS-OXTNEF]) in a message with ordinary MIME parts. All other octets are preserved.
  *
- * What Outlook sends has its text twice, as a plain part and, with its looks, in `winmail.dat`: both become forms of one text.
- * Where something cannot be said in ordinary parts, `winmail.dat` stays behind them; where it cannot be read, it stays alone.
- * Nothing is looked into that is signed or encrypted.
+ * Outlook sends its text twice, as a plain part and with formatting in `winmail.dat`; the two become alternatives of
+ * one body. If some content cannot be expressed in MIME, `winmail.dat` is kept after the new parts. If it cannot be
+ * read, it is left as it is. Signed or encrypted content is not unpacked.
  */
 import { Buffer } from 'node:buffer';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
@@ -28,34 +28,34 @@ import { alternative, mixed, type Part, type PartSettings, partsOf } from './out
 import { isTnef, newTnefBudget, readTnef, type TnefBudget } from './read-tnef.ts';
 import { hasSameText, isBlankText, textBefore } from './same-text.ts';
 
-/** It is decoded in memory; twice the largest mail that most servers take. */
+/** The file is decoded in memory. This is twice the message size limit of most servers. */
 const TNEF_OCTETS_MAX = 50_000_000;
-/** A mail has one; a thread of forwarded mails some more. */
+/** A message normally has one; a chain of forwarded messages has a few more. */
 const FILES_MAX = 50;
 
 export interface UnpackSettings extends PartSettings {
-  /** For a reader that checks no signature: what is signed is looked into. */
+  /** Also unpack signed content, for a reader that does not verify signatures. */
   readonly insideSignatures?: boolean;
 }
 
 export interface UnpackedMail {
-  /** The whole mail; null when nothing in it has changed. */
+  /** The whole message, or null if nothing changed. */
   readonly octets: Octets | null;
-  /** For the trace: what became of each file. */
+  /** What happened to each file, for the trace. */
   readonly notes: readonly string[];
-  /** Set when a `winmail.dat` stays beside its unpacked parts. */
+  /** Set if a `winmail.dat` is kept alongside its unpacked parts. */
   readonly outlookOnly?: OutlookOnly;
   /** At least one file was not unpacked. */
   readonly hasUnread: boolean;
 }
 
-/** The Content-Description of a `winmail.dat` that stays beside its unpacked parts. */
+/** The Content-Description of a `winmail.dat` that is kept alongside its unpacked parts. */
 const KEPT = 'Original Outlook message (unpacked)';
 
 export const isKeptWinmail = (entity: MimeEntity): boolean =>
   isWinmail(entity) && firstValue(entity.header, 'content-description') === KEPT;
 
-/** Unpacking it again would double its text and its files. */
+/** Unpacking such a message again would duplicate its text and files. */
 export function isUnpackedBefore(root: MimeEntity): boolean {
   const files = [...entitiesOf(root)].filter(isWinmail);
   return files.length > 0 && files.every(isKeptWinmail);
@@ -75,7 +75,7 @@ export function holdsRichText(octets: Octets, file: MimeEntity): boolean {
   }
 }
 
-/** Null when the mail has no `winmail.dat`. */
+/** Null if the message has no `winmail.dat`. */
 export function unpackMail(octets: Octets, root: MimeEntity, settings: UnpackSettings): UnpackedMail | null {
   const places = placesIn(root, settings.insideSignatures ?? false);
   if (places.length === 0) return null;
@@ -114,7 +114,7 @@ interface Change {
 interface Unpacked {
   readonly changes: readonly Change[];
   readonly note: string;
-  /** The message in the file, when the file stays beside its parts. */
+  /** The message in the file, if the file is kept alongside its parts. */
   readonly kept?: OutlookMessage;
 }
 
@@ -132,11 +132,11 @@ function rewritten(octets: Octets, changes: readonly Change[]): Octets {
 
 interface Place {
   readonly file: MimeEntity;
-  /** A signature that somebody may still check covers it. */
+  /** The file is covered by a signature that may still be verified. */
   readonly isSigned: boolean;
-  /** Null for a mail that is nothing else. */
+  /** Null if the file is the message's entire content. */
   readonly parent: MimeEntity | null;
-  /** The mail around it, which may be an attached one. */
+  /** The enclosing message, which may itself be attached. */
   readonly mail: MimeEntity;
 }
 
@@ -161,7 +161,7 @@ function unpackPlace(octets: Octets, place: Place, settings: PartSettings, budge
     const message = readFile(octets, place.file, budget);
     return placed(octets, place, message, settings);
   } catch (error) {
-    // A name or an address that no header can hold is a fault of the file, too.
+    // A name or address that cannot be written to a header also counts as a defect of the file.
     if (error instanceof TnefError) return left(error.message);
     if (error instanceof HeaderFieldRefused) return left('it has names that no mail can carry');
     throw error;
@@ -175,7 +175,7 @@ function readFile(octets: Octets, file: MimeEntity, budget: TnefBudget): Outlook
     sizeBytes += piece.length;
     if (sizeBytes > TNEF_OCTETS_MAX)
       throw new TnefError(`it has more than ${TNEF_OCTETS_MAX / 1_000_000} MB`);
-    pieces.push(Uint8Array.from(piece)); // A piece is only lent.
+    pieces.push(Uint8Array.from(piece)); // Copied, because the source may reuse the chunk.
   }
   const whole = Buffer.concat(pieces);
   if (!isTnef(whole)) throw new TnefError('it is of another format than its name says');
@@ -240,7 +240,7 @@ function keptFile(octets: Octets, file: MimeEntity): Part {
   };
 }
 
-/** The content of a mail is replaced, its header stays. */
+/** Replaces the content of a message and keeps its header. */
 function wholeMail(mail: MimeEntity, content: Part): Change {
   const pieces = function* (): Generator<Uint8Array> {
     yield messageFields(mail);
@@ -259,7 +259,7 @@ function inPlace(
   const at = parent.children.indexOf(file);
   const before = parent.children[at - 1];
   if (parts.length === 0 && before !== undefined) {
-    // With the delimiter in front of it.
+    // Also remove the preceding delimiter.
     return { start: before.end, end, pieces: () => [] };
   }
   const boundary = parent.contentType.parameters.get('boundary')?.trimEnd() ?? '';

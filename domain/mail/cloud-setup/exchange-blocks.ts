@@ -1,4 +1,4 @@
-/** Pieces of PowerShell that the script for Exchange Online and the one that undoes it are made of. */
+/** PowerShell fragments shared by the Exchange Online setup script and its undo script. */
 
 import type { ExchangeObject, ExchangeSetup, Settings } from './exchange-setup.ts';
 import { powerShellValue, splatted } from './powershell-value.ts';
@@ -15,10 +15,10 @@ export const block = (head: string, lines: readonly string[]): string[] => [
 ];
 
 /**
- * `$found`: this object alone, or nothing.
+ * Sets `$found` to this one object, or to an empty list.
  *
- * Asked by name, `Get-TransportRule` answers with all rules of the tenant when there is none of that name. `Get-OutboundConnector`
- * leaves out what rules send mail to, unless it is asked for these.
+ * Given a name that does not exist, `Get-TransportRule` returns all of the tenant's rules. `Get-OutboundConnector`
+ * omits rule-scoped connectors unless they are requested explicitly.
  */
 function findObject({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): string[] {
   const scoped = kind === 'OutboundConnector' ? ' -IsTransportRuleScoped $true' : '';
@@ -28,7 +28,7 @@ function findObject({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): stri
   ];
 }
 
-/** Made when it is not there, brought up to date when it is. A rule at the `end` comes behind those that were made since. */
+/** Creates the object, or updates it if it exists. A rule placed at the `end` is moved after any rules created since. */
 export function setObject(object: ExchangeObject, place?: number | 'end'): string[] {
   const { kind, settings, waits } = object;
   const order: Settings = typeof place === 'number' ? { Priority: place } : {};
@@ -73,7 +73,7 @@ const assigned = (variable: string, [first = '', ...lines]: readonly string[]): 
   ...lines,
 ];
 
-/** Nothing is changed in a tenant that was not meant. */
+/** Stops the script if it is connected to the wrong tenant. */
 export function checkTenant({ tenantId }: Pick<ExchangeSetup, 'tenantId'>): string[] {
   return [
     `$tenant = ${powerShellValue(tenantId)}`,
@@ -87,13 +87,13 @@ export function checkTenant({ tenantId }: Pick<ExchangeSetup, 'tenantId'>): stri
   ];
 }
 
-/** `$sealers`: they come as one text or as several. */
+/** Sets `$sealers`. Exchange returns them as either one string or several. */
 const arcSealers: readonly string[] = [
   '$listed = @(Get-ArcConfig -ErrorAction Stop | Select-Object -ExpandProperty ArcTrustedSealers)',
   "$sealers = @(($listed -join ',') -split '[,\\s]+' | Where-Object { $_ })",
 ];
 
-/** `$note`: what our connector remembers behind these words; empty: nothing. */
+/** Sets `$note` to the text that follows this prefix in our connector's comment, or to an empty string. */
 const noted = (connector: ExchangeObject, words: string): string[] => [
   ...findObject(connector),
   `$words = ${powerShellValue(words)}`,
@@ -107,11 +107,11 @@ const remember = ({ kind }: ExchangeObject, what: string): string =>
   `Set-${kind} -Identity $name -Comment ${what} -ErrorAction Stop`;
 
 /**
- * PowerShell for two settings of a tenant that were there before the gateway: trusted ARC sealers, and TNEF of the remote domain
- * Default. What is changed is noted in the comments of our connectors, so that what was there can be given back.
- * Exactly these of ours are trusted afterwards; those that were trusted before the gateway came are not noted, and stay.
+ * Makes exactly these of the gateway's domains trusted ARC sealers. Sealers that were trusted before are left alone.
  *
- * Noted before and after: if a command fails in between, undoing still knows of all.
+ * Trusted ARC sealers and the TNEF option of the Default remote domain are existing tenant settings, so changes to them
+ * are recorded in our connectors' comments, from which the undo script restores them. The record is written both before
+ * and after the change, so that it is complete even if a command fails in between.
  */
 export const trustSeals = (connector: ExchangeObject, domains: readonly string[]): string[] => [
   ...noted(connector, ARC_NOTE),
@@ -125,7 +125,7 @@ export const trustSeals = (connector: ExchangeObject, domains: readonly string[]
     [
       remember(connector, "($words + (@($added + $missing) -join ','))"),
       '$trusted = @($others + $missing)',
-      ...block('if ($trusted.Count -eq 0)', ["$trusted = ' '"]), // So is an empty list written.
+      ...block('if ($trusted.Count -eq 0)', ["$trusted = ' '"]), // This is how an empty list is written.
       'Set-ArcConfig -Identity Default -ArcTrustedSealers $trusted -ErrorAction Stop',
       '$ours = @($added | Where-Object { $wanted -contains $_ })',
       remember(connector, "($words + (@($ours + $missing) -join ','))"),

@@ -1,8 +1,8 @@
 /**
- * The PowerShell script that connects Exchange Online with a gateway.
+ * The PowerShell script that connects Exchange Online to a gateway.
  *
- * It can run again at any time: what is there is brought up to date. Until it is run with `-SwitchOn`, only mail with the test word
- * in its subject takes the new way. `-WhatIf` shows what it would do.
+ * It is idempotent: existing objects are updated. Until it is run with `-SwitchOn`, only messages with the test word in
+ * their subject are routed through the gateway. `-WhatIf` previews the changes.
  */
 import {
   block,
@@ -87,7 +87,7 @@ const isEnabled = [
 
 const lastPriority = ['$end = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop).Count - 1'];
 
-/** Mail that such a rule ends would leave without protection. */
+/** Warns about tenant rules that stop rule processing, because the mail they match would leave unprotected. */
 const rulesThatStop = ({ name }: ExchangeSetup): string[] => [
   `$ours = ${powerShellValue(`Sealgate ${name}: `)}`,
   "$stopping = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.State -eq 'Enabled' -and $_.StopRuleProcessing -and -not $_.Name.StartsWith($ours) })",

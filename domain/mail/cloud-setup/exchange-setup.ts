@@ -1,58 +1,59 @@
 /**
- * What Exchange Online needs beside a gateway: connectors and mail flow rules, as the settings of its commands.
+ * The connectors and mail flow rules that Exchange Online needs for a gateway, as cmdlet parameters.
  *
- * Each rule has a reason in docs/guides/cloud-mail.md. Commands and their parameters: learn.microsoft.com/powershell/module/exchangepowershell.
+ * docs/guides/cloud-mail.md explains each rule. Cmdlet reference:
+ * learn.microsoft.com/powershell/module/exchangepowershell.
  */
 import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
 import type { PowerShellValue } from './powershell-value.ts';
 
 export interface ExchangeSetup {
-  /** Of the mail server in the cloud, as the operator calls it; stands in the name of everything that is made. */
+  /** The administrator's name for the cloud mail server. It is part of the name of every object created. */
   readonly name: string;
   /** The customer's GUID: the scripts refuse to change any other tenant. */
   readonly tenantId: string;
   readonly domains: readonly string[];
-  /** Name in DNS and in the server certificate of the gateway. Exchange Online connects to its port 25. */
+  /** The gateway's name in DNS and in its server certificate. Exchange Online connects to it on port 25. */
   readonly gatewayHost: string;
-  /** Name in the certificate that the gateway shows this tenant. */
+  /** The name in the certificate that the gateway presents to this tenant. */
   readonly certificateName: string;
-  /** `d=` of the gateway's ARC seals; none: it makes none. */
+  /** The `d=` domains of the gateway's ARC seals; empty if it does not seal. */
   readonly arcDomains: readonly string[];
-  /** Secret words that the gateway writes into what it gives back. */
+  /** The secret tokens that the gateway adds to the messages it returns to the tenant. */
   readonly words: Readonly<Record<'outgoing' | 'incoming', string>>;
-  /** Who takes mail from the Internet first. */
+  /** Which system receives mail from the Internet first. */
   readonly mx: 'gateway' | 'cloud';
   readonly choices: ExchangeChoices;
 }
 
 export interface ExchangeChoices {
-  /** Invitations and answers to them leave without the gateway. */
+  /** Meeting invitations and replies to them bypass the gateway. */
   readonly meetingsPass: boolean;
-  /** No `winmail.dat`, whoever the recipient is. */
+  /** Never send `winmail.dat` to any recipient. */
   readonly noTnef: boolean;
-  /** With `mx` gateway: the tenant refuses mail that did not come from the gateway. */
+  /** If `mx` is `gateway`: the tenant rejects mail that did not come from the gateway. */
   readonly onlyFromGateway: boolean;
 }
 
 export type Settings = Readonly<Record<string, PowerShellValue>>;
 
-/** Made by `New-<kind>`, brought up to date by `Set-<kind>`, taken away by `Remove-<kind>`. */
+/** An object managed with `New-<kind>`, `Set-<kind>` and `Remove-<kind>`. */
 export interface ExchangeObject {
   readonly kind: 'OutboundConnector' | 'InboundConnector' | 'TransportRule';
   readonly name: string;
   readonly settings: Settings;
-  /** Diverts or refuses mail: made disabled, enabled when the tests have passed. */
+  /** The object diverts or rejects mail, so it is created disabled and enabled once the tests have passed. */
   readonly waits: boolean;
-  /** Not chosen: taken away where an earlier choice has left it. */
+  /** If false, the object is removed in case an earlier run created it. */
   readonly wanted: boolean;
 }
 
-/** In the subject of a mail that is to take the new way before all others do. */
+/** The subject keyword that routes a test message through the gateway before the setup is switched on. */
 export const testWord = ({ name }: Pick<ExchangeSetup, 'name'>): string =>
   `sealgatetest${name.replaceAll(/[^a-z0-9]/g, '')}`;
 
 const objectName = (setup: Pick<ExchangeSetup, 'name'>, what: string): string =>
-  `Sealgate ${setup.name}: ${what}`; // At most 64 characters: a name has 40, `what` 14.
+  `Sealgate ${setup.name}: ${what}`; // At most 64 characters: up to 40 for the name and 14 for `what`.
 
 const connector = (kind: ExchangeObject['kind'], name: string, settings: Settings): ExchangeObject => ({
   kind,
@@ -75,7 +76,8 @@ export function connectorsOf(setup: ExchangeSetup): Connectors {
     RequireTls: true,
     RestrictDomainsToCertificate: true,
     TlsSenderCertificateName: certificateName,
-    // Enhanced Filtering: SPF and reputation are checked for the host before the gateway. On a round trip that is Microsoft itself.
+    // Enhanced Filtering checks SPF and reputation for the hop before the gateway. On a round trip, that hop is
+    // Microsoft itself.
     EFSkipLastIP: mx === 'gateway',
   };
   return {
@@ -105,9 +107,9 @@ export function connectorsOf(setup: ExchangeSetup): Connectors {
 }
 
 export interface Rules {
-  /** Before all other rules of the tenant, in this order. */
+  /** Rules that run before all of the tenant's own, in this order. */
   readonly first: readonly ExchangeObject[];
-  /** Behind them, since what they add to a mail must be there before it is signed. */
+  /** Rules that run after the tenant's own, because anything those add must be in the message before it is signed. */
   readonly last: readonly ExchangeObject[];
 }
 
@@ -163,7 +165,7 @@ export function rulesOf(setup: ExchangeSetup): Rules {
     ],
     last: [
       rule('test out', 'Brings outgoing test mails to the gateway.', { ...out, ...tested }),
-      // A rule can except one type of message only, so that this one ends the processing.
+      // A rule can exclude only one message type, so meetings get a separate rule that stops processing.
       rule(
         'meetings',
         'Invitations and answers to them leave without the gateway.',
@@ -181,9 +183,10 @@ export function rulesOf(setup: ExchangeSetup): Rules {
 }
 
 /**
- * The text with which a customer asks Microsoft Support to enable the connector, which is made disabled in newer tenants.
+ * The support request that asks Microsoft to enable the inbound connector, which newer tenants create disabled.
  *
- * See: learn.microsoft.com/exchange/mail-flow-best-practices/use-connectors-to-configure-mail-flow/inbound-connector-faq.
+ * See:
+ * learn.microsoft.com/exchange/mail-flow-best-practices/use-connectors-to-configure-mail-flow/inbound-connector-faq.
  */
 export function supportRequest(setup: ExchangeSetup): string {
   const { fromGateway } = connectorsOf(setup);

@@ -1,7 +1,8 @@
 /**
- * The PowerShell script that takes away what the script for Exchange Online has made, and nothing else.
+ * The PowerShell script that removes what the Exchange Online setup script created, and nothing else.
  *
- * In two steps, since mail can still be under way: first no more mail comes to the gateway, then, with `-Finish`, the way back goes.
+ * It works in two steps, because mail may still be in transit: first it stops routing mail to the gateway, and then,
+ * with `-Finish`, it removes the return route.
  */
 import { block, checkTenant, removeObject, restoreTnef, trustSeals } from './exchange-blocks.ts';
 import { connectorsOf, type ExchangeObject, type ExchangeSetup, rulesOf } from './exchange-setup.ts';

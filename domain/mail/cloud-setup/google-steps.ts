@@ -1,25 +1,28 @@
 /**
- * What Google Workspace needs beside a gateway: settings of its admin console, in the words of that console, with the values to copy.
+ * The Admin console settings that Google Workspace needs for a gateway, with the console's own labels and the values to
+ * copy.
  *
- * It has no command line for them, and no certificate names the customer, so that a secret word in a header does.
- * See: support.google.com/a/answer/2614757 (hosts), 1346934 (content compliance), 60730 (inbound gateway), 2956491 (SMTP relay).
+ * These settings have no command line interface. No certificate identifies the customer, so a secret token in a header
+ * does.
+ * See: support.google.com/a/answer/2614757 (hosts), 1346934 (content compliance), 60730 (inbound gateway), 2956491
+ * (SMTP relay).
  */
 import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type ExchangeSetup, testWord } from './exchange-setup.ts';
 
 export interface GoogleSetup extends Pick<ExchangeSetup, 'name' | 'gatewayHost' | 'mx'> {
   readonly words: Readonly<Record<'proof' | 'outgoing' | 'incoming', string>>;
-  /** Mail of its people goes on by way of Google. */
+  /** Outgoing mail is relayed through Google. */
   readonly relays: boolean;
-  /** Google refuses mail from the Internet that did not come through the gateway. */
+  /** Google rejects mail from the Internet that did not come through the gateway. */
   readonly onlyFromGateway: boolean;
 }
 
-/** A line of a form: what it is called there, and what to enter. */
+/** A form field: its label in the console and the value to enter. */
 export interface ConsoleField {
   readonly label: string;
   readonly value: string;
-  /** Entered as it is; other values are choices. */
+  /** True if the value is entered verbatim, false if it describes an option to select. */
   readonly copies: boolean;
 }
 
@@ -27,7 +30,7 @@ export const GOOGLE_STEPS = ['host', 'outgoing', 'incoming', 'gateway', 'relay']
 
 export interface GoogleStep {
   readonly id: (typeof GOOGLE_STEPS)[number];
-  /** The way through the menus. */
+  /** The menu path. */
   readonly place: string;
   readonly fields: readonly ConsoleField[];
 }
@@ -91,7 +94,7 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
       id: 'relay',
       place: `${GMAIL} › Routing › SMTP relay service`,
       fields: [
-        // Reports of mail systems have no sender, and forwarded mail has a foreign one.
+        // Delivery reports have no sender, and forwarded messages have an external one.
         choose('Allowed senders', 'Any addresses'),
         choose('Only accept mail from the specified IP addresses', `the public addresses of ${gatewayHost}`),
         choose('Require SMTP Authentication'),

@@ -1,8 +1,9 @@
 /**
- * Values as PowerShell reads them: text stays text, whatever is in it.
+ * Formats values as PowerShell literals. A string is always read as a string, whatever it contains.
  *
- * Only printable ASCII is written. Windows PowerShell 5.1 reads a file without a mark in the old code page of the machine, where
- * the octets of some letters are quotation marks, and PowerShell takes a curly quotation mark for a straight one.
+ * The output is printable ASCII only. Windows PowerShell 5.1 reads a file without a byte order mark in the machine's
+ * legacy code page, where the bytes of some letters are curly quotes, and PowerShell treats curly quotes as straight
+ * ones.
  * See: about_Quoting_Rules, about_Character_Encoding.
  */
 
@@ -18,7 +19,7 @@ export function powerShellValue(value: PowerShellValue): string {
 
 const PIECES = /[\x20-\x7e]+|[^\x20-\x7e]/g;
 
-/** Begins with a string, so that each `+` joins texts and adds no numbers. */
+/** The expression starts with a string, so that each `+` concatenates instead of adding numbers. */
 function textValue(text: string): string {
   const pieces = (text.match(PIECES) ?? []).map((piece) =>
     /^[\x20-\x7e]/.test(piece) ? quoted(piece) : `[char]${piece.charCodeAt(0)}`,
@@ -28,10 +29,10 @@ function textValue(text: string): string {
   return `(${[pieces[0]?.startsWith("'") ? [] : "''", pieces].flat().join(' + ')})`;
 }
 
-/** Between single quotation marks nothing has a meaning but the mark itself, which is written twice. */
+/** Inside single quotes, the only special character is the quote itself, which is doubled. */
 const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
-/** `@{ Name = 'value' … }`, a line for each; the names are parameters of a command. */
+/** A hash table of cmdlet parameters for splatting, one per line: `@{ Name = 'value' … }`. */
 export function splatted(values: Readonly<Record<string, PowerShellValue>>): string[] {
   const lines = Object.entries(values).map(([name, value]) => `    ${name} = ${powerShellValue(value)}`);
   return ['@{', ...lines, '}'];

@@ -1,5 +1,5 @@
 /**
- * What the answer of a mail server in the cloud means for who connects it with the gateway: a word for which there is an explanation.
+ * Maps a cloud mail server's SMTP reply to the code of a hint for the administrator who is setting up the connection.
  *
  * See: learn.microsoft.com/exchange/troubleshoot/email-delivery/ndr, support.google.com/a/answer/3726730 (SMTP errors).
  */
@@ -8,7 +8,7 @@ const HINTS = [
   // 5.7.64 TenantAttribution; Relay Access Denied
   ['not-attributed', /\b5\.7\.64\b|TenantAttribution/i],
   ['direct-send', /\b5\.7\.68\b/],
-  // 5.7.51 TenantInboundAttribution: a Partner connector that asks for another certificate or address
+  // 5.7.51 TenantInboundAttribution: a Partner connector requires a different certificate or address
   ['other-connector', /\b5\.7\.51\b|TenantInboundAttribution/i],
   ['too-many-hops', /\b5\.4\.(?:14|6)\b|hop count/i],
   ['no-mailbox', /\b5\.1\.(?:1|10)\b|RecipientNotFound/i],

@@ -1,16 +1,17 @@
 /**
- * From where the clouds send mail, as they published it. These lists change: an operator can replace them for each server.
+ * The published IP ranges from which cloud providers send mail. They change, so an administrator can override them per
+ * server.
  *
- * The addresses are shared by all customers of a cloud, so that they prove nothing alone.
+ * All customers of a provider share these addresses, so an address alone proves nothing.
  */
 import type { CloudKind } from './cloud-server.ts';
 
 interface CloudAddresses {
   /** CIDR. */
   readonly ranges: readonly string[];
-  /** From here Google routes mail on that it could not verify itself: never by one of ours. */
+  /** The ranges from which Google relays mail that it could not verify. Such mail is never attributed to an internal user. */
   readonly unverified: readonly string[];
-  /** When the list was published, ISO 8601, and by whom. */
+  /** The list's publication date (ISO 8601). */
   readonly asOf: string;
   readonly source: string;
 }

@@ -1,26 +1,29 @@
-/** Where mail goes that a mail server in a cloud has to do with. */
+/** Routing of messages that involve a cloud mail server. */
 
-/** Header fields between the gateway and a mail server in a cloud; both sides remove them before anybody reads the mail. */
+/** Header fields exchanged between the gateway and a cloud mail server. Both sides remove them before delivery. */
 export const MARKS = {
-  /** The gateway had this mail: secret words for the rules in the cloud, and its own keyed mark behind them. */
+  /**
+   * The gateway has processed this message. The value is a secret token for the cloud's rules, followed by the
+   * gateway's loop mark.
+   */
   outgoing: 'X-Sealgate-Outgoing',
   incoming: 'X-Sealgate-Incoming',
-  /** Written by the customer's rule at Google, with the word `proof`, into mail of his people and into mail from elsewhere. */
+  /** Added with the `proof` token by the customer's Google rule, to outgoing and incoming mail respectively. */
   fromInside: 'X-Sealgate-From-Inside',
   fromOutside: 'X-Sealgate-From-Outside',
 } as const;
 
-/** `in/contoso`: into a mailbox of that server; `out/contoso`: by way of it to the world. */
+/** `in/contoso` delivers to a mailbox on that server; `out/contoso` relays through it to the Internet. */
 export type CloudPlace = `${'in' | 'out'}/${string}`;
 
 export interface CloudRouting {
-  /** Address → the server that has its mailbox. */
+  /** The server that hosts each address's mailbox. */
   readonly in: Readonly<Record<string, string>>;
-  /** The server that sends the rest on to the world; null: the gateway does. */
+  /** The server that relays all other mail to the Internet, or null if the gateway delivers it directly. */
   readonly out: string | null;
 }
 
-/** Null: to none of them. */
+/** Null if the message does not go to a cloud mail server. */
 export function placeOf(address: string, ways: CloudRouting): CloudPlace | null {
   const server = Object.hasOwn(ways.in, address) ? ways.in[address] : undefined;
   if (server !== undefined) return `in/${server}`;

@@ -1,8 +1,9 @@
 /**
- * A company's mail server in a cloud: what proves a mail to come from this customer of the cloud, and how mail goes back.
+ * An organisation's cloud mail server: how a message is proven to come from this tenant, and how mail is returned to
+ * it.
  *
- * Stream `cloud-server/<name>`. Mail is given back there only after a report of a mail system, which has no sender, has
- * gone through: such mail passes by the certificate alone, so that a wrong one would lose every bounce.
+ * Stream `cloud-server/<name>`. Returning mail can be enabled only after a test with a null sender has succeeded. The
+ * cloud accepts such messages on the certificate alone, so a wrong certificate would lose every bounce.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import { type CLOUD_KINDS, type CloudSettings, cloudSettingsSchema, routeKey } from './cloud-settings.ts';
@@ -12,40 +13,40 @@ export const cloudServerStream = (name: string): string => `cloud-server/${name}
 export type CloudKind = (typeof CLOUD_KINDS)[number];
 
 /**
- * Secret words, which the customer's own rules in the cloud write or compare. `proof`: Google's rule writes it into mail for
- * the gateway. `outgoing`, `incoming`: the gateway writes it into mail that it gives back, so that the rule that sends mail of
- * this direction to the gateway lets it pass.
+ * The secret tokens that the customer's cloud rules write or check. Google's rule adds `proof` to mail for the gateway.
+ * The gateway adds `outgoing` or `incoming` to mail that it returns, so that the rule for that direction does not route
+ * it to the gateway again.
  */
 export const WORD_USES = ['proof', 'outgoing', 'incoming'] as const;
 export type WordUse = (typeof WORD_USES)[number];
 
 export interface CloudWord {
-  /** SHA-256 of its octets, base64url. */
+  /** The SHA-256 of the token, in base64url. */
   readonly digest: string;
-  /** A token that only `keys` opens. */
+  /** Encrypted; only the `keys` process can decrypt it. */
   readonly sealed: string;
 }
 
-/** Both count until an operator drops the old one, so that the rules in the cloud can follow without a gap. */
+/** Both tokens are valid until an administrator drops the old one, so that the cloud rules can be updated without an outage. */
 export interface CloudWords {
   readonly now: CloudWord;
   readonly before: CloudWord | null;
 }
 
-/** Who the gateway is towards this tenant: one certificate each, since it decides to whom the cloud counts a mail. */
+/** The gateway's client certificate for this tenant. Each tenant has its own, because the cloud attributes mail by certificate. */
 export interface CloudCertificate {
-  /** PEM, the gateway's own first. */
+  /** The PEM chain, starting with the gateway's certificate. */
   readonly certificate: string;
-  /** Private key (PEM), a token that only `keys` opens. */
+  /** The private key (PEM), encrypted so that only the `keys` process can decrypt it. */
   readonly key: string;
-  /** DNS names in it. */
+  /** The certificate's DNS names. */
   readonly names: readonly string[];
   readonly notAfterMs: number;
 }
 
 /**
- * What was shown by a real mail. `arrival`: one from the tenant was proven to be from there. `bounce-in`, `bounce-out`: the
- * cloud took one without a sender, for a mailbox there, and for somebody elsewhere.
+ * Tests that use a real message. `arrival`: a message was proven to come from the tenant. `bounce-in`, `bounce-out`:
+ * the cloud accepted a message with a null sender, for one of its mailboxes or for an external recipient.
  */
 export const CLOUD_TESTS = ['arrival', 'bounce-in', 'bounce-out'] as const;
 export type CloudTest = (typeof CLOUD_TESTS)[number];
@@ -80,7 +81,7 @@ export type CloudServerEvent =
   | { readonly type: 'CloudReturnSwitched'; readonly on: boolean; readonly at: Instant }
   | { readonly type: 'CloudServerRemoved'; readonly at: Instant };
 
-/** `in-use`: mail goes back on this way now; `not-tested`, `no-certificate`: it must not yet. */
+/** `in-use`: mail is currently returned on this route. `not-tested`, `no-certificate`: returning mail cannot be enabled yet. */
 export type CloudServerRefusal =
   | 'already-there'
   | 'unknown'
@@ -95,9 +96,9 @@ export interface KnownCloudServer {
   readonly settings: CloudSettings;
   readonly words: Readonly<Partial<Record<WordUse, CloudWords>>>;
   readonly certificate: CloudCertificate | null;
-  /** When each test was passed last; a change of what it was about forgets it. */
+  /** When each test last passed. Changing a setting that the test depends on clears the entry. */
   readonly passed: Readonly<Partial<Record<CloudTest, Instant>>>;
-  /** Mail is given back to it. */
+  /** Processed mail is returned to this server. */
   readonly returns: boolean;
 }
 
@@ -145,7 +146,7 @@ function decide(
       return changed(command.settings, state, at);
     case 'ChangeCloudWord': {
       const { use } = command;
-      // A third one would leave the rules in the cloud with a word that counts no more.
+      // A third token would invalidate one that the cloud rules may still use.
       if (state.words[use]?.before) return refuse('old-word-counts');
       return accept({ type: 'CloudWordSet', use, word: wordOf(command.word), at });
     }
@@ -156,7 +157,8 @@ function decide(
     case 'SetCloudCertificate': {
       const { certificate, key, names, notAfterMs } = command.certificate;
       if (state.certificate?.certificate === certificate) return accept();
-      // A renewed one bears the same names; with others the cloud would count the mail to nobody.
+      // A renewed certificate has the same names. With different names, the cloud could not attribute mail to the
+      // tenant.
       const isRenewed = state.certificate?.names.every((name) => names.includes(name)) ?? false;
       if (state.returns && !isRenewed) return refuse('in-use');
       return accept({
@@ -191,7 +193,7 @@ function changed(
   return problem ? refuse(problem) : accept({ type: 'CloudServerSet', settings, at });
 }
 
-/** Null: mail may be given back. */
+/** Why mail cannot be returned to the server yet, or null if it can. */
 export function returnBlocker({
   settings: { kind, wayOut },
   certificate,

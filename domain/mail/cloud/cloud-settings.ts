@@ -1,4 +1,4 @@
-/** What an operator says of a mail server in a cloud. */
+/** The settings of a cloud mail server. */
 import { z } from 'zod';
 
 export const CLOUD_KINDS = ['exchange-online', 'google-workspace'] as const;
@@ -12,13 +12,13 @@ const domain = z
 const host = z.string().regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/i, 'a host name');
 const range = z.string().regex(/^[0-9a-f.:]{2,45}(\/\d{1,3})?$/i, 'an IP address or a range as 192.0.2.0/24');
 
-const DOMAINS_MAX = 900; // What one tenant of Exchange Online can have.
+const DOMAINS_MAX = 900; // The limit for one Exchange Online tenant.
 const RANGES_MAX = 500;
 
 export const cloudSettingsSchema = z
   .strictObject({
     kind: z.enum(CLOUD_KINDS),
-    /** Mail domains of ours whose mailboxes are there. */
+    /** The internal mail domains whose mailboxes are hosted there. */
     domains: z.array(domain).min(1).max(DOMAINS_MAX),
     /** Exchange Online: the customer's GUID, lower case. */
     tenantId: z
@@ -26,32 +26,35 @@ export const cloudSettingsSchema = z
       .regex(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, 'a GUID')
       .nullable()
       .default(null),
-    /** How mail of its people goes on when the rules are through: by the gateway itself, or by way of the tenant. */
+    /** How outgoing mail is delivered after processing: directly by the gateway, or through the tenant. */
     wayOut: z.enum(['internet', 'tenant']).default('internet'),
-    /** Where mail for its mailboxes is given back. */
+    /** The host that accepts mail for the tenant's mailboxes. */
     host,
-    /** Where its people's mail is given back that the tenant sends on. */
+    /** The host that accepts outgoing mail for the tenant to relay. */
     relayHost: host,
     port: z.number().int().min(1).max(65535).default(25),
-    /** Where its mail comes from; null: as in cloud-addresses.ts. */
+    /** The IP ranges that it sends from. Null uses the provider's published ranges. */
     addresses: z.array(range).min(1).max(RANGES_MAX).nullable().default(null),
-    /** For SMTP AUTH at `relayHost` (Google). `password` is a token that only `keys` opens. */
+    /** Credentials for SMTP AUTH at `relayHost` (Google). `password` is encrypted; only the `keys` process can decrypt it. */
     user: z
       .strictObject({ name: z.string().min(1).max(320), password: z.string().max(2000) })
       .nullable()
       .default(null),
-    /** What the settings in the cloud are made for. */
+    /** The options for generating the cloud-side configuration. */
     setup: z
       .strictObject({
-        /** Who takes mail from the Internet first. */
+        /** Which system receives mail from the Internet first. */
         mx: z.enum(['gateway', 'cloud']).default('gateway'),
-        /** Under which name the cloud reaches the gateway, as in its server certificate; null: `hostname` of sealgate.yaml. */
+        /**
+         * The name by which the cloud reaches the gateway, as in its server certificate. Null uses `hostname` from
+         * sealgate.yaml.
+         */
         gatewayHost: host.nullable().default(null),
-        /** Invitations and answers to them leave without the gateway. */
+        /** Meeting invitations and replies to them bypass the gateway. */
         meetingsPass: z.boolean().default(false),
-        /** The tenant makes no winmail.dat. */
+        /** The tenant never sends winmail.dat. */
         noTnef: z.boolean().default(false),
-        /** The tenant refuses mail from the Internet that did not come through the gateway. */
+        /** The tenant rejects mail from the Internet that did not come through the gateway. */
         onlyFromGateway: z.boolean().default(false),
       })
       .prefault({}),
@@ -63,6 +66,6 @@ export const cloudSettingsSchema = z
 
 export type CloudSettings = z.infer<typeof cloudSettingsSchema>;
 
-/** Two of them with the same answers are the same way to the tenant. */
+/** Settings with the same key describe the same route to the tenant. */
 export const routeKey = ({ kind, tenantId, host, relayHost, port }: CloudSettings): string =>
   JSON.stringify([kind, tenantId, host, relayHost, port]);

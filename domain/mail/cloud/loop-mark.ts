@@ -1,9 +1,10 @@
 /**
- * The mark of mail that the gateway gives back to a mail server in a cloud: should it come round again, it has been through the
- * rules. A secret word stands beside it, for the rules in the cloud; the mark is for the gateway, and only it can write one.
+ * The loop mark on a message that the gateway returns to a cloud mail server. If the message comes back, the mark
+ * proves that it has already been processed. The secret token next to it is for the cloud's rules; the mark is for the
+ * gateway, and only the gateway can create one.
  *
- * It holds for one mail, one server and one direction: what A's mailbox sends on to B is a pass of its own. Only what mail
- * servers leave alone is in it.
+ * A mark is valid for one message, one server and one direction, so a message that A's mailbox forwards to B is
+ * processed again. It covers only fields that mail servers do not modify.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
@@ -11,10 +12,10 @@ import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CloudPlace } from './cloud-routes.ts';
 
-const VALID_MS = 10 * DAY_MS; // Twice what mail servers try.
+const VALID_MS = 10 * DAY_MS; // Twice the usual retry period of mail servers.
 const MAC_CHARACTERS = 27; // 160 bits.
 
-/** HMAC under a key of the cluster. */
+/** An HMAC with a cluster key. */
 type Mac = (data: Uint8Array) => Promise<Uint8Array>;
 
 export async function makeMark(place: CloudPlace, header: Header, atMs: number, mac: Mac): Promise<string> {

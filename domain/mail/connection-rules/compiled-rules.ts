@@ -1,15 +1,13 @@
-/**
- * Connection rules made ready to be asked: which one fits a connection, and what it says at each step. Pure.
- */
+/** Compiles connection rules, to find the rule that matches a connection and its decision at each SMTP step. Pure. */
 
 import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { type ConnectionRule, NULL_SENDER, type OptionalFeature } from './connection-rule.ts';
 import { checksOf, type DnsCheck, type DnsChecks } from './receive-limits.ts';
 import { POLICY_REJECTIONS, type Rejection } from './rejections.ts';
 
-/** A connection as rules see it. */
+/** The connection attributes that rules can test. */
 export interface ClientConnection {
-  /** IP address; another text when it is not known. */
+  /** The client's IP address, or a placeholder if it is unknown. */
   readonly peer: string;
   readonly listener: string;
   readonly localAddress: string;
@@ -18,18 +16,18 @@ export interface ClientConnection {
 
 export interface CompiledRule {
   readonly rule: ConnectionRule;
-  /** Null: it may connect. */
+  /** Null if the client may connect. */
   readonly connection: Rejection | null;
-  /** Commands and keywords of EHLO that are neither offered nor taken. */
+  /** The commands and EHLO keywords that are neither offered nor accepted. */
   readonly without: ReadonlySet<string>;
-  /** The null reverse-path is null. */
+  /** `address` is null for the null reverse-path. */
   ofSender(address: string | null): Rejection | null;
   ofRecipient(address: string): Rejection | null;
-  /** `lines`: `Received` fields, unfolded. */
+  /** `lines` are the unfolded `Received` fields. */
   ofReceived(lines: readonly string[]): Rejection | null;
 }
 
-/** Makes CIDR ranges into a question about an address; one that is no address is in none. */
+/** Compiles CIDR ranges into a matcher. A value that is not an IP address never matches. */
 export type RangesMatcher = (ranges: readonly string[]) => Matcher;
 
 export type FindRule = (client: ClientConnection) => CompiledRule | null;
@@ -52,7 +50,7 @@ function compileCondition(
     (localPorts?.includes(client.localPort) ?? true);
 }
 
-/** What belongs together: who does without the one has no use for the other. */
+/** Features that depend on each other: disabling one also disables the others. */
 const IMPLIED: Partial<Record<OptionalFeature, readonly OptionalFeature[]>> = {
   BDAT: ['CHUNKING', 'BINARYMIME'],
   CHUNKING: ['BDAT', 'BINARYMIME'],
@@ -69,7 +67,7 @@ function compileRule(rule: ConnectionRule): CompiledRule {
     connection: rule.connect === undefined ? null : rule.connect === 'refuse' ? connection : connectionLater,
     without: new Set(without.flatMap((item) => [item, ...(IMPLIED[item] ?? [])])),
     ofSender(address) {
-      // A report must get through to whom it is for (RFC 5321 §4.5.5), unless a rule names it.
+      // Delivery reports must get through (RFC 5321 §4.5.5) unless a rule rejects them explicitly.
       const isAccepted = address === null ? !senders.refused?.includes(NULL_SENDER) : acceptsSender(address);
       return isAccepted ? null : sender;
     },
@@ -91,7 +89,7 @@ function compileList({ allowed, refused }: NonNullable<ConnectionRule['senders']
 }
 
 export interface SampleTransaction {
-  /** Null: a report. Absent: not asked. */
+  /** Null for the null sender. If absent, this step is not checked. */
   readonly sender?: string | null | undefined;
   readonly recipient?: string | undefined;
   readonly isSecure?: boolean | undefined;
@@ -99,21 +97,23 @@ export interface SampleTransaction {
 
 export interface ExplainedStep {
   readonly step: 'connect' | 'encryption' | 'sender' | 'recipient';
-  /** The line that refuses it; null: it goes on. */
+  /** The rejection reply, or null if the step passes. */
   readonly refusal: string | null;
 }
 
 export interface ExplainedConnection {
-  /** Up to the first refusal of the connection. */
+  /** Only the first step if the connection itself is rejected. */
   readonly steps: readonly ExplainedStep[];
-  /** What DNS would be asked, and what follows when the answer is no. */
+  /** The DNS checks that would run, and the action taken if one fails. */
   readonly dns: readonly { readonly check: DnsCheck; readonly then: 'later' | 'refuse' }[];
 }
 
-/** The replies a client would get at each step, without DNS lookups or rate limits. Pure. */
 export const replyLine = ({ code, status, text }: Rejection): string => `${code} ${status} ${text}`;
 
-/** `connection`: that refuses it before any rule is asked. */
+/**
+ * Lists the replies that a client would get at each step, without DNS lookups or rate limits. `connection` is a
+ * rejection that applies before any rule.
+ */
 export function explainConnection(
   found: CompiledRule | null,
   { sender, recipient, isSecure = false }: SampleTransaction,

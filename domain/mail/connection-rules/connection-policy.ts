@@ -1,7 +1,7 @@
 /**
- * Who may connect and what they may say: the connection rules, in their order, and the limits for all.
+ * The connection policy: the ordered connection rules and the global receive limits.
  *
- * Each is replaced as a whole, so that no message is ever checked against half a change.
+ * Each is replaced as a whole, so that no message is ever checked against a partial change.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { ConnectionRule } from './connection-rule.ts';
@@ -13,7 +13,7 @@ export type ConnectionPolicyCommand =
   | {
       readonly type: 'SetConnectionRules';
       readonly rules: readonly ConnectionRule[];
-      /** Of the state that the change was made from. */
+      /** The version that the change is based on. */
       readonly version: number;
       readonly at: Instant;
     }
@@ -26,7 +26,7 @@ export type ConnectionPolicyEvent =
 export interface ConnectionPolicy {
   readonly rules: readonly ConnectionRule[];
   readonly limits: ReceiveLimits;
-  /** Grows with every change of the rules. */
+  /** Incremented whenever the rules change. */
   readonly version: number;
 }
 
@@ -63,7 +63,7 @@ function evolve(policy: ConnectionPolicy, event: ConnectionPolicyEvent): Connect
     : { ...policy, rules: event.rules, version: policy.version + 1 };
 }
 
-/** Order of names does not count: events come back from the log sorted. */
+/** Ignores key order, because events are read back from the event log with sorted keys. */
 function isSame(a: unknown, b: unknown): boolean {
   const sorted = (value: unknown): string =>
     JSON.stringify(value, (_name, part: unknown) =>

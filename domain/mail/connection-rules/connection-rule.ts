@@ -1,7 +1,7 @@
 /**
- * A connection rule: whom it is about, and what a client may do then. The first rule that fits a connection decides.
+ * A connection rule: which clients it matches and what they may do. The first rule that matches a connection applies.
  *
- * This schema is the form in which rules are written, the storage format of `ConnectionRulesSet`, and the form published to `receive`.
+ * This schema is the input format, the storage format of `ConnectionRulesSet`, and the form published to `receive`.
  */
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
@@ -11,9 +11,9 @@ import { dnsChecksSchema } from './receive-limits.ts';
 
 const RULES_MAX = 500;
 const ENTRIES_MAX = 1000;
-const RULES_CHARS_MAX = 900_000; // An event of the log has at most 1 MiB.
+const RULES_CHARS_MAX = 900_000; // An event is limited to 1 MiB.
 
-/** Commands and extensions that a client can do without. */
+/** The commands and extensions that a rule can disable. */
 export const OPTIONAL_FEATURES = [
   'AUTH',
   'STARTTLS',
@@ -36,7 +36,7 @@ export const OPTIONAL_FEATURES = [
 export type OptionalFeature = (typeof OPTIONAL_FEATURES)[number];
 
 const text = z.string().trim().min(1).max(1000);
-/** One may stand without a list around it. */
+/** A single value is accepted in place of a list. */
 const listOf = <T extends z.ZodType>(entry: T) =>
   z.preprocess(
     (value) => (value === undefined || Array.isArray(value) ? value : [value]),
@@ -48,9 +48,9 @@ const ranges = listOf(text.refine(isRange, 'an IP address or a range such as 192
 const word = (value: unknown): unknown => (typeof value === 'string' ? value.toUpperCase() : value);
 
 const addresses = z.strictObject({
-  /** Only these are taken. */
+  /** Only these addresses are accepted. */
   allowed: listOf(text).optional(),
-  /** These are refused; wins over `allowed`. */
+  /** These addresses are rejected, even if `allowed` matches them. */
   refused: listOf(text).optional(),
 });
 
@@ -59,32 +59,32 @@ const perMinute = z.number().int().min(1).max(1_000_000);
 const ruleSchema = z.strictObject({
   name: text.max(100),
 
-  /** Addresses of the client, CIDR. Like the three below: absent = any. */
+  /** Client addresses (CIDR). For this and the next three conditions, absent means any. */
   peers: ranges.optional(),
   /** Names of listeners in `sealgate.yaml`. */
   listeners: listOf(text).optional(),
-  /** Our own address that the client has connected to, CIDR. */
+  /** The local address that the client connected to (CIDR). */
   localAddresses: ranges.optional(),
   localPorts: listOf(z.number().int().min(1).max(65_535)).optional(),
 
-  /** `later`: refused for now. Absent: it may connect. */
+  /** `later` rejects with a temporary error. If absent, the client may connect. */
   connect: z.enum(['refuse', 'later']).optional(),
-  /** Neither offered nor taken. */
+  /** Features that are neither offered nor accepted. */
   without: listOf(z.preprocess(word, z.enum(OPTIONAL_FEATURES))).optional(),
-  /** The connection must be encrypted before a mail begins. */
+  /** The connection must be encrypted before a mail transaction starts. */
   tls: z.literal('required').optional(),
   senders: addresses.optional(),
   recipients: addresses.optional(),
   received: z
     .strictObject({
-      /** A mail with more `Received` fields is refused. */
+      /** A message with more `Received` fields than this is rejected. */
       most: z.number().int().min(1).max(1000).optional(),
-      /** Texts in a `Received` field for which a mail is refused: a server's name or address. */
+      /** A message is rejected if a `Received` field contains one of these texts, such as a server's name or address. */
       forbidden: listOf(text).optional(),
     })
     .optional(),
   dns: dnsChecksSchema.optional(),
-  /** Of one client address; what is too much is refused for now. */
+  /** Rate limits per client address. Anything over a limit gets a temporary error. */
   perMinute: z
     .strictObject({
       connections: perMinute.optional(),
@@ -93,8 +93,8 @@ const ruleSchema = z.strictObject({
     })
     .optional(),
   /**
-   * The client is a proxy of ours, which says by XCLIENT for whom it speaks. `login`: a login that it names makes that client one of
-   * ours; with `address` it never does.
+   * The client is a trusted proxy that passes on the real client with XCLIENT. With `login`, a login name from the
+   * proxy makes that client internal; with `address`, it never does.
    */
   xclient: z.enum(['address', 'login']).optional(),
 });
@@ -108,7 +108,7 @@ export interface RuleProblem {
   readonly message: string;
 }
 
-/** Reads a list of rules; an absent one is empty. */
+/** Parses a list of rules. An absent list is empty. */
 export function readConnectionRules(
   input: unknown,
 ): { readonly rules: readonly ConnectionRule[] } | { readonly problems: readonly RuleProblem[] } {
@@ -133,7 +133,7 @@ export function readConnectionRules(
   return problems.length > 0 ? { problems } : { rules };
 }
 
-/** `<>` stands for reports, which have no sender. */
+/** Matches delivery reports, which have no sender. */
 export const NULL_SENDER = '<>';
 
 function patternProblems({ senders = {}, recipients = {}, received = {} }: ConnectionRule): RuleProblem[] {

@@ -1,29 +1,27 @@
-/**
- * Limits for all connections that an operator sets while the gateway runs. One that is absent is as `sealgate.yaml` has it.
- */
+/** Global connection limits that an administrator can change at run time. An absent limit falls back to `sealgate.yaml`. */
 import { z } from 'zod';
 
-/** What the operational log has about sessions; `commands`: each command, too, with the addresses in it. */
+/** How much is logged about SMTP sessions. `commands` also logs each command, including its addresses. */
 const SESSION_LOGS = ['none', 'sessions', 'commands'] as const;
 
 const SIZE_BYTES_MAX = 2 * 1024 ** 3;
 
-/** `later`: refused for now, in case a record is only missing for a while. */
+/** `later` rejects with a temporary error, in case a record is only briefly missing. */
 const actionSchema = z.enum(['off', 'later', 'refuse']);
 
 /**
- * What DNS is asked about a client and its mail, and what follows when the answer is no.
+ * The DNS checks on a client and its mail, and the action to take when one fails.
  *
- * A resolver that is silent or broken is no answer: then nothing is refused.
+ * A resolver timeout or error does not count as a failed check, so nothing is rejected.
  */
 export const dnsChecksSchema = z.strictObject({
-  /** The client's address has a name that leads back to it. */
+  /** The client's address has a reverse DNS name that resolves back to it. */
   peerName: actionSchema.optional(),
   /** The name that the client gives with EHLO exists. */
   heloName: actionSchema.optional(),
-  /** The sender's domain can receive mail, so that an answer or a report gets there. */
+  /** The sender's domain can receive mail, so that replies and bounces can be delivered. */
   senderDomain: actionSchema.optional(),
-  /** The domain of a recipient elsewhere can receive mail. */
+  /** The domain of an external recipient can receive mail. */
   recipientDomain: actionSchema.optional(),
 });
 
@@ -32,24 +30,24 @@ export type DnsChecks = z.infer<typeof dnsChecksSchema>;
 export type DnsCheck = keyof DnsChecks;
 
 export const receiveLimitsSchema = z.strictObject({
-  /** Of one mail. */
+  /** Per message. */
   sizeBytesMax: z.number().int().min(10_000).max(SIZE_BYTES_MAX).optional(),
-  /** Of one mail. RFC 5321 §4.5.3.1.8 wants at least 100. */
+  /** Per message. RFC 5321 §4.5.3.1.8 requires at least 100. */
   recipientsMax: z.number().int().min(1).max(100_000).optional(),
   connectionsMax: z.number().int().min(1).max(100_000).optional(),
-  /** Of one client address. */
+  /** Per client address. */
   connectionsPerPeerMax: z.number().int().min(1).max(100_000).optional(),
-  /** A client that says nothing for so long is disconnected. RFC 5321 §4.5.3.2.7 wants at least five minutes. */
+  /** A client that is idle for this long is disconnected. RFC 5321 §4.5.3.2.7 recommends at least five minutes. */
   idleTimeoutMs: z.number().int().min(5000).max(3_600_000).optional(),
   receivedLinesMax: z.number().int().min(1).max(1000).optional(),
-  /** The first three are asked about clients of listeners for the outside only. */
+  /** The first three checks apply only on external listeners. */
   dns: dnsChecksSchema.optional(),
   sessionLog: z.enum(SESSION_LOGS).optional(),
 });
 
 export type ReceiveLimits = z.infer<typeof receiveLimitsSchema>;
 
-/** Those of a rule win over those for all; `off` there switches one off. */
+/** A rule's checks override the global ones; `off` in a rule disables a check. */
 export function checksOf(rule: DnsChecks = {}, all: DnsChecks = {}): [DnsCheck, 'later' | 'refuse'][] {
   const actions = { ...all, ...rule };
   return (Object.keys(actions) as DnsCheck[]).flatMap((check) => {

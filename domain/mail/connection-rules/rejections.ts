@@ -1,6 +1,4 @@
-/**
- * Replies of the connection policy (RFC 5321 §4.2, RFC 3463). Texts go to strangers: they name no rule.
- */
+/** The SMTP replies of the connection policy (RFC 5321 §4.2, RFC 3463). Untrusted clients see them, so they never name a rule. */
 import type { DnsCheck } from './receive-limits.ts';
 
 export interface Rejection {
@@ -27,7 +25,7 @@ export const POLICY_REJECTIONS = {
   forbiddenHop: rejection(554, '5.7.1', 'Message was relayed by a blocked server'),
 } as const satisfies Record<string, Rejection>;
 
-/** The code for a final refusal: RFC 7372 §3.3 has the one for the client's name. */
+/** Enhanced status codes without their class digit. The one for reverse DNS is from RFC 7372 §3.3. */
 const DNS_REJECTIONS: Readonly<Record<DnsCheck, readonly [status: string, text: string]>> = {
   peerName: ['7.25', 'Client address has no valid reverse DNS name'],
   heloName: ['7.1', 'EHLO name not found in DNS'],

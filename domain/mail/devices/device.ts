@@ -1,8 +1,9 @@
 /**
- * A device, an application or a mail server that brings mail from inside and proves who it is, wherever it connects.
+ * A device, application or mail server that authenticates to submit internal mail, wherever it connects from.
  *
- * Stream `device/<name>`. It proves itself by a password that the gateway made, or by a TLS certificate. Two of each can
- * count at once, so that they are renewed without a gap. The log holds what a password is checked with, never a password.
+ * Stream `device/<name>`. It authenticates with a generated password or a TLS certificate. An old and a new credential
+ * can be valid at the same time, so that they can be rotated without an outage. The event log stores verifiers, never
+ * passwords.
  */
 
 import { z } from 'zod';
@@ -19,7 +20,7 @@ export interface DevicePassword {
   /** RFC 5803: `SCRAM-SHA-256$<iterations>:<salt>$<stored key>:<server key>`. */
   readonly verifier: string;
   readonly setAt: Instant;
-  /** Null: until another one takes its place. */
+  /** Null if the password is valid until it is replaced. */
   readonly untilMs: number | null;
 }
 
@@ -39,7 +40,7 @@ export type DeviceCommand =
   | {
       readonly type: 'SetDevicePassword';
       readonly verifier: string;
-      /** How long the present one counts beside it; null: it ends now. */
+      /** Until when the current password remains valid alongside the new one. Null expires it immediately. */
       readonly oldUntilMs: number | null;
       readonly at: Instant;
     }
@@ -87,7 +88,7 @@ export type DeviceRefusal =
 export interface KnownDevice {
   readonly status: 'here';
   readonly settings: DeviceSettings;
-  /** The newest first; two at most. */
+  /** At most two, newest first. */
   readonly passwords: readonly DevicePassword[];
   readonly certificates: readonly DeviceCertificate[];
   readonly isOn: boolean;
@@ -95,10 +96,10 @@ export interface KnownDevice {
 
 export type Device = { readonly status: 'absent' | 'removed' } | KnownDevice;
 
-/** Typed on the panel of a printer, and written into traces. */
+/** The name is typed on printer panels and appears in traces. */
 const NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 const VERIFIER = /^SCRAM-SHA-256\$\d{4,7}:[A-Za-z0-9+/]{16,}={0,2}\$[A-Za-z0-9+/]{43}=:[A-Za-z0-9+/]{43}=$/;
-/** Of clouds, which show one certificate for all their customers: every one of these would be inside. */
+/** Cloud providers present one certificate for all their customers, so trusting it would make all of them internal. */
 const SHARED_NAME =
   /(?:^|\.)(?:outlook\.com|office365\.us|outlook\.cn|google\.com|gmail\.com|googlemail\.com|amazonses\.com)$/;
 const CERTIFICATES_MAX = 20;
@@ -166,13 +167,13 @@ function set(
   at: Instant,
 ): Decision<DeviceEvent, DeviceRefusal> {
   const read = deviceSettingsSchema.safeParse(wanted);
-  // An address that proves somebody has to be one.
+  // Authentication by address requires at least one address.
   if (!read.success || (read.data.byAddress && read.data.peers.length === 0)) return refuse('malformed');
   if (JSON.stringify(read.data) === JSON.stringify(present)) return accept();
   return accept({ type: 'DeviceSet', settings: read.data, at });
 }
 
-/** As it is recorded; null for one that proves nothing. */
+/** Normalises a certificate for storage. Null if it cannot identify a device. */
 function certificateOf(given: DeviceCertificate): DeviceCertificate | null {
   if (given.by === 'fingerprint') {
     const sha256 = given.sha256.replace(/[:\s]/g, '').toLowerCase();
@@ -185,7 +186,7 @@ function certificateOf(given: DeviceCertificate): DeviceCertificate | null {
     : null;
 }
 
-/** Not as JSON: the fields of recorded ones have another order. */
+/** Compares field by field, because stored certificates have a different key order in JSON. */
 const isSame = (a: DeviceCertificate, b: DeviceCertificate): boolean =>
   a.by === 'fingerprint'
     ? b.by === 'fingerprint' && a.sha256 === b.sha256
@@ -222,13 +223,13 @@ function evolve(before: Device, event: DeviceEvent): Device {
   }
 }
 
-/** As rules have them: `scan@example.org`, `example.org`, `*`. */
+/** An address pattern as in rules: `scan@example.org`, `example.org`, `*`. */
 const pattern = z
   .string()
   .trim()
   .min(1)
   .max(320)
-  // A domain of one word is a name that somebody forgot the rest of.
+  // A single-label domain is almost certainly incomplete.
   .refine(
     (text) => /[@.*/]/.test(text) && addressPatternProblems(text).length === 0,
     'an address, a domain, or * for any',
@@ -236,17 +237,17 @@ const pattern = z
 
 const range = z.string().regex(/^[0-9a-f.:]{2,45}(\/\d{1,3})?$/i, 'an IP address or a range as 192.0.2.0/24');
 
-/** What an operator says of a device: whose mail it may bring, from where, how much and how long. */
+/** A device's settings: which senders it may use, from where, how much it may send and until when. */
 export const deviceSettingsSchema = z.strictObject({
-  /** Both MAIL FROM and From are among them. */
+  /** Both MAIL FROM and From must match one of these. */
   senders: z.array(pattern).min(1).max(SENDERS_MAX),
-  /** From where it may come; empty: from anywhere. */
+  /** The addresses that it may connect from; empty allows any. */
   peers: z.array(range).max(PEERS_MAX).default([]),
-  /** Its address alone proves it, on listeners that only the inside reaches. */
+  /** The client address alone authenticates the device, on internal-only listeners. */
   byAddress: z.boolean().default(false),
-  /** On each gateway; null: as many as it likes. */
+  /** The limit per gateway; null means unlimited. */
   mailsPerHour: z.number().int().min(1).max(1_000_000).nullable().default(null),
-  /** Milliseconds since 1970; null: without an end. */
+  /** The expiry time in milliseconds since 1970; null means never. */
   endsAtMs: z.number().int().positive().nullable().default(null),
   note: z
     .string()

@@ -1,9 +1,9 @@
 /**
- * The keys by which a mail domain of ours signs what leaves (DKIM): made, published in DNS by an operator, used, followed by
- * the next ones, or revoked.
+ * The lifecycle of an internal mail domain's DKIM keys: they are generated, published in DNS by an administrator, used
+ * for signing, and eventually replaced or revoked.
  *
- * Stream `dkim/<domain>`. Keys come in pairs, RSA and Ed25519 (RFC 8463 §5), each under a selector of its own. The private
- * parts stand in their own streams, sealed like all others (key-record.ts).
+ * Stream `dkim/<domain>`. Keys come in pairs, RSA and Ed25519 (RFC 8463 §5), each with its own selector. The private
+ * keys are stored encrypted in their own streams, like all others (key-record.ts).
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
@@ -12,7 +12,7 @@ export const dkimStream = (domain: string): string => `dkim/${domain}`;
 
 export interface DkimKey {
   readonly algorithm: 'rsa-sha256' | 'ed25519-sha256';
-  /** Below `_domainkey` of the domain. */
+  /** The label under the domain's `_domainkey`. */
   readonly selector: string;
   readonly keyId: string;
   /** SubjectPublicKeyInfo, DER. */
@@ -37,7 +37,7 @@ export type DkimEvent =
       readonly keys: readonly DkimKey[];
       readonly at: Instant;
     }
-  /** Those that signed until then are former ones. */
+  /** The keys that were signing until then become `former`. */
   | { readonly type: 'DkimSigningBegun'; readonly name: string; readonly at: Instant }
   | { readonly type: 'DkimSigningStopped'; readonly at: Instant }
   | { readonly type: 'DkimKeysRevoked'; readonly name: string; readonly at: Instant };
@@ -45,18 +45,18 @@ export type DkimEvent =
 export type DkimRefusal = 'unknown' | 'revoked' | 'already-known' | 'malformed' | 'others-wait';
 
 export interface DkimKeys {
-  /** The selector of the first of them. */
+  /** The selector of the first key. */
   readonly name: string;
   readonly keys: readonly DkimKey[];
-  /** `new`: not used yet. `former`: mails that they signed are still under way, so that their records stay for a while. */
+  /** `new`: not used yet. `former`: messages signed with these keys may still be in transit, so their records stay for a while. */
   readonly status: 'new' | 'signing' | 'former' | 'revoked';
   readonly since: Instant;
 }
 
-/** In the order in which they were made. */
+/** In order of creation. */
 export type DomainDkim = readonly DkimKeys[];
 
-/** RFC 6376 §3.1: one label of a domain name is enough for ours. */
+/** RFC 6376 §3.1. Our selectors need only a single label. */
 const SELECTOR = /^[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?$/;
 
 export const dkimDecider: Decider<DkimCommand, DkimEvent, DomainDkim, DkimRefusal> = {
@@ -84,7 +84,7 @@ function decide(command: DkimCommand, all: DomainDkim): Decision<DkimEvent, Dkim
     }));
     if (keys.length === 0 || !keys.every(({ selector }) => SELECTOR.test(selector)))
       return refuse('malformed');
-    // Never twice: what was signed by the one must not be judged by the other (RFC 6376 §3.1).
+    // Never reuse a selector, or a signature by the old key would be verified against the new one (RFC 6376 §3.1).
     const used = new Set(all.flatMap((item) => item.keys.map(({ selector }) => selector)));
     if (known || keys.some(({ selector }) => used.has(selector))) return refuse('already-known');
     if (all.some(({ status }) => status === 'new')) return refuse('others-wait');

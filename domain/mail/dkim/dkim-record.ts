@@ -1,10 +1,8 @@
-/**
- * What DNS says of a DKIM key (RFC 6376 §3.6.1, RFC 8463 §4): the record to publish, and whether one that was found is it. Pure.
- */
+/** Builds the DNS record of a DKIM key (RFC 6376 §3.6.1, RFC 8463 §4) and checks a published record against it. Pure. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { DkimKey } from './dkim-keys.ts';
 
-/** In front of the 32 octets of a key in its SubjectPublicKeyInfo (RFC 8410 §4). */
+/** The bytes that precede the 32-octet key in its SubjectPublicKeyInfo (RFC 8410 §4). */
 const ED25519_PREFIX_BYTES = 12;
 const STRING_BYTES_MAX = 255; // RFC 1035 §3.3.14
 
@@ -17,17 +15,17 @@ export function dkimRecord(
   const type = algorithm === 'rsa-sha256' ? 'rsa' : 'ed25519';
   const der = fromBase64Url(publicKey);
   const key = algorithm === 'rsa-sha256' ? der : der.subarray(ED25519_PREFIX_BYTES);
-  // An empty key says that the old one counts no more (RFC 6376 §3.6.1).
+  // An empty key means that the key is revoked (RFC 6376 §3.6.1).
   return `v=DKIM1; k=${type}; p=${isRevoked ? '' : Buffer.from(key).toString('base64')}`;
 }
 
-/** As a zone file has it: strings of 255 octets at most. */
+/** Formats a record for a zone file, as strings of at most 255 octets. */
 export const zoneText = (record: string): string =>
   (record.match(new RegExp(`.{1,${STRING_BYTES_MAX}}`, 'g')) ?? []).map((part) => `"${part}"`).join(' ');
 
 export type PublishedKey = 'ours' | 'revoked' | 'another' | 'missing' | 'several';
 
-/** `texts`: of all TXT records at the name of the key. */
+/** `texts` are all TXT records at the key's DNS name. */
 export function checkRecord(
   texts: readonly string[],
   key: Pick<DkimKey, 'algorithm' | 'publicKey'>,
@@ -35,7 +33,7 @@ export function checkRecord(
   const found = texts.filter((text) => /(?:^|;)\s*p\s*=/.test(text));
   const [text] = found;
   if (text === undefined) return 'missing';
-  if (found.length > 1) return 'several'; // RFC 6376 §3.6.2.2: nobody can tell which one counts.
+  if (found.length > 1) return 'several'; // RFC 6376 §3.6.2.2: the result is undefined.
   const tags = tagsOf(text);
   if (tags.get('p') === '') return 'revoked';
   const wanted = tagsOf(dkimRecord(key));

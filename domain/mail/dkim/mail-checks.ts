@@ -1,18 +1,19 @@
 /**
- * What the gateway finds out about mail from outside before it opens it, for the own mail server: SPF, DKIM, DMARC, ARC.
+ * Settings for the SPF, DKIM, DMARC and ARC checks that the gateway runs on incoming mail before decrypting it, on
+ * behalf of the internal mail server.
  *
- * Stream `policy/mail-checks`. Off until an operator turns it on: each mail then costs questions to DNS.
+ * Stream `policy/mail-checks`. Disabled by default, because the checks cost DNS lookups for every message.
  */
 import { accept, type Decider, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const MAIL_CHECKS_STREAM = 'policy/mail-checks';
 
 export interface MailChecks {
-  /** Of mail that these listeners take; `all`: every one for mail from outside. */
+  /** The listeners whose mail is checked. `all` means every external listener. */
   readonly listeners: 'all' | readonly string[];
-  /** What was checked is sealed by ARC, where a mail domain has keys for it. */
+  /** Checked messages get an ARC seal, if a mail domain has keys for it. */
   readonly seals: boolean;
-  /** The mail domain of ours that seals; null: that of the recipient. */
+  /** The internal mail domain that seals. Null uses the recipient's domain. */
   readonly sealer: string | null;
 }
 
