@@ -51,11 +51,11 @@ export function isBounce(entity: MimeEntity): boolean {
   if (!from.ok || /^(?:mailer-daemon|postmaster)@/i.test(from.address.text)) return true;
   // Exim's reports are plain text and are also marked `auto-replied`.
   if (firstValue(header, 'x-failed-recipients') !== null) return true;
-  return !isAutomatic(header) && !isOldReply(entity);
+  return !isAutomatic(header) && !isLegacyAutoReply(entity);
 }
 
 /** Recognises automatic replies from software that predates RFC 3834. */
-function isOldReply({ header }: MimeEntity): boolean {
+function isLegacyAutoReply({ header }: MimeEntity): boolean {
   if (/^auto_reply$/i.test(firstValue(header, 'precedence') ?? '')) return true;
   return header.fields.some(({ key }) => key === 'x-autoreply' || key === 'x-autorespond');
 }

@@ -58,38 +58,38 @@ export interface Author {
   readonly whyNot: Reason;
 }
 
-const by = (address: string): Author => ({ address, whyNot: '' });
+const authoredBy = (address: string): Author => ({ address, whyNot: '' });
 const noAuthor = (whyNot: Reason): Author => ({ address: null, whyNot });
 
 /** Only for messages from inside. `mailFrom` is null for the null reverse-path. */
-export function authorOf(claim: AuthorClaim, mailFrom: string | null, people: LocalUsers): Author {
-  const author = claimedAuthor(claim, mailFrom, people);
+export function authorOf(claim: AuthorClaim, mailFrom: string | null, users: LocalUsers): Author {
+  const author = claimedAuthor(claim, mailFrom, users);
   const { from, sentBy, hasCalendar } = claim;
   // A Sender outside our domains is a calendar service, such as Google's, that sends for the user in From.
-  if (!hasCalendar || from === null || sentBy === null || !people.isOurs(sentBy) || isSame(sentBy, from))
+  if (!hasCalendar || from === null || sentBy === null || !users.isOurs(sentBy) || isSame(sentBy, from))
     return author;
   if (author.address !== from) return author;
   const isProven = mailFrom !== null && isSame(sentBy, mailFrom);
-  return isProven ? by(mailFrom) : noAuthor(reason('cause.forwardedMeeting'));
+  return isProven ? authoredBy(mailFrom) : noAuthor(reason('cause.forwardedMeeting'));
 }
 
-function claimedAuthor(claim: AuthorClaim, mailFrom: string | null, people: LocalUsers): Author {
+function claimedAuthor(claim: AuthorClaim, mailFrom: string | null, users: LocalUsers): Author {
   const { from, sentBy, passedOn, isBounce } = claim;
   if (isBounce) return noAuthor(reason('cause.deliveryReport'));
   if (passedOn) return noAuthor(reason('cause.redirected'));
-  if (from !== null && !people.isOurs(from)) return noAuthor(reason('cause.externalFrom'));
-  if (mailFrom === null) return from === null ? noAuthor(reason('cause.noSender')) : by(from);
+  if (from !== null && !users.isOurs(from)) return noAuthor(reason('cause.externalFrom'));
+  if (mailFrom === null) return from === null ? noAuthor(reason('cause.noSender')) : authoredBy(from);
   const isRewritten = isRewrittenSender(mailFrom);
   if (from === null) {
-    return people.isOurs(mailFrom) && !isRewritten
-      ? by(mailFrom)
+    return users.isOurs(mailFrom) && !isRewritten
+      ? authoredBy(mailFrom)
       : noAuthor(reason('cause.senderNotInternal'));
   }
-  if (isSame(from, mailFrom)) return by(from);
-  if (isRewritten || !isInLocalDomain(mailFrom, people))
+  if (isSame(from, mailFrom)) return authoredBy(from);
+  if (isRewritten || !isInLocalDomain(mailFrom, users))
     return noAuthor(reason('cause.externalEnvelopeSender'));
-  if (!people.isPerson(mailFrom)) return by(from);
-  return sentBy !== null && isSame(sentBy, mailFrom) ? by(from) : by(mailFrom);
+  if (!users.isPerson(mailFrom)) return authoredBy(from);
+  return sentBy !== null && isSame(sentBy, mailFrom) ? authoredBy(from) : authoredBy(mailFrom);
 }
 
 /** An external sender whose message an internal user forwards to an address that the sender should not learn (RFC 3464 §4.2). */
@@ -103,11 +103,11 @@ export function externalSenderOf(
   claim: AuthorClaim,
   mailFrom: string | null,
   author: Author,
-  people: LocalUsers,
+  users: LocalUsers,
 ): ExternalSender | null {
   if (mailFrom === null || author.address !== null) return null;
-  if (people.isOurs(mailFrom) && !isRewrittenSender(mailFrom)) return null;
-  return { wroteTo: claim.addressedTo.find((address) => people.isOurs(address)) ?? null };
+  if (users.isOurs(mailFrom) && !isRewrittenSender(mailFrom)) return null;
+  return { wroteTo: claim.addressedTo.find((address) => users.isOurs(address)) ?? null };
 }
 
 /**
@@ -119,9 +119,9 @@ export const isRewrittenSender = (address: string): boolean => /^(?:srs[01][=+-]
 const isSame = (a: string, b: string): boolean => addressKey(a) === addressKey(b);
 
 /** Bounce addresses often have a host name of their own: `bounces.example.org`. */
-function isInLocalDomain(address: string, people: LocalUsers): boolean {
+function isInLocalDomain(address: string, users: LocalUsers): boolean {
   const labels = address.slice(address.lastIndexOf('@') + 1).split('.');
-  return labels.some((_, index) => people.isOurs(`x@${labels.slice(index).join('.')}`));
+  return labels.some((_, index) => users.isOurs(`x@${labels.slice(index).join('.')}`));
 }
 
 /**
@@ -145,7 +145,7 @@ export function organisationOfMail(
   mailFrom: string | null,
   organisationOf: (address: string) => string | null,
 ): string | null {
-  const under = (address: string): string | null => {
+  const organisationOfDomain = (address: string): string | null => {
     const labels = address.slice(address.lastIndexOf('@') + 1).split('.');
     for (const [index] of labels.entries()) {
       const found = organisationOf(`x@${labels.slice(index).join('.')}`);
@@ -153,9 +153,9 @@ export function organisationOfMail(
     }
     return null;
   };
-  const named = passedOn ? [mailFrom, ...addressedTo, from] : [mailFrom, from, ...addressedTo];
-  for (const address of named) {
-    const found = address === null ? null : under(address);
+  const candidates = passedOn ? [mailFrom, ...addressedTo, from] : [mailFrom, from, ...addressedTo];
+  for (const address of candidates) {
+    const found = address === null ? null : organisationOfDomain(address);
     if (found !== null) return found;
   }
   return null;

@@ -66,24 +66,24 @@ export function disarmMail(
   const rewritten: Rewritten[] = [];
   const originals: SmallFile[] = [];
   let isAltered = false;
-  let roomOctets = ORIGINALS_OCTETS_MAX;
+  let remainingOctets = ORIGINALS_OCTETS_MAX;
   for (const part of parts) {
     const type = part.contentType.value;
     const sizeBytes = part.end - part.bodyStart;
     const fits =
-      sizeBytes <= Math.min(HTML_OCTETS_MAX, roomOctets) &&
+      sizeBytes <= Math.min(HTML_OCTETS_MAX, remainingOctets) &&
       entities.length + originals.length < PARTS_MAX - PARTS_RESERVED;
     if (isHtml(type) && fits) {
       const original = gather(decodedBody(octets, part));
       const html = utf8Bytes(disarmHtml(textOf(original, part), imageIds));
       if (isDisarmed(part, original, html)) continue;
       const message = messages.find(({ start, end }) => start < part.start && part.end <= end);
-      if (message && !keptMessages.has(message) && message.end - message.bodyStart <= roomOctets) {
+      if (message && !keptMessages.has(message) && message.end - message.bodyStart <= remainingOctets) {
         keptMessages.add(message);
-        roomOctets -= message.end - message.bodyStart;
+        remainingOctets -= message.end - message.bodyStart;
         originals.push(originalFile(message, gather(decodedBody(octets, message)), originals.length));
       } else if (!message || !keptMessages.has(message)) {
-        roomOctets -= sizeBytes;
+        remainingOctets -= sizeBytes;
         originals.push(originalFile(part, original, originals.length));
       }
       rewritten.push([part, () => withHeader(headerWith(part, 'text/html', 'utf-8', ''), [html])]);

@@ -245,7 +245,7 @@ function originalPart(original: Header, opened: boolean): Iterable<Uint8Array> {
 function quotedField(field: HeaderField): Uint8Array {
   const value = oneLine(field.value, QUOTED_FIELD_CHARACTERS_MAX);
   const raw = utf8Bytes(`${field.name}: ${value}\r\n`);
-  const tidy = normaliseField(new HeaderField(raw, field.name.length, 0), QUOTED_LINE_OCTETS);
+  const normalised = normaliseField(new HeaderField(raw, field.name.length, 0), QUOTED_LINE_OCTETS);
   // A non-ASCII local part has no ASCII form. The field is only for display here, so encode it as text.
-  return isAscii(latin1Text(tidy)) ? tidy : textField(field.name, value);
+  return isAscii(latin1Text(normalised)) ? normalised : textField(field.name, value);
 }

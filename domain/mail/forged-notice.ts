@@ -36,12 +36,12 @@ export function noticePhrases(own: readonly string[]): string[] {
   const built = LANGUAGES.map(statusTexts)
     .flatMap((t) => [t('bodyFrame'), t('report.valid'), t('report.byGateway')])
     .flatMap((text) => text.split(/\{\{\w+\}\}/));
-  const literal = [...built, ...own.flatMap(besideStatus)];
+  const literal = [...built, ...own.flatMap(linesAroundStatus)];
   return [...new Set(literal.map(skeletonOf))].filter((skeleton) => skeleton.length >= LETTERS_MIN);
 }
 
 /** The nearest line on each side of the status. Text further away, such as a greeting, could occur in any message. */
-function besideStatus(text: string): string[] {
+function linesAroundStatus(text: string): string[] {
   const [before = '', after = ''] = text.split('{status}');
   const lines = (part: string): string[] => part.split('\n').filter((line) => line.trim() !== '');
   return [lines(before).at(-1) ?? '', lines(after)[0] ?? ''];
@@ -95,7 +95,7 @@ export function withoutPhrases(text: string, isMarkup: boolean, phrases: readonl
 
 /** Returns non-overlapping ranges of the text, in order. */
 function findPhrase(text: string, isMarkup: boolean, phrases: readonly string[]): [number, number][] {
-  const { characters, starts, ends } = isMarkup ? shownIn(text) : plainIn(text);
+  const { characters, starts, ends } = isMarkup ? visibleInHtml(text) : visibleInPlainText(text);
   const { letters, places } = placedSkeleton(characters);
   const skeleton = letters.join('');
   const found: [number, number][] = [];
@@ -115,14 +115,14 @@ function findPhrase(text: string, isMarkup: boolean, phrases: readonly string[])
   });
 }
 
-interface Shown {
+interface VisibleText {
   readonly characters: string[];
   readonly starts: number[];
   readonly ends: number[];
 }
 
-function plainIn(text: string): Shown {
-  const shown: Shown = { characters: [], starts: [], ends: [] };
+function visibleInPlainText(text: string): VisibleText {
+  const shown: VisibleText = { characters: [], starts: [], ends: [] };
   let at = 0;
   for (const character of text) {
     if (at < CHARACTERS_MAX || at > text.length - CHARACTERS_MAX) put(shown, character, at, character.length);
@@ -131,7 +131,7 @@ function plainIn(text: string): Shown {
   return shown;
 }
 
-function put({ characters, starts, ends }: Shown, character: string, at: number, length: number): void {
+function put({ characters, starts, ends }: VisibleText, character: string, at: number, length: number): void {
   characters.push(character);
   starts.push(at);
   ends.push(at + length);
@@ -145,13 +145,13 @@ const TOKEN =
   /<!--(?:-?>|[\s\S]*?(?:--!?>|$))|<(script|style|title|template)\b[\s\S]*?(?:<\/\1\s*>|$)|<[a-z/!?][^>]*(?:>|$)|&(#x?[0-9a-f]{1,8}|[a-z]{2,10});?|[\s\S]/giu;
 
 /** The visible characters of HTML, with character references decoded. */
-function shownIn(html: string): Shown {
-  const shown: Shown = { characters: [], starts: [], ends: [] };
+function visibleInHtml(html: string): VisibleText {
+  const shown: VisibleText = { characters: [], starts: [], ends: [] };
   for (const match of html.matchAll(TOKEN)) {
     const [whole, , reference] = match;
     const isFar = match.index >= CHARACTERS_MAX && match.index <= html.length - CHARACTERS_MAX;
     if (isFar || (whole.length > 2 && whole.startsWith('<'))) continue;
-    put(shown, reference === undefined ? whole : referred(reference), match.index, whole.length);
+    put(shown, reference === undefined ? whole : decodeReference(reference), match.index, whole.length);
   }
   return shown;
 }
@@ -161,7 +161,7 @@ const GREEK =
     ' ',
   );
 
-function referred(name: string): string {
+function decodeReference(name: string): string {
   if (name.startsWith('#')) {
     const code = /^#x/i.test(name) ? Number.parseInt(name.slice(2), 16) : Number.parseInt(name.slice(1), 10);
     return code <= 0x10ffff ? String.fromCodePoint(code) : '';

@@ -94,5 +94,5 @@ function withoutTags(text: string): string {
 function isTag(parts: readonly string[]): boolean {
   const skeleton = joinSkeleton(parts);
   if (skeleton.length === 0 || skeleton.length > SKELETON_MAX) return false;
-  return OUR_TAGS.has(skeleton) || TRUST_PHRASES.some((promise) => skeleton.includes(promise));
+  return OUR_TAGS.has(skeleton) || TRUST_PHRASES.some((phrase) => skeleton.includes(phrase));
 }

@@ -34,7 +34,7 @@ export interface RecipientTraits {
 }
 
 /** A group under construction. */
-interface Gathered extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
+interface GroupDraft extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
   readonly recipients: Map<string, EnvelopeRecipient>;
   readonly encryptTo: Set<string>;
   readonly plannedFor: string[];
@@ -42,8 +42,8 @@ interface Gathered extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
 
 /** Groups are ordered by pass and then by recipient, so that an archive copy is sent first. */
 export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGroup[] {
-  const groups = new Map<string, Gathered>();
-  const original = closedVersions(mail);
+  const groups = new Map<string, GroupDraft>();
+  const original = undecryptedVersions(mail);
   const versions = new Map<Version, number>();
   const passes = Math.max(0, ...mail.plans.map((plan) => plan.copies.length));
   for (let pass = 0; pass < passes; pass++) {
@@ -68,7 +68,7 @@ export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGro
         beside,
         mail.checked?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
       ]);
-      const group: Gathered = groups.get(key) ?? {
+      const group: GroupDraft = groups.get(key) ?? {
         copy,
         version,
         recipients: new Map(),
@@ -109,7 +109,7 @@ function deliveredTo({ header }: PlannedMail, address: string, copy: Copy): Enve
 }
 
 /** Maps each decrypted version to a single object with the octets as received and the verdict from decryption. */
-function closedVersions(mail: PlannedMail): (version: Version) => Version {
+function undecryptedVersions(mail: PlannedMail): (version: Version) => Version {
   const closed = new Map<Version, Version>();
   return (version) => {
     if (!version.opened) return version;

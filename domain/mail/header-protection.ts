@@ -45,7 +45,7 @@ export function protectHeader(
 ): ProtectedHeader {
   const outer: Uint8Array[] = [];
   const copies: Uint8Array[] = [];
-  const statements: Uint8Array[] = [];
+  const hpOuterFields: Uint8Array[] = [];
   let hasVersion = false;
   for (const field of entity.header.fields) {
     // Bcc recipients must not be revealed.
@@ -56,12 +56,12 @@ export function protectHeader(
     if (isNeverProtected(field.key) || !isShown(field.key)) continue;
     copies.push(normaliseField(field, LINE_SHOULD));
     // RFC 9788 §2.2.1: HP-Outer is only for encrypted messages, and only for fields that appear outside.
-    if (encrypts && outside !== null) statements.push(asciiBytes('HP-Outer: '), outside);
+    if (encrypts && outside !== null) hpOuterFields.push(asciiBytes('HP-Outer: '), outside);
   }
   if (!hasVersion) outer.push(structuredField('MIME-Version', '1.0'));
   const mark = `hp="${encrypts ? 'cipher' : 'clear'}"; protected-headers="v1"`;
   const content = withProtectionMark(contentFields(entity, encoding, charset), entity, charset, mark);
-  const inner = Buffer.concat([...copies, ...statements, content]);
+  const inner = Buffer.concat([...copies, ...hpOuterFields, content]);
   return { outer: Buffer.concat(outer), inner, sevenBit: isSevenBit(inspect([inner])) };
 }
 
@@ -93,8 +93,8 @@ function withProtectionMark(
     const kept = new Map(parameters);
     for (const name of ['hp', 'protected-headers']) kept.delete(name);
     if (charset !== null) kept.set('charset', charset);
-    const anew = structuredField('Content-Type', `${formatParameterised(value, kept)}; ${mark}`);
-    return Buffer.concat([before, anew, after]);
+    const rewritten = structuredField('Content-Type', `${formatParameterised(value, kept)}; ${mark}`);
+    return Buffer.concat([before, rewritten, after]);
   }
   const marked = `${given[0].slice(0, -2)};\r\n ${mark}\r\n`;
   return Buffer.concat([before, Buffer.from(marked, 'latin1'), after]);

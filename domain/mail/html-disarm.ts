@@ -17,7 +17,7 @@ const CONTAINERS = names(
   'b i u s em strong small big sub sup span div center font blockquote q pre code tt kbd samp var cite abbr address del ins ' +
     'strike mark bdi ul ol dl table h1 h2 h3 h4 h5 h6 article aside section header footer main figure figcaption',
 );
-const OTHERS_KEPT = names('p br hr wbr li dt dd caption col colgroup thead tbody tfoot tr td th');
+const OTHER_ALLOWED = names('p br hr wbr li dt dd caption col colgroup thead tbody tfoot tr td th');
 const ATTRIBUTES = names(
   'align valign dir lang colspan rowspan span width height border cellpadding cellspacing bgcolor color face size start type value',
 );
@@ -72,7 +72,7 @@ class Writer {
       this.#endLink();
       this.#start('span', this.#attributes(element, attributes));
       this.#link = { target: linkTarget(attributes.get('href') ?? ''), words: '' };
-    } else if (CONTAINERS.has(element) || OTHERS_KEPT.has(element))
+    } else if (CONTAINERS.has(element) || OTHER_ALLOWED.has(element))
       this.#start(element, this.#attributes(element, attributes));
     else this.#text += ' '; // `a<x>b` must not become one word.
   }
@@ -80,7 +80,7 @@ class Writer {
   close(element: string): void {
     const depth = this.#open.get(element) ?? 0;
     if (element === 'a') this.#endLink();
-    else if (depth > 0 || OTHERS_KEPT.has(element)) {
+    else if (depth > 0 || OTHER_ALLOWED.has(element)) {
       if (depth > 0) this.#open.set(element, depth - 1);
       this.#write(`</${element}>`);
     } else this.#text += ' ';

@@ -14,7 +14,7 @@ export const domainQueueStream = (domain: string): string => `mail/to-${domain}`
 const RECIPIENTS_MAX = 100; // Keeps thousands of recipients out of the permanent event log.
 
 /** The message, or the part of it that is for some of its recipients. */
-interface Acted {
+interface ActionTarget {
   /** Its ID in the queue or the quarantine. */
   readonly part: string;
   /** Null if there is no sender or it is not known yet, as before the first delivery attempt. */
@@ -24,17 +24,17 @@ interface Acted {
 }
 
 export type MailAct =
-  | ({ readonly type: 'QueuedMailRetried' } & Acted)
+  | ({ readonly type: 'QueuedMailRetried' } & ActionTarget)
   /** The message is put on hold: it stays in the queue but is not retried until it is resumed. */
-  | ({ readonly type: 'QueuedMailStopped' } & Acted)
-  | ({ readonly type: 'QueuedMailDeleted' } & Acted)
+  | ({ readonly type: 'QueuedMailStopped' } & ActionTarget)
+  | ({ readonly type: 'QueuedMailDeleted' } & ActionTarget)
   /** Bounced manually: the sender gets a report. */
-  | ({ readonly type: 'QueuedMailReturned' } & Acted)
+  | ({ readonly type: 'QueuedMailReturned' } & ActionTarget)
   /** `pastRule` is the rule that quarantined the message and is now skipped. If it is null, all rules are evaluated again. */
-  | ({ readonly type: 'HeldMailReleased'; readonly pastRule: string | null } & Acted)
+  | ({ readonly type: 'HeldMailReleased'; readonly pastRule: string | null } & ActionTarget)
   /** Bounced: the sender gets a report. */
-  | ({ readonly type: 'HeldMailReturned' } & Acted)
-  | ({ readonly type: 'HeldMailDropped' } & Acted);
+  | ({ readonly type: 'HeldMailReturned' } & ActionTarget)
+  | ({ readonly type: 'HeldMailDropped' } & ActionTarget);
 
 /** An action on all queued messages for recipients in a domain. */
 export interface DomainQueueActed {

@@ -57,7 +57,10 @@ export function outlineOf(octets: Octets, root: MimeEntity): MailOutline {
   const fields = root.header.fields
     .filter(({ key }) => TRACE_FIELDS.has(key))
     .slice(0, FIELDS_MAX)
-    .map(({ name, value }) => ({ name, value: shown(decodeEncodedWords(value), VALUE_CHARACTERS_MAX) }));
+    .map(({ name, value }) => ({
+      name,
+      value: displayText(decodeEncodedWords(value), VALUE_CHARACTERS_MAX),
+    }));
   const parts: OutlinePart[] = [];
   const isCut = !collect(octets, root, 0, parts);
   return { fields, parts, isCut };
@@ -68,9 +71,9 @@ function collect(octets: Octets, entity: MimeEntity, depth: number, parts: Outli
   if (parts.length >= PARTS_SHOWN_MAX) return false;
   parts.push({
     depth,
-    type: shown(entity.contentType.value, NAME_CHARACTERS_MAX),
+    type: displayText(entity.contentType.value, NAME_CHARACTERS_MAX),
     sizeBytes: entity.end - entity.bodyStart,
-    name: shown(fileNameOf(entity), NAME_CHARACTERS_MAX),
+    name: displayText(fileNameOf(entity), NAME_CHARACTERS_MAX),
     protection: protectionIn(octets, entity),
   });
   return entity.children.every((child) => collect(octets, child, depth + 1, parts));
@@ -85,7 +88,7 @@ function protectionIn(octets: Octets, entity: MimeEntity): OutlinePart['protecti
   return { technology, kind: kind === 'inline-signed' ? 'signed' : kind };
 }
 
-const shown = (text: string, charactersMax: number): string =>
+const displayText = (text: string, charactersMax: number): string =>
   stripBidiControls(text)
     .replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]+/g, ' ')
     .trim()

@@ -14,7 +14,7 @@ import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { type BodyNotice, withBodyNotice } from './body-notice.ts';
 
 const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
-const OPEN = /^multipart\/(?:mixed|alternative|related)$/;
+const UNPROTECTED_MULTIPART = /^multipart\/(?:mixed|alternative|related)$/;
 
 /** In message order. */
 export function separateFiles(root: MimeEntity): MimeEntity[] {
@@ -22,7 +22,7 @@ export function separateFiles(root: MimeEntity): MimeEntity[] {
   const collect = (entity: MimeEntity): MimeEntity[] => {
     const { value: type } = entity.contentType;
     if (attached.has(entity)) return CALENDAR.test(type) ? [] : [entity];
-    if (!OPEN.test(type)) return [];
+    if (!UNPROTECTED_MULTIPART.test(type)) return [];
     // The parts after the first are its inline images.
     return (type === 'multipart/related' ? entity.children.slice(0, 1) : entity.children).flatMap(collect);
   };
@@ -44,24 +44,28 @@ export function replaceFilesWithLink(
   octets: Octets,
   root: MimeEntity,
   files: ReadonlySet<MimeEntity>,
-  word: BodyNotice,
+  notice: BodyNotice,
   newBoundary: () => string,
 ): Iterable<Uint8Array> {
   const emptied = new Set<MimeEntity>(files);
   const isEmptied = (entity: MimeEntity): boolean => {
     if (files.has(entity)) return true;
     // Visit every child, so that each multipart that becomes empty is removed as a whole.
-    const left = entity.children.filter((child) => !isEmptied(child));
-    const isAll = OPEN.test(entity.contentType.value) && entity.children.length > 0 && left.length === 0;
+    const remaining = entity.children.filter((child) => !isEmptied(child));
+    const isAll =
+      UNPROTECTED_MULTIPART.test(entity.contentType.value) &&
+      entity.children.length > 0 &&
+      remaining.length === 0;
     if (isAll) emptied.add(entity);
     return isAll;
   };
-  if (isEmptied(root)) return [messageFields(root), textPart(word)];
+  if (isEmptied(root)) return [messageFields(root), textPart(notice)];
   const rest = withoutFiles(octets, root, emptied).octets;
   const parsed = parseMime(rest);
   if (parsed.kind !== 'continue') throw new Error('the message cannot be parsed after editing');
   return (
-    withBodyNotice(rest, parsed.mail, word, 'top') ?? prependNotice(rest, parsed.mail, word, newBoundary())
+    withBodyNotice(rest, parsed.mail, notice, 'top') ??
+    prependNotice(rest, parsed.mail, notice, newBoundary())
   );
 }
 
@@ -80,13 +84,13 @@ const textPart = ({ text }: BodyNotice): Uint8Array =>
 function* prependNotice(
   octets: Octets,
   root: MimeEntity,
-  word: BodyNotice,
+  notice: BodyNotice,
   boundary: string,
 ): Generator<Uint8Array> {
   yield messageFields(root);
   yield structuredField('Content-Type', `multipart/mixed; boundary="${boundary}"`);
   yield asciiBytes(`\r\n--${boundary}\r\n`);
-  yield textPart(word);
+  yield textPart(notice);
   yield asciiBytes(`\r\n--${boundary}\r\n`);
   yield contentFields(root, null);
   yield asciiBytes('\r\n');

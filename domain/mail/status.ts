@@ -50,7 +50,7 @@ export async function statusEdits(facts: StatusFacts): Promise<HeaderEdit[]> {
     ...converted.map((what) => `converted=${what}`),
   ].join('; ');
   const protection = statusReport(verdict, entity.header, takenOut, language);
-  const report = oneSpaced([protection, ...conversionNotices(conversions, language)].join(' '));
+  const report = collapseWhitespace([protection, ...conversionNotices(conversions, language)].join(' '));
   const mac = Buffer.from(await facts.mac(macInput(line, report, entity.header))).toString('base64');
   const edits: HeaderEdit[] = [
     { kind: 'append', bytes: structuredField('X-Sealgate-Status', `${line}; mac=${mac}`) },
@@ -71,7 +71,7 @@ export function statusReport(
 ): string {
   const takenText =
     takenOut.length > 0 ? `${statusTexts(language)('report.takenOut')} ${takenOut.join(', ')}.` : '';
-  return oneSpaced(cleanLine(`${statusText(verdict, header, language)} ${takenText}`));
+  return collapseWhitespace(cleanLine(`${statusText(verdict, header, language)} ${takenText}`));
 }
 
 /** A gateway's signature is not reported as `verified`, which means that the sender signed. */
@@ -94,12 +94,12 @@ function tagOf(verdict: Verdict, language: Language, wanted: boolean | 'problems
   const isBad =
     encryption === 'not-opened' || (signature === 'not-verified' && verdict.problem !== 'signed-apart');
   if (wanted === false || (wanted === 'problems' && !isBad)) return '';
-  const closed = isWhollyClosed(verdict) ? 'notOpened' : 'partNotOpened';
+  const closed = isWhollyUndecrypted(verdict) ? 'notOpened' : 'partNotOpened';
   const opened = encryption === 'opened' || verdict.writtenIn ? 'encrypted' : null;
   return subjectTag(language, encryption === 'not-opened' ? closed : opened, signaturePhrase(verdict));
 }
 
-function isWhollyClosed({ layers, left }: Verdict): boolean {
+function isWhollyUndecrypted({ layers, left }: Verdict): boolean {
   const closed = layers.filter((layer) => layer.kind === 'encrypted' && layer.outcome !== 'opened');
   if (closed.length === 0) return left === undefined;
   return closed.some((layer) => layer.kind === 'encrypted' && layer.whole !== false);
@@ -146,7 +146,9 @@ const timeStampWord = (stamp: TimeStampReport): string =>
 const asToken = (text: string): string =>
   text
     .slice(0, 300)
-    .replace(/[^\w.@+:/-]+/g, (odd) => Buffer.from(odd).toString('hex').toUpperCase().replace(/../g, '%$&'));
+    .replace(/[^\w.@+:/-]+/g, (unsafe) =>
+      Buffer.from(unsafe).toString('hex').toUpperCase().replace(/../g, '%$&'),
+    );
 
 function macInput(line: string, report: string, { fields }: Header): Uint8Array {
   const bound = fields.filter((field) => /^(?:message-id|from|date)$/.test(field.key));
@@ -164,22 +166,23 @@ export async function hasOurStatus(header: Header, mac: StatusFacts['mac']): Pro
     fieldsNamed(header, name),
   );
   if (status?.length !== 1 || report?.length !== 1) return false;
-  const [, line, given] = /^(v=1; .*); mac=([A-Za-z0-9+/]+=*)$/.exec(oneSpaced(status[0]!.value)) ?? [];
+  const [, line, given] =
+    /^(v=1; .*); mac=([A-Za-z0-9+/]+=*)$/.exec(collapseWhitespace(status[0]!.value)) ?? [];
   if (line === undefined || given === undefined) return false;
-  const text = oneSpaced(decodeEncodedWords(report[0]!.value));
+  const text = collapseWhitespace(decodeEncodedWords(report[0]!.value));
   return Buffer.from(given, 'base64').equals(await mac(macInput(line, text, header)));
 }
 
 /** Relays may refold header fields. */
-const oneSpaced = (text: string): string => text.replace(/\s+/g, ' ').trim();
+const collapseWhitespace = (text: string): string => text.replace(/\s+/g, ' ').trim();
 
 /** Counts only layers that were decrypted or verified, because an invalid signature protects nothing. */
 function usedAlgorithms({ layers }: Verdict): string[] {
-  const held = layers.flatMap((layer) => {
+  const algorithms = layers.flatMap((layer) => {
     if (layer.kind === 'compressed') return [];
     return ['opened', 'valid', 'gateway'].includes(layer.outcome) ? layer.algorithms : [];
   });
-  return [...new Set(held)];
+  return [...new Set(algorithms)];
 }
 
 function weakAlgorithms(verdict: Verdict): string[] {
@@ -229,26 +232,27 @@ function encryptionTexts({ layers, encryption, signature, left }: Verdict, t: St
 
 function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): string[] {
   const { signature, encryption, signer, problem, onBehalf } = verdict;
-  const who = signer === null ? '' : `${signer.addresses[0] ?? ''} (${signer.name})`;
+  const signerLabel = signer === null ? '' : `${signer.addresses[0] ?? ''} (${signer.name})`;
   const unchecked = signer?.revocationUnchecked ? [t('report.revocationUnchecked')] : [];
-  if (signature === 'valid') return [`${t('report.valid')} ${who}.`, ...unchecked];
+  if (signature === 'valid') return [`${t('report.valid')} ${signerLabel}.`, ...unchecked];
   if (signature === 'gateway') {
     return [t('report.byGateway', { domain: signer?.gatewayOf ?? '' }), ...unchecked];
   }
   if (signature === 'none') return encryption === 'opened' ? [t('report.noSignature')] : [];
   if (onBehalf) {
     const from = parseFrom(header.fields);
-    const names = { signer: who, from: from.ok ? from.address.text : '' };
+    const names = { signer: signerLabel, from: from.ok ? from.address.text : '' };
     return [t('report.onBehalf', names), ...unchecked];
   }
   if (problem === 'revocation-unknown' && signer !== null)
-    return [t('report.revocationUnknown', { signer: who })];
+    return [t('report.revocationUnknown', { signer: signerLabel })];
   if (problem === 'part-only' && signer !== null)
-    return [t('report.partSigned', { signer: who }), ...unchecked];
-  if (problem === 'signed-apart') return [t('report.signedApart', { signer: who })];
-  if (problem === 'around-encryption') return [t('report.signedAround', { signer: who }), ...unchecked];
+    return [t('report.partSigned', { signer: signerLabel }), ...unchecked];
+  if (problem === 'signed-apart') return [t('report.signedApart', { signer: signerLabel })];
+  if (problem === 'around-encryption')
+    return [t('report.signedAround', { signer: signerLabel }), ...unchecked];
   const isOther = problem === 'address-mismatch' || problem === 'gateway-not-trusted';
-  const named = isOther && signer !== null ? `: ${who}` : '';
+  const named = isOther && signer !== null ? `: ${signerLabel}` : '';
   const result = problem === 'issuer-unavailable' ? t('report.notCheckable') : t('report.notVerified');
   return [`${result} ${t(`report.problems.${problem ?? 'malformed'}`)}${named}.`];
 }

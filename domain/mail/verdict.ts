@@ -142,26 +142,27 @@ export const notShown = (layer: LayerReport): LayerReport =>
  */
 export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClosed[] = []): Verdict {
   const signed = layers.filter((layer) => layer.kind === 'signed');
-  const good = (['valid', 'gateway'] as const).find((outcome) =>
+  const trustedOutcome = (['valid', 'gateway'] as const).find((outcome) =>
     signed.some((layer) => layer.outcome === outcome && layer.whole),
   );
-  const green = good && signed.findLast((layer) => layer.outcome === good && layer.whole);
+  const trusted =
+    trustedOutcome && signed.findLast((layer) => layer.outcome === trustedOutcome && layer.whole);
   // An intact signature around the encryption must not hide a bad one.
   const others = signed.filter((layer) => layer.problem !== 'around-encryption');
   const ofSender = others.findLast((layer) => layer.signer !== null && layer.problem !== 'address-mismatch');
   const result =
-    green ?? others.findLast((layer) => layer.onBehalf) ?? ofSender ?? others.at(-1) ?? signed.at(-1);
+    trusted ?? others.findLast((layer) => layer.onBehalf) ?? ofSender ?? others.at(-1) ?? signed.at(-1);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const closed =
     encrypted.some((layer) => layer.outcome !== 'opened') || left.some(({ what }) => what === 'encrypted');
   return {
     layers,
     ...(left.length > 0 ? { left } : {}),
-    signature: good ?? (result ? 'not-verified' : 'none'),
+    signature: trustedOutcome ?? (result ? 'not-verified' : 'none'),
     encryption: closed ? 'not-opened' : encrypted.length === 0 ? 'none' : 'opened',
     signer: result?.signer ?? null,
-    problem: green ? null : (result?.problem ?? (result ? 'part-only' : null)),
-    ...(result?.onBehalf && !green ? { onBehalf: true } : {}),
+    problem: trusted ? null : (result?.problem ?? (result ? 'part-only' : null)),
+    ...(result?.onBehalf && !trusted ? { onBehalf: true } : {}),
     ...(result?.timeStamp && { timeStamp: result.timeStamp }),
   };
 }

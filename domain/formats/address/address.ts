@@ -52,7 +52,7 @@ export function parseMailbox(text: string): AddressResult {
   if (text === '') return refuse('empty');
   if (text.length > ADDRESS_OCTETS_MAX || utf8Length(text) > ADDRESS_OCTETS_MAX) return refuse('too-long');
   if (/[\u0000-\u001f\u007f-\u009f]/.test(text)) return refuse('control-character');
-  if (/[^\x20-\x7e]/.test(text) && isOdd(text)) return refuse('odd-character');
+  if (/[^\x20-\x7e]/.test(text) && hasUnsafeCharacters(text)) return refuse('odd-character');
   if (text.startsWith('@')) return refuse('route');
 
   const quoted = text.startsWith('"') ? readQuoted(text) : null;
@@ -134,7 +134,7 @@ function readQuoted(text: string): { content: string; end: number } | null {
 }
 
 /** Detects replacement characters, non-NFC text (RFC 6532 §3.1), and invisible, unassigned or non-ASCII space characters. */
-function isOdd(text: string): boolean {
+function hasUnsafeCharacters(text: string): boolean {
   return (
     /[\ufffd\p{C}\p{Zl}\p{Zp}]|(?! )\p{Zs}|\p{Default_Ignorable_Code_Point}/u.test(text) ||
     text !== text.normalize('NFC')
@@ -160,12 +160,15 @@ const tables = new WeakMap<readonly Addressed[], ReadonlyMap<string, Addressed>>
  * Returns the first entry with exactly this address. Stages call this once per recipient, so a long list is indexed on
  * first use and must not change afterwards.
  */
-export function withAddress<One extends Addressed>(list: readonly One[], address: string): One | undefined {
+export function withAddress<Item extends Addressed>(
+  list: readonly Item[],
+  address: string,
+): Item | undefined {
   if (list.length <= SHORT_MAX) return list.find((item) => item.address === address);
   let table = tables.get(list);
   if (!table) {
     table = new Map(list.toReversed().map((item) => [item.address, item]));
     tables.set(list, table);
   }
-  return table.get(address) as One | undefined;
+  return table.get(address) as Item | undefined;
 }

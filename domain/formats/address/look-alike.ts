@@ -41,20 +41,20 @@ const LATIN_CONFUSABLE = new Map(
   }),
 );
 
-const known = new Map<string, string>();
+const cache = new Map<string, string>();
 /** Real mail uses few distinct characters. The limit keeps a flood of different ones from growing the cache. */
-const KNOWN_MAX = 5_000;
+const CACHE_SIZE_MAX = 5_000;
 
 /** The skeleton of one character: zero or more lower-case letters. */
 export function skeletonOfCharacter(character: string): string {
-  const found = known.get(character);
+  const found = cache.get(character);
   if (found !== undefined) return found;
   let skeleton = '';
   for (const part of character.normalize('NFKD')) {
     const letter = LATIN_CONFUSABLE.get(part) ?? part.toLowerCase().replace('ß', 'ss').replace('æ', 'ae');
     skeleton += letter.replace(/[^a-z]/g, '');
   }
-  if (known.size < KNOWN_MAX) known.set(character, skeleton);
+  if (cache.size < CACHE_SIZE_MAX) cache.set(character, skeleton);
   return skeleton;
 }
 

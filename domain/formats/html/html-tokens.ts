@@ -17,7 +17,7 @@ const SKIPPED = new Set(
 export function* htmlTokens(html: string): Generator<HtmlToken> {
   let at = 0;
   let textStart = 0;
-  let quotesAreWhole = true; // Until a tag with an unterminated quote is found.
+  let quotesAreBalanced = true; // Until a tag with an unterminated quote is found.
   const lastEnd = html.lastIndexOf('>'); // No tag ends after this position.
   for (let open = html.indexOf('<'); open !== -1; open = html.indexOf('<', at)) {
     const isComment = html.startsWith('<!--', open);
@@ -27,9 +27,9 @@ export function* htmlTokens(html: string): Generator<HtmlToken> {
       const close = html.indexOf('-->', open + 2);
       end = close === -1 ? html.length : close + 2;
     } else if (start !== null && open < lastEnd) {
-      end = endOfTag(html, open, quotesAreWhole);
-      if (end === -1 && quotesAreWhole) {
-        quotesAreWhole = false;
+      end = endOfTag(html, open, quotesAreBalanced);
+      if (end === -1 && quotesAreBalanced) {
+        quotesAreBalanced = false;
         end = endOfTag(html, open, false);
       }
     }

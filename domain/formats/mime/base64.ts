@@ -57,7 +57,7 @@ export function* decodeBase64(pieces: Iterable<Uint8Array>): Generator<Uint8Arra
     const buffer: Buffer = rest.length === 0 ? bufferOver(piece) : Buffer.concat([rest, piece]);
     let at = 0;
     while (at < buffer.length) {
-      const run = slow.isBetweenGroups ? evenLines(buffer, at) : null;
+      const run = slow.isBetweenGroups ? uniformLines(buffer, at) : null;
       const decoded = run === null ? null : nativeDecode(buffer, at, run);
       if (decoded !== null) {
         yield decoded;
@@ -87,7 +87,7 @@ interface Run {
 }
 
 /** The run of CRLF-terminated lines from `at` that are as long as the first, provided that length is a multiple of four. */
-function evenLines(buffer: Buffer, at: number): Run | null {
+function uniformLines(buffer: Buffer, at: number): Run | null {
   const lf = buffer.indexOf(0x0a, at);
   const characters = lf - 1 - at;
   if (lf === -1 || characters < 4 || characters % 4 !== 0) return null;

@@ -2,7 +2,7 @@
 import { decodeCharset } from './encoded-word.ts';
 
 /** RFC 2046 §4.1.2. Text that has no known charset and is not UTF-8 is read in the charset that most mislabelled mail uses. */
-const LAST_RESORT = 'windows-1252';
+const FALLBACK_CHARSET = 'windows-1252';
 /** HTML Standard §13.2.3.2: the declaration must be within the first 1,024 octets. */
 const DECLARATION_OCTETS = 1_024;
 const DECLARED = /<meta[^>]{0,200}charset\s*=\s*["']?\s*([\w.:-]{1,40})/i;
@@ -11,12 +11,12 @@ const DECLARED = /<meta[^>]{0,200}charset\s*=\s*["']?\s*([\w.:-]{1,40})/i;
 export function bodyText(octets: Uint8Array, charset: string, isHtml: boolean): string {
   const named = charset !== '' && charset.toLowerCase() !== 'us-ascii' ? charset : declaredIn(octets, isHtml);
   const text = named === '' ? null : decodeCharset(named, octets);
-  return (text ?? decodeUtf8(octets) ?? decodeCharset(LAST_RESORT, octets)!).replace(/^\ufeff/, '');
+  return (text ?? decodeUtf8(octets) ?? decodeCharset(FALLBACK_CHARSET, octets)!).replace(/^\ufeff/, '');
 }
 
 function declaredIn(octets: Uint8Array, isHtml: boolean): string {
   if (!isHtml) return '';
-  const start = decodeCharset(LAST_RESORT, octets.subarray(0, DECLARATION_OCTETS))!;
+  const start = decodeCharset(FALLBACK_CHARSET, octets.subarray(0, DECLARATION_OCTETS))!;
   const name = DECLARED.exec(start)?.[1] ?? '';
   // A declaration that was readable as ASCII cannot be right about UTF-16.
   return /^utf-?16/i.test(name) ? '' : name;

@@ -118,18 +118,18 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
   const sevenBit = isSevenBit(findings);
   const isText = type.startsWith('text/');
   // Unencoded text with a line that a relay may alter.
-  const endangered =
+  const isAtRisk =
     isText &&
     isIdentity(declared) &&
     (findings.hasFromLine || (purpose === 'openpgp' && findings.hasTrailingSpace));
   // DATA adds a line end to a message that lacks one.
-  const isUnended =
+  const lacksFinalCrlf =
     entity.end === octets.sizeBytes &&
     /^(?:8bit|binary)$/.test(declared) &&
     findings.sizeBytes > 0 &&
     isFile(entity) &&
     !endsWithCrlf(octets, entity.end);
-  if (sevenBit && !endangered && !isUnended) {
+  if (sevenBit && !isAtRisk && !lacksFinalCrlf) {
     const encoding = declared === '8bit' || declared === 'binary' ? '7bit' : null;
     return { steps: null, encoding, sevenBit };
   }
@@ -139,7 +139,7 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
     return { steps: null, encoding: null, sevenBit };
   }
   // A file's line endings are part of its content.
-  const isExact = isFile(entity) && (!isIdentity(declared) || findings.hasBareLineEnd || isUnended);
+  const isExact = isFile(entity) && (!isIdentity(declared) || findings.hasBareLineEnd || lacksFinalCrlf);
   const encoding = isExact && isIdentity(declared) ? 'base64' : encodingFor(declared, findings, isText);
   const transforms: Transform[] = isText && !findings.hasNul && !isExact ? ['crlf'] : [];
   if (encoding !== '7bit') transforms.push(encoding === 'base64' ? 'to-base64' : 'to-quoted-printable');

@@ -53,12 +53,12 @@ export const BOUNDARY_OCTETS_MAX = 200;
 const DELIMITER_LINE_OCTETS_MAX = BOUNDARY_OCTETS_MAX + 104;
 
 /** Fields that occur once in a header and rarely start a line of body text. */
-const NEEDED = new Set(
+const SINGLE_FIELDS = new Set(
   'from to subject message-id mime-version content-type content-transfer-encoding dkim-signature'.split(' '),
 );
-const PEOPLE = new Set(['from', 'to']);
+const ADDRESS_FIELDS = new Set(['from', 'to']);
 /** How many lines to search for those fields. */
-const ODD_LINES_MAX = 20;
+const LOOKAHEAD_LINES_MAX = 20;
 
 /** The lower-case names of all fields that start in these lines. */
 const fieldNames = (lines: Uint8Array): string[] =>
@@ -135,7 +135,7 @@ export class DelimiterReader {
       }
       if (line === start && isMailboxLine(this.#view(line, end))) mailboxLineEnd = end;
       else if (line === start || !isBlank(first)) {
-        if (!beginsField(this.#view(line, end)) && !this.#headerGoesOn(start, line, end)) {
+        if (!beginsField(this.#view(line, end)) && !this.#headerContinues(start, line, end)) {
           const headerEnd = line === mailboxLineEnd ? start : line; // `From` was the start of a sentence.
           return { headerEnd, bodyStart: headerEnd, ended: false, textFollows: true, delimiter: null };
         }
@@ -151,15 +151,16 @@ export class DelimiterReader {
    * Decides whether the non-field line [odd, from) is a damaged header line (a field broken in two) rather than the
    * first line of the body. That is assumed if a once-only field that has not been seen yet follows soon.
    */
-  #headerGoesOn(start: number, odd: number, from: number): boolean {
+  #headerContinues(start: number, odd: number, from: number): boolean {
     const seen = new Set(fieldNames(this.#view(start, odd)));
     let line = odd;
     let end = from;
-    for (let lines = 0; lines < ODD_LINES_MAX; lines += 1) {
+    for (let lines = 0; lines < LOOKAHEAD_LINES_MAX; lines += 1) {
       const text = latin1Text(this.#view(line, end));
       if (/^(?:--|\r?\n)/.test(text)) return false; // A part delimiter, or the end of the header.
       const [name = ''] = fieldNames(this.#view(line, end));
-      if (NEEDED.has(name) && !seen.has(name) && (!PEOPLE.has(name) || text.includes('@'))) return true;
+      if (SINGLE_FIELDS.has(name) && !seen.has(name) && (!ADDRESS_FIELDS.has(name) || text.includes('@')))
+        return true;
       const lf = this.#lineFeedFrom(end, start);
       if (lf < 0) return false;
       line = end;

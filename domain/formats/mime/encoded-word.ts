@@ -88,7 +88,7 @@ const standardLabel = (charset: string): string =>
 export function decodeCharset(charset: string, bytes: Uint8Array): string | null {
   try {
     const decoder = new TextDecoder(standardLabel(charset));
-    return decoder.decode(decoder.encoding === 'iso-2022-jp' ? withoutIdleEscapes(bytes) : bytes);
+    return decoder.decode(decoder.encoding === 'iso-2022-jp' ? withoutRedundantEscapes(bytes) : bytes);
   } catch {
     return null; // RangeError: the platform does not know the label.
   }
@@ -99,7 +99,7 @@ export function decodeCharset(charset: string, bytes: Uint8Array): string | null
  * U+FFFD. They occur wherever two encoded words are joined, because each word switches back to ASCII at its end (RFC
  * 2047 §3).
  */
-function withoutIdleEscapes(bytes: Uint8Array): Buffer {
+function withoutRedundantEscapes(bytes: Uint8Array): Buffer {
   return Buffer.from(latin1Text(bytes).replace(/\x1b[($][@BIJ](?=\x1b[($][@BIJ])/g, ''), 'latin1');
 }
 

@@ -121,17 +121,17 @@ export function* lineEndsToCrlf(pieces: Iterable<Uint8Array>): Generator<Uint8Ar
 /** Whether any line is longer than relays accept (RFC 5322 §2.1.1). On typical mail it reads only one octet in hundreds. */
 export function hasLongLine(pieces: Iterable<Uint8Array>): boolean {
   /** How many octets of the current line were in earlier chunks. */
-  let begun = 0;
+  let carried = 0;
   for (const piece of pieces) {
     const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
-    let start = -begun;
+    let start = -carried;
     while (octets.length - start >= WITH_LINE_END_MAX) {
       const end = octets.lastIndexOf(LF, start + WITH_LINE_END_MAX - 1);
       if (end < Math.max(start, 0)) return true;
       start = end + 1;
     }
     const last = octets.lastIndexOf(LF);
-    begun = octets.length - (last < 0 ? start : last + 1);
+    carried = octets.length - (last < 0 ? start : last + 1);
   }
-  return begun > WITH_LINE_END_MAX - 2;
+  return carried > WITH_LINE_END_MAX - 2;
 }

@@ -139,7 +139,7 @@ const LINE_MUST = 998;
  * ASCII. Parsing and decoding the result yields the same text.
  */
 export function textField(name: string, text: string): Uint8Array {
-  refuseControls(text);
+  assertNoControls(text);
   const plain =
     isAscii(text) && !text.includes('=?') && text.trim() === text && !/ {2}|[^ ]{900}|\t/.test(text);
   return writeField(name, plain ? text : encodeWords(text));
@@ -147,32 +147,34 @@ export function textField(name: string, text: string): Uint8Array {
 
 /** Writes a structured field (addresses, parameters). The value must be ASCII; it is folded at spaces and not otherwise changed. */
 export function structuredField(name: string, value: string): Uint8Array {
-  refuseControls(value);
+  assertNoControls(value);
   if (!isAscii(value)) throw new HeaderFieldRefused('not-ascii');
   return writeField(name, value);
 }
 
 /** Like `structuredField`, but allows UTF-8 for addresses that have no ASCII form (RFC 6532). */
 export function utf8Field(name: string, value: string): Uint8Array {
-  refuseControls(value);
+  assertNoControls(value);
   return writeField(name, value);
 }
 
 /** Writes a field with one canonical address. UTF-8 is kept (RFC 6532), for messages sent with SMTPUTF8. */
 export function addressField(name: string, address: string): Uint8Array {
-  refuseControls(address);
+  assertNoControls(address);
   return writeField(name, `<${address}>`);
 }
 
 /** Like `addressField`, with a display name (RFC 5322 §3.4) that is quoted, or encoded (RFC 2047 §5) if it is not ASCII. */
-export function namedAddressField(name: string, person: string, address: string): Uint8Array {
-  refuseControls(person);
-  refuseControls(address);
-  const phrase = isAscii(person) ? `"${person.replace(/["\\]/g, '\\$&')}"` : encodeWords(person);
+export function namedAddressField(name: string, displayName: string, address: string): Uint8Array {
+  assertNoControls(displayName);
+  assertNoControls(address);
+  const phrase = isAscii(displayName)
+    ? `"${displayName.replace(/["\\]/g, '\\$&')}"`
+    : encodeWords(displayName);
   return writeField(name, `${phrase} <${address}>`);
 }
 
-function refuseControls(text: string): void {
+function assertNoControls(text: string): void {
   if (/[\r\n\u2028\u2029\u0085]/.test(text)) throw new HeaderFieldRefused('line-break');
   if (/[\u0000-\u0008\u000b-\u001f\u007f]/.test(text)) throw new HeaderFieldRefused('control-character');
 }

@@ -145,17 +145,17 @@ function decodeMultipart(writer: Writer, entity: MimeEntity): boolean {
 function writeHeader(writer: Writer, entity: MimeEntity, fieldsEnd: number): void {
   const lines = [...entity.header.fields, ...entity.header.malformed].sort((a, b) => a.start - b.start);
   const guessed = guessedContentType(writer.octets, entity);
-  let toGuess = guessed !== null;
+  let needsGuess = guessed !== null;
   for (const line of lines) {
     if (line.start >= fieldsEnd) return;
-    if (toGuess && line instanceof HeaderField && line.key === 'content-type') {
+    if (needsGuess && line instanceof HeaderField && line.key === 'content-type') {
       writer.write(guessed!);
-      toGuess = false;
+      needsGuess = false;
       continue;
     }
-    const tidy = line instanceof HeaderField ? normaliseField(line) : line.raw;
-    if (tidy === line.raw) writer.copy(line.start, line.end);
-    else writer.write(tidy);
+    const normalised = line instanceof HeaderField ? normaliseField(line) : line.raw;
+    if (normalised === line.raw) writer.copy(line.start, line.end);
+    else writer.write(normalised);
   }
 }
 
@@ -163,12 +163,12 @@ function writeHeader(writer: Writer, entity: MimeEntity, fieldsEnd: number): voi
 function guessedContentType(octets: Octets, entity: MimeEntity): Uint8Array | null {
   const { contentType, defects, bodyStart, end } = entity;
   const parameters = new Map(contentType.parameters);
-  const isUnread =
+  const isUnparsed =
     contentType.value.startsWith('multipart/') &&
     entity.children.length === 0 &&
     end > bodyStart &&
     (defects.includes('boundary-missing') || defects.includes('no-parts'));
-  if (!isUnread) {
+  if (!isUnparsed) {
     if (!defects.includes('content-type-guessed')) return null;
     return structuredField('Content-Type', formatParameterised(contentType.value, parameters));
   }

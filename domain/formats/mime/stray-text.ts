@@ -26,8 +26,10 @@ export interface StrayTexts {
 }
 
 export function strayTexts(octets: Octets, entity: MimeEntity): StrayTexts | null {
-  const odd = entity.header.malformed.filter(({ raw }) => !isMailboxLine(raw)).map(({ raw }) => raw);
-  const before: Uint8Array[] = odd.length > 0 ? [Buffer.concat(odd)] : [];
+  const malformedLines = entity.header.malformed
+    .filter(({ raw }) => !isMailboxLine(raw))
+    .map(({ raw }) => raw);
+  const before: Uint8Array[] = malformedLines.length > 0 ? [Buffer.concat(malformedLines)] : [];
   const isMultipart = entity.children.length > 0 && entity.contentType.value.startsWith('multipart/');
   const boundary = entity.contentType.parameters.get('boundary') ?? '';
   // Without the empty line, the text after the header was not written as a preamble.

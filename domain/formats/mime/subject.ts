@@ -68,7 +68,7 @@ export function withoutCommands(subject: string, commands: ReadonlySet<string>):
   let rest = subject;
   // `{sec{secure}ure}` becomes a command once the inner one is removed.
   for (let depth = 0; depth < DEPTH_MAX; depth += 1) {
-    const next = withoutWhole(rest, commands);
+    const next = removeCommandsOnce(rest, commands);
     if (next === rest) return rest;
     rest = next;
   }
@@ -77,7 +77,7 @@ export function withoutCommands(subject: string, commands: ReadonlySet<string>):
 
 const DEPTH_MAX = 10; // Deeper nesting can only be an attempt to smuggle a command through.
 
-function withoutWhole(subject: string, commands: ReadonlySet<string>): string {
+function removeCommandsOnce(subject: string, commands: ReadonlySet<string>): string {
   const rest = subject
     .replace(COMMAND, (whole, word: string) => (isCommand(commandWord(word), commands) ? '' : whole))
     .replace(BRACKETED, (whole, word: string) => (commands.has(bracketedWord(word)) ? '' : whole));

@@ -32,10 +32,11 @@ export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX):
     );
     return structuredField(field.name, formatParameterised(parsed.value, parameters));
   }
-  if (PEOPLE.test(field.key)) return utf8Field(field.name, breakable(asciiAddresses(value)));
-  if (IDS.test(field.key)) return structuredField(field.name, breakable(value.replace(/[^\0-\x7f]+/gu, hex)));
-  const staysAsWritten = isStructured(field.key) ? isAscii(value) : isAscii(text) && !isUnbroken(value);
-  return structuredField(field.name, staysAsWritten ? breakable(value) : encodeWordsOnce(value));
+  if (ADDRESS_FIELDS.test(field.key)) return utf8Field(field.name, makeFoldable(asciiAddresses(value)));
+  if (ID_FIELDS.test(field.key))
+    return structuredField(field.name, makeFoldable(value.replace(/[^\0-\x7f]+/gu, hex)));
+  const staysAsWritten = isStructured(field.key) ? isAscii(value) : isAscii(text) && !hasOverlongWord(value);
+  return structuredField(field.name, staysAsWritten ? makeFoldable(value) : encodeWordsOnce(value));
 }
 
 /** The common case: a single ASCII line that ends with CRLF. */
@@ -49,9 +50,9 @@ function isShortLine(raw: Uint8Array, octetsMax: number): boolean {
 const NAME_CHARACTERS_MAX = 100;
 const BLANKS_MAX = 50;
 const PARAMETERISED = /^content-(?:type|disposition)$/;
-const PEOPLE =
+const ADDRESS_FIELDS =
   /^(?:resent-)?(?:from|sender|reply-to|to|cc|bcc)$|^(?:disposition-notification|return-receipt|errors|mail-followup|mail-reply)-to$/;
-const IDS = /^(?:resent-)?message-id$|^(?:in-reply-to|references|content-id)$/;
+const ID_FIELDS = /^(?:resent-)?message-id$|^(?:in-reply-to|references|content-id)$/;
 /** Fields whose syntax encoded words would break. */
 const isStructured = (key: string): boolean =>
   /^(?:received|return-path|date|mime-version|autocrypt|openpgp|authentication-results)$|^(?:arc|dkim|list|content|x-ms|x-sealgate)-|-signature$/.test(
@@ -99,13 +100,13 @@ const asciiDomain = (text: string): string =>
     return ascii === '' ? whole : `@${ascii}`;
   });
 
-const UNBROKEN_MAX = 900;
-const isUnbroken = (value: string): boolean =>
-  (value.match(/\S+/gu) ?? []).some((word) => word.length >= UNBROKEN_MAX);
+const WORD_LENGTH_MAX = 900;
+const hasOverlongWord = (value: string): boolean =>
+  (value.match(/\S+/gu) ?? []).some((word) => word.length >= WORD_LENGTH_MAX);
 
 /** Inserts white space for folding where the syntax allows it and, failing that, anywhere, as any relay would. */
-function breakable(value: string): string {
-  if (!isUnbroken(value)) return value;
+function makeFoldable(value: string): string {
+  if (!hasOverlongWord(value)) return value;
   const spaced = value.replace(/\\.|"(?:[^"\\]|\\.)*"|,(?=\S)|>(?=<)|;(?=\S)/gu, (found) =>
     found.length === 1 ? `${found} ` : found,
   );

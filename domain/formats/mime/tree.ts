@@ -112,7 +112,7 @@ class TreeReader {
       multipart.defects = multipart.defects.filter((defect) => defect !== settled);
       next = null;
       const isDigest = multipart.contentType.value === 'multipart/digest'; // RFC 2046 §5.1.5
-      if (delimiter.closes) this.#forget(multipart);
+      if (delimiter.closes) this.#releaseBoundary(multipart);
       else next = this.#openEntity(isDigest ? 'message/rfc822' : 'text/plain');
     }
     this.#endInside(null, this.#sizeBytes);
@@ -181,12 +181,12 @@ class TreeReader {
         entity.preambleEnd = entity.end;
         entity.epilogueStart = entity.end;
       } else if (entity.defects.includes('not-closed')) entity.epilogueStart = entity.end;
-      this.#forget(entity);
+      this.#releaseBoundary(entity);
     }
   }
 
   /** Deactivates the multipart's boundary. */
-  #forget(multipart: Draft): void {
+  #releaseBoundary(multipart: Draft): void {
     const boundary = boundaryOf(multipart);
     const waiting = this.#awaited.get(boundary);
     if (waiting?.at(-1) !== multipart) return;

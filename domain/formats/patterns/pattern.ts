@@ -37,7 +37,7 @@ function compileAddress(pattern: string): Matcher {
   const regexp = compileRegExp(pattern);
   if (regexp) return regexp;
   if (/[*?]/.test(pattern)) {
-    const matches = compileJokers(pattern);
+    const matches = compileWildcardAddress(pattern);
     return (value) => matches(lowerCase(value));
   }
   if (pattern.lastIndexOf('@') > 0) return (value) => lowerCase(value) === pattern;
@@ -53,7 +53,7 @@ function compileMany(patterns: readonly string[]): Matcher {
   for (const pattern of patterns) {
     const regexp = compileRegExp(pattern);
     if (regexp) others.push(regexp);
-    else if (/[*?]/.test(pattern)) others.push(compileJokers(pattern));
+    else if (/[*?]/.test(pattern)) others.push(compileWildcardAddress(pattern));
     else if (pattern.startsWith('.')) parents.add(pattern);
     else if (pattern.lastIndexOf('@') > 0) exact.add(pattern);
     else domains.add(pattern.slice(pattern.indexOf('@') + 1));
@@ -62,19 +62,21 @@ function compileMany(patterns: readonly string[]): Matcher {
     const address = lowerCase(value);
     if (exact.has(address)) return true;
     const domain = domainOf(address);
-    return domains.has(domain) || isBelow(domain, parents) || others.some((matches) => matches(address));
+    return (
+      domains.has(domain) || isSubdomainOf(domain, parents) || others.some((matches) => matches(address))
+    );
   };
 }
 
 /** `parents` begin with a dot. */
-function isBelow(domain: string, parents: ReadonlySet<string>): boolean {
+function isSubdomainOf(domain: string, parents: ReadonlySet<string>): boolean {
   if (parents.size === 0) return false;
   for (let dot = domain.indexOf('.'); dot !== -1; dot = domain.indexOf('.', dot + 1))
     if (parents.has(domain.slice(dot))) return true;
   return false;
 }
 
-function compileJokers(pattern: string): Matcher {
+function compileWildcardAddress(pattern: string): Matcher {
   if (pattern.startsWith('.')) return domainMatcher(`*${pattern}`);
   if (!pattern.includes('@')) return domainMatcher(pattern);
   return pattern.startsWith('@') ? domainMatcher(pattern.slice(1)) : wildcard(pattern);

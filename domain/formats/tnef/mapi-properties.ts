@@ -40,7 +40,7 @@ export class MapiProperties {
         throw new TnefError('it has a property of an unknown type');
       const count = isVariable || (tag & MULTIPLE) !== 0 ? from.u32() : 1;
       for (let i = 0; i < count; i += 1) {
-        const value = fixedBytes === undefined ? sized(from) : from.take(fixedBytes);
+        const value = fixedBytes === undefined ? readSizedValue(from) : from.take(fixedBytes);
         if (i === 0 && !this.#byId.has(key)) this.#byId.set(key, { type, value });
       }
     }
@@ -54,7 +54,7 @@ export class MapiProperties {
     const { type, value } = found;
     if (type !== TYPE.unicode && type !== TYPE.string8) return '';
     const text = type === TYPE.unicode ? value.toString('utf16le') : decodeCodePage(this.#codePage, value);
-    return withoutEnd(text);
+    return truncateAtNul(text);
   }
 
   /** The raw value of a binary or 8-bit string property. */
@@ -96,7 +96,7 @@ const EPOCH_MS = 11_644_473_600_000;
 const YEAR_3000_MS = 32_503_680_000_000;
 
 /** Cuts a string at its terminating NUL. */
-export const withoutEnd = (text: string): string => {
+export const truncateAtNul = (text: string): string => {
   const end = text.indexOf('\0');
   return end < 0 ? text : text.slice(0, end);
 };
@@ -107,10 +107,10 @@ export const named = (set: string, id: number): string => `${set}/${id}`;
 function namedKey(from: ByteCursor): string {
   const set = from.take(GUID_BYTES).toString('hex');
   if (from.u32() === 0) return named(set, from.u32());
-  return `${set}/"${withoutEnd(sized(from).toString('utf16le'))}"`;
+  return `${set}/"${truncateAtNul(readSizedValue(from).toString('utf16le'))}"`;
 }
 
-function sized(from: ByteCursor): Buffer {
+function readSizedValue(from: ByteCursor): Buffer {
   const sizeBytes = from.u32();
   const value = from.take(sizeBytes);
   from.take(Math.min(-sizeBytes & 3, from.left)); // The last value may lack its padding.

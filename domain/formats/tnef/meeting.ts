@@ -56,25 +56,25 @@ export const isCounterProposal = ({ properties }: OutlookMessage): boolean =>
 /** Null if data that iCalendar requires is missing. */
 export function meetingOf(
   { messageClass, subject, text, properties }: OutlookMessage,
-  people: MailParticipants,
+  participants: MailParticipants,
 ): Meeting | null {
   const kind = KINDS.find(([pattern]) => pattern.test(messageClass));
   const start = properties.timeMs(PROPERTY.start);
   const end = properties.timeMs(PROPERTY.end);
   const id = uidOf(properties.octets(PROPERTY.cleanId) ?? properties.octets(PROPERTY.id));
-  if (!kind || start === null || end === null || id === null || people.author === '') return null;
+  if (!kind || start === null || end === null || id === null || participants.author === '') return null;
   if (properties.isTrue(PROPERTY.isSeries) || properties.isTrue(PROPERTY.isException)) return null;
   const [, method, answer] = kind;
-  const organizer = method === 'REPLY' ? people.to[0] : people.author;
+  const organizer = method === 'REPLY' ? participants.to[0] : participants.author;
   if (organizer === undefined) return null;
   const attendee = (address: string, role: string) =>
     `ATTENDEE;ROLE=${role};PARTSTAT=${answer}${method === 'REQUEST' ? ';RSVP=TRUE' : ''}:mailto:${address}`;
   const attendees =
     method === 'REPLY'
-      ? [attendee(people.author, 'REQ-PARTICIPANT')]
+      ? [attendee(participants.author, 'REQ-PARTICIPANT')]
       : [
-          ...people.to.map((address) => attendee(address, 'REQ-PARTICIPANT')),
-          ...people.cc.map((address) => attendee(address, 'OPT-PARTICIPANT')),
+          ...participants.to.map((address) => attendee(address, 'REQ-PARTICIPANT')),
+          ...participants.cc.map((address) => attendee(address, 'OPT-PARTICIPANT')),
         ];
   const location = properties.text(PROPERTY.location);
   const lines = [

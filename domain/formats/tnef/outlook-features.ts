@@ -22,11 +22,12 @@ const ORDINARY =
   /^(?:IPM(?:\.(?:Note(?:\.(?:Rules|SMIME)\b.*)?|Post|Document(?:\..*)?|Microsoft Mail\.Note))?)?$/i;
 
 /** Lists the features as phrases for the trace, including those of attached messages. */
-export function outlookOnlyFeatures(message: OutlookMessage, people: MailParticipants): string[] {
+export function outlookOnlyFeatures(message: OutlookMessage, participants: MailParticipants): string[] {
   const { properties, messageClass, files } = message;
   const features: string[] = [];
   if (isMeeting(message)) {
-    if (meetingOf(message, people) === null) features.push('a meeting that is a series, or not complete');
+    if (meetingOf(message, participants) === null)
+      features.push('a meeting that is a series, or not complete');
     else if (isCounterProposal(message)) features.push('a proposed new time');
   } else if (!ORDINARY.test(messageClass))
     features.push(`an item of the kind ${cleanLine(messageClass).slice(0, 60)}`);
@@ -35,7 +36,7 @@ export function outlookOnlyFeatures(message: OutlookMessage, people: MailPartici
   if (votingOptions(message)?.length !== 0) features.push('voting buttons');
   if (voteOf(message) !== '') features.push('a vote');
   const attached = files.flatMap((file) => (file.kind === 'message' ? [file.message] : []));
-  return [...features, ...attached.flatMap((inner) => outlookOnlyFeatures(inner, people))];
+  return [...features, ...attached.flatMap((inner) => outlookOnlyFeatures(inner, participants))];
 }
 
 /** The option that the sender chose; empty when the message is not a vote. */

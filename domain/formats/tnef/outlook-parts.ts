@@ -76,8 +76,8 @@ export function mixed(parts: readonly (Part | null)[], settings: PartSettings): 
 }
 
 function oneOf(type: string, parts: readonly (Part | null)[], settings: PartSettings): Part | null {
-  const there = parts.filter((part) => part !== null);
-  return there.length > 1 ? joined(type, there, settings) : (there[0] ?? null);
+  const present = parts.filter((part) => part !== null);
+  return present.length > 1 ? joined(type, present, settings) : (present[0] ?? null);
 }
 
 function joined(type: string, parts: readonly Part[], { newBoundary }: PartSettings): Part {
@@ -123,9 +123,9 @@ function filePart(
   const name = cleanLine(file.name);
   const named = name === '' ? [] : ([['name', name]] as const);
   const type = formatParameterised(mediaTypeOf(file.mediaType, name, settings), named);
-  const filed = name === '' ? [] : ([['filename', name]] as const);
+  const fileName = name === '' ? [] : ([['filename', name]] as const);
   return entity(
-    [['Content-Type', type], ...id, ['Content-Disposition', formatParameterised(disposition, filed)]],
+    [['Content-Type', type], ...id, ['Content-Disposition', formatParameterised(disposition, fileName)]],
     file.octets,
   );
 }

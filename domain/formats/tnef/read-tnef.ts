@@ -9,7 +9,7 @@ import { Buffer } from 'node:buffer';
 import { ByteCursor, TnefError } from './byte-cursor.ts';
 import { charsetOfCodePage, decodeCodePage, WESTERN } from './code-page.ts';
 import { decompressRtf } from './compressed-rtf.ts';
-import { MapiProperties, withoutEnd } from './mapi-properties.ts';
+import { MapiProperties, truncateAtNul } from './mapi-properties.ts';
 import type { OutlookFile, OutlookHtml, OutlookMessage, OutlookPerson } from './outlook-message.ts';
 import { readRtfBody } from './rtf-body.ts';
 
@@ -59,7 +59,7 @@ const FILES_MAX = 1_000;
  */
 const DEPTH_MAX = 10;
 /** Enough for a message to a whole company, at a few hundred octets per recipient. */
-const PEOPLE_MAX = 10_000;
+const RECIPIENTS_MAX = 10_000;
 
 interface FileDraft {
   title: string;
@@ -98,14 +98,14 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
     if (attribute === ATTRIBUTE.codePage && data.length >= 4) codePage = data.readUInt32LE(0) || WESTERN;
     else if (attribute === ATTRIBUTE.messageProperties)
       properties = new MapiProperties(codePage).read(new ByteCursor(data));
-    else if (attribute === ATTRIBUTE.recipients) people = peopleIn(data, codePage);
+    else if (attribute === ATTRIBUTE.recipients) people = readRecipients(data, codePage);
     else if (attribute === ATTRIBUTE.attachRenderData) {
       if (files.length >= FILES_MAX) throw new TnefError(`it has more than ${FILES_MAX} files`);
       files.push({ title: '', content: null, properties: null });
     } else if (!takeFilePart(files.at(-1), attribute, data, codePage)) texts.set(attribute, data);
   }
   const textOf = (attribute: number) =>
-    withoutEnd(decodeCodePage(codePage, texts.get(attribute) ?? Buffer.alloc(0)));
+    truncateAtNul(decodeCodePage(codePage, texts.get(attribute) ?? Buffer.alloc(0)));
   const notRead: string[] = [];
   const body = bodyOf({ properties, text: textOf(ATTRIBUTE.body), codePage, notRead, budget });
   return {
@@ -132,14 +132,14 @@ function takeFilePart(
   if (file === undefined) return false;
   if (attribute === ATTRIBUTE.attachData) file.content = data;
   else if (attribute === ATTRIBUTE.attachTitle || attribute === ATTRIBUTE.attachTransportName)
-    file.title ||= withoutEnd(decodeCodePage(codePage, data));
+    file.title ||= truncateAtNul(decodeCodePage(codePage, data));
   else if (attribute === ATTRIBUTE.attachProperties)
     file.properties = new MapiProperties(codePage).read(new ByteCursor(data));
   else return false;
   return true;
 }
 
-interface Reading {
+interface ReadContext {
   readonly budget: TnefBudget;
   readonly depth: number;
   readonly notRead: string[];
@@ -147,7 +147,7 @@ interface Reading {
 
 function fileOf(
   { title, content, properties }: FileDraft,
-  { budget, depth, notRead }: Reading,
+  { budget, depth, notRead }: ReadContext,
 ): OutlookFile[] {
   const name =
     properties?.text(PROPERTY.attachLongName) || title || properties?.text(PROPERTY.attachName) || '';
@@ -209,12 +209,12 @@ function htmlOf(properties: MapiProperties, codePage: number): OutlookHtml | nul
 }
 
 /** [MS-OXTNEF] §2.1.3.5.1: one property list per recipient. */
-function peopleIn(data: Buffer, codePage: number): OutlookPerson[] {
+function readRecipients(data: Buffer, codePage: number): OutlookPerson[] {
   const from = new ByteCursor(data);
   const count = from.u32();
   const people: OutlookPerson[] = [];
   for (let i = 0; i < count; i += 1) {
-    if (i >= PEOPLE_MAX) throw new TnefError(`it has more than ${PEOPLE_MAX} recipients`);
+    if (i >= RECIPIENTS_MAX) throw new TnefError(`it has more than ${RECIPIENTS_MAX} recipients`);
     const item = new MapiProperties(codePage).read(from);
     const type = (item.number(PROPERTY.recipientType) ?? 1) & 0xf;
     const address = item.text(PROPERTY.smtpAddress) || item.text(PROPERTY.emailAddress);

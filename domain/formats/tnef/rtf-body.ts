@@ -20,7 +20,7 @@ const HEADER_OCTETS = 4_096;
 /** Throws TnefError. */
 export function readRtfBody(rtf: Buffer): RtfBody {
   const origin = originOf(rtf);
-  const writer = origin === 'rich' ? new PageWriter() : new PlainWriter();
+  const writer = origin === 'rich' ? new HtmlWriter() : new PlainWriter();
   const reader = new RtfReader(writer);
   writer.colours = reader.colours;
   reader.read(rtf);
@@ -74,7 +74,7 @@ const escaped = (text: string): string =>
   text.replace(/[&<>"]/g, (c) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;' })[c] ?? '&quot;');
 
 /** Renders paragraphs, tables, links and character formatting as HTML. */
-class PageWriter implements RtfWriter {
+class HtmlWriter implements RtfWriter {
   colours: readonly (string | null)[] = [];
   readonly #out = new Pieces();
   #line = '';

@@ -74,7 +74,7 @@ export class RtfReader {
   readonly #writer: RtfWriter;
   readonly #fonts = new Map<number, number>();
   readonly #outer: State[] = [];
-  #now: State = { destination: 'text', font: -1, substitute: 1, forRtfOnly: false, look: PLAIN };
+  #state: State = { destination: 'text', font: -1, substitute: 1, forRtfOnly: false, look: PLAIN };
   #codePage = WESTERN;
   /** The octets of the current run. They are decoded together, because a character may span several. */
   #octets: Buffer[] = [];
@@ -109,21 +109,21 @@ export class RtfReader {
     this.#isStarred = false;
     if (kind === 'open') {
       if (this.#outer.length >= DEPTH_MAX) throw new TnefError('its text is nested too deep');
-      this.#outer.push({ ...this.#now });
+      this.#outer.push({ ...this.#state });
       return;
     }
     if (this.#linkDepth === this.#outer.length && this.#linkDepth > 0) {
       this.#linkDepth = 0;
       this.#writer.endLink();
     }
-    this.#now = this.#outer.pop() ?? this.#now;
+    this.#state = this.#outer.pop() ?? this.#state;
   }
 
   #takeText(given: Buffer): void {
     const octets = given.subarray(Math.min(this.#toSkip, given.length));
     this.#toSkip -= given.length - octets.length;
     if (octets.length === 0) return;
-    if (this.#now.destination === 'colours') this.#endColours(octets);
+    if (this.#state.destination === 'colours') this.#endColours(octets);
     else {
       this.#joinSingle();
       this.#octets.push(octets);
@@ -151,7 +151,7 @@ export class RtfReader {
 
   /** Returns true if the word changes the group's destination. */
   #takeDestination(word: string, isStarred: boolean): boolean {
-    const { destination } = this.#now;
+    const { destination } = this.#state;
     if (destination === 'skipped') return true;
     if (word === 'pict' || word === 'object') this.hasPictures = true;
     let next: Destination | null = null;
@@ -163,7 +163,7 @@ export class RtfReader {
     if (word === 'fldrslt') this.#beginLink();
     if (next === null) return false;
     if (next === 'field') this.#field = '';
-    this.#now.destination = next;
+    this.#state.destination = next;
     return true;
   }
 
@@ -176,7 +176,7 @@ export class RtfReader {
   }
 
   #takeFormat(word: string, parameter: number | null): void {
-    const state = this.#now;
+    const state = this.#state;
     const isOn = parameter !== 0;
     const { look: style } = state;
     if (word === 'fromhtml') this.origin = 'html';
@@ -198,11 +198,11 @@ export class RtfReader {
     else if (word === 'fs') state.look = { ...style, size: parameter ?? 0 };
     else if (word === 'cf') state.look = { ...style, colour: parameter ?? 0 };
     else if (CHARACTERS[word] !== undefined) this.#write(CHARACTERS[word]);
-    else if (MARKS.has(word) && this.#isSeen()) this.#mark(word);
+    else if (MARKS.has(word) && this.#isVisible()) this.#mark(word);
   }
 
   #mark(word: string): void {
-    if (this.#now.destination !== 'html') this.#writer.mark(word);
+    if (this.#state.destination !== 'html') this.#writer.mark(word);
     else if (word === 'par' || word === 'line') this.#write('\r\n');
     else if (word === 'tab') this.#write('\t');
   }
@@ -211,7 +211,7 @@ export class RtfReader {
     if (this.#toSkip > 0) this.#toSkip = 0;
     this.#flush();
     const unit = String.fromCharCode(parameter & 0xffff);
-    this.#toSkip = this.#now.substitute;
+    this.#toSkip = this.#state.substitute;
     // The halves of a surrogate pair arrive one after the other.
     if (/[\ud800-\udbff]/.test(unit)) this.#surrogate = unit;
     else {
@@ -231,18 +231,18 @@ export class RtfReader {
     const octets = this.#octets.length === 1 ? this.#octets[0]! : Buffer.concat(this.#octets);
     this.#octets = [];
     // [MS-OXRTFEX] §2.1.3.1.4: tags use the document's code page, and text uses that of its font.
-    const own = this.#now.destination === 'html' ? undefined : this.#fonts.get(this.#now.font);
+    const own = this.#state.destination === 'html' ? undefined : this.#fonts.get(this.#state.font);
     this.#write(decodeCodePage(own ?? this.#codePage, octets));
   }
 
-  #isSeen(): boolean {
-    const { destination, forRtfOnly } = this.#now;
+  #isVisible(): boolean {
+    const { destination, forRtfOnly } = this.#state;
     return destination === 'html' || (destination === 'text' && !forRtfOnly);
   }
 
   #write(text: string): void {
-    if (this.#now.destination === 'field') this.#field += text;
-    else if (this.#isSeen()) this.#writer.text(text, this.#now.look, this.#now.destination === 'html');
+    if (this.#state.destination === 'field') this.#field += text;
+    else if (this.#isVisible()) this.#writer.text(text, this.#state.look, this.#state.destination === 'html');
   }
 
   /** Each colour ends with a semicolon; the first one is often empty. */

@@ -56,7 +56,7 @@ export const isKeptWinmail = (entity: MimeEntity): boolean =>
   isWinmail(entity) && firstValue(entity.header, 'content-description') === KEPT;
 
 /** Unpacking such a message again would duplicate its text and files. */
-export function isUnpackedBefore(root: MimeEntity): boolean {
+export function isAlreadyUnpacked(root: MimeEntity): boolean {
   const files = [...entitiesOf(root)].filter(isWinmail);
   return files.length > 0 && files.every(isKeptWinmail);
 }
@@ -103,7 +103,10 @@ export function unpackMail(octets: Octets, root: MimeEntity, settings: UnpackSet
   };
 }
 
-const left = (why: string): Unpacked => ({ changes: [], note: `winmail.dat stays as it is: ${why}` });
+const leftUnchanged = (why: string): Unpacked => ({
+  changes: [],
+  note: `winmail.dat stays as it is: ${why}`,
+});
 
 interface Change {
   readonly start: number;
@@ -118,7 +121,7 @@ interface Unpacked {
   readonly kept?: OutlookMessage;
 }
 
-const TOO_MANY = left(`the mail has more than ${FILES_MAX} of them`);
+const TOO_MANY = leftUnchanged(`the mail has more than ${FILES_MAX} of them`);
 
 function rewritten(octets: Octets, changes: readonly Change[]): Octets {
   const parts: Octets[] = [];
@@ -156,14 +159,14 @@ function placesIn(root: MimeEntity, insideSignatures: boolean): Place[] {
 }
 
 function unpackPlace(octets: Octets, place: Place, settings: PartSettings, budget: TnefBudget): Unpacked {
-  if (place.isSigned) return left('a signature covers it');
+  if (place.isSigned) return leftUnchanged('a signature covers it');
   try {
     const message = readFile(octets, place.file, budget);
-    return placed(octets, place, message, settings);
+    return planReplacement(octets, place, message, settings);
   } catch (error) {
     // A name or address that cannot be written to a header also counts as a defect of the file.
-    if (error instanceof TnefError) return left(error.message);
-    if (error instanceof HeaderFieldRefused) return left('it has names that no mail can carry');
+    if (error instanceof TnefError) return leftUnchanged(error.message);
+    if (error instanceof HeaderFieldRefused) return leftUnchanged('it has names that no mail can carry');
     throw error;
   }
 }
@@ -182,10 +185,15 @@ function readFile(octets: Octets, file: MimeEntity, budget: TnefBudget): Outlook
   return readTnef(whole, budget);
 }
 
-function placed(octets: Octets, place: Place, message: OutlookMessage, settings: PartSettings): Unpacked {
+function planReplacement(
+  octets: Octets,
+  place: Place,
+  message: OutlookMessage,
+  settings: PartSettings,
+): Unpacked {
   const { file, parent, mail } = place;
-  const people = peopleOf(mail.header);
-  const parts = partsOf(message, people, settings);
+  const participants = participantsOf(mail.header);
+  const parts = partsOf(message, participants, settings);
   const text = parent?.contentType.value === 'multipart/mixed' ? textBefore(parent, file) : null;
   const isBlank = text !== null && isBlankText(octets, text);
   if (parts.sealed !== null) {
@@ -196,7 +204,7 @@ function placed(octets: Octets, place: Place, message: OutlookMessage, settings:
   }
   const isSame = text !== null && hasSameText(octets, text, message);
   const isPlain = text?.contentType.value === 'text/plain';
-  const notRead = new Set([...message.notRead, ...outlookOnlyFeatures(message, people)]);
+  const notRead = new Set([...message.notRead, ...outlookOnlyFeatures(message, participants)]);
   const isKept = notRead.size > 0;
   const note = isKept
     ? `winmail.dat was unpacked, and stays in the mail for ${[...notRead].join(', ')}`
@@ -219,7 +227,7 @@ function placed(octets: Octets, place: Place, message: OutlookMessage, settings:
   const all = [...body, ...parts.files, ...(isKept ? [keptFile(octets, file)] : [])];
   if (parent === null) {
     const content = mixed(all, settings);
-    if (content === null) return left('it is empty');
+    if (content === null) return leftUnchanged('it is empty');
     return { changes: [wholeMail(mail, content)], ...result };
   }
   return { changes: [...changes, inPlace(parent, file, all, settings)], ...result };
@@ -276,7 +284,7 @@ function inPlace(
   return { start, end, pieces };
 }
 
-function peopleOf(header: Header): MailParticipants {
+function participantsOf(header: Header): MailParticipants {
   const addresses = (name: string): string[] =>
     fieldsNamed(header, name).flatMap(({ value }) => {
       const list = parseAddressList(value);

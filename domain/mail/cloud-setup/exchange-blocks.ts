@@ -94,16 +94,16 @@ const arcSealers: readonly string[] = [
 ];
 
 /** Sets `$note` to the text that follows this prefix in our connector's comment, or to an empty string. */
-const noted = (connector: ExchangeObject, words: string): string[] => [
+const readNote = (connector: ExchangeObject, prefix: string): string[] => [
   ...findObject(connector),
-  `$words = ${powerShellValue(words)}`,
+  `$words = ${powerShellValue(prefix)}`,
   "$note = ''",
   ...block('if ($found.Count -eq 1 -and ([string]$found[0].Comment).StartsWith($words))', [
     '$note = ([string]$found[0].Comment).Substring($words.Length)',
   ]),
 ];
 
-const remember = ({ kind }: ExchangeObject, what: string): string =>
+const writeNote = ({ kind }: ExchangeObject, what: string): string =>
   `Set-${kind} -Identity $name -Comment ${what} -ErrorAction Stop`;
 
 /**
@@ -114,7 +114,7 @@ const remember = ({ kind }: ExchangeObject, what: string): string =>
  * and after the change, so that it is complete even if a command fails in between.
  */
 export const trustSeals = (connector: ExchangeObject, domains: readonly string[]): string[] => [
-  ...noted(connector, ARC_NOTE),
+  ...readNote(connector, ARC_NOTE),
   `$wanted = ${powerShellValue(domains)}`,
   "$added = @($note -split ',' | Where-Object { $_ })",
   ...arcSealers,
@@ -123,12 +123,12 @@ export const trustSeals = (connector: ExchangeObject, domains: readonly string[]
   ...block(
     "if (($missing.Count -gt 0 -or $others.Count -lt $sealers.Count) -and $PSCmdlet.ShouldProcess('trusted ARC sealers', 'Set-ArcConfig'))",
     [
-      remember(connector, "($words + (@($added + $missing) -join ','))"),
+      writeNote(connector, "($words + (@($added + $missing) -join ','))"),
       '$trusted = @($others + $missing)',
       ...block('if ($trusted.Count -eq 0)', ["$trusted = ' '"]), // This is how an empty list is written.
       'Set-ArcConfig -Identity Default -ArcTrustedSealers $trusted -ErrorAction Stop',
       '$ours = @($added | Where-Object { $wanted -contains $_ })',
-      remember(connector, "($words + (@($ours + $missing) -join ','))"),
+      writeNote(connector, "($words + (@($ours + $missing) -join ','))"),
     ],
   ),
 ];
@@ -139,17 +139,17 @@ export const disableTnef = (connector: ExchangeObject): string[] => [
   ...block("if ($before -ne $false -and $PSCmdlet.ShouldProcess('Default', 'Set-RemoteDomain'))", [
     "$was = 'not set'",
     ...block('if ($before)', ["$was = 'on'"]),
-    remember(connector, `(${powerShellValue(TNEF_NOTE)} + $was)`),
+    writeNote(connector, `(${powerShellValue(TNEF_NOTE)} + $was)`),
     'Set-RemoteDomain -Identity Default -TNEFEnabled $false -ErrorAction Stop',
   ]),
 ];
 
 export const restoreTnef = (connector: ExchangeObject): string[] => [
-  ...noted(connector, TNEF_NOTE),
+  ...readNote(connector, TNEF_NOTE),
   ...block("if ($note -and $PSCmdlet.ShouldProcess('Default', 'Set-RemoteDomain'))", [
     '$before = $null',
     ...block("if ($note -eq 'on')", ['$before = $true']),
     'Set-RemoteDomain -Identity Default -TNEFEnabled $before -ErrorAction Stop',
-    remember(connector, "''"),
+    writeNote(connector, "''"),
   ]),
 ];

@@ -142,9 +142,9 @@ export function rulesOf(setup: ExchangeSetup): Rules {
     ExceptIfHeaderContainsWords: [words.incoming],
     ...toGateway,
   };
-  const returned = (way: 'outgoing' | 'incoming'): Settings => ({
-    HeaderContainsMessageHeader: MARKS[way],
-    HeaderContainsWords: [words[way]],
+  const returned = (direction: 'outgoing' | 'incoming'): Settings => ({
+    HeaderContainsMessageHeader: MARKS[direction],
+    HeaderContainsWords: [words[direction]],
   });
   const tested: Settings = { SubjectContainsWords: [testWord(setup)] };
   const waits = { waits: true };

@@ -24,8 +24,8 @@ export interface CloudRouting {
 }
 
 /** Null if the message does not go to a cloud mail server. */
-export function placeOf(address: string, ways: CloudRouting): CloudPlace | null {
-  const server = Object.hasOwn(ways.in, address) ? ways.in[address] : undefined;
+export function placeOf(address: string, routing: CloudRouting): CloudPlace | null {
+  const server = Object.hasOwn(routing.in, address) ? routing.in[address] : undefined;
   if (server !== undefined) return `in/${server}`;
-  return ways.out === null ? null : `out/${ways.out}`;
+  return routing.out === null ? null : `out/${routing.out}`;
 }

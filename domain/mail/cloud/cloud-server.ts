@@ -207,7 +207,7 @@ export function returnBlocker({
 
 const wordOf = ({ digest, sealed }: CloudWord): CloudWord => ({ digest, sealed });
 
-const NOTHING: Omit<KnownCloudServer, 'settings'> = {
+const INITIAL_STATE: Omit<KnownCloudServer, 'settings'> = {
   status: 'here',
   words: {},
   certificate: null,
@@ -219,7 +219,7 @@ function evolve(before: CloudServer, event: CloudServerEvent): CloudServer {
   if (event.type === 'CloudServerRemoved') return { status: 'removed' };
   if (event.type === 'CloudServerSet') {
     const settings = cloudSettingsSchema.parse(event.settings);
-    if (before.status !== 'here') return { ...NOTHING, settings };
+    if (before.status !== 'here') return { ...INITIAL_STATE, settings };
     const isSameRoute = routeKey(settings) === routeKey(before.settings);
     return { ...before, settings, passed: isSameRoute ? before.passed : {} };
   }

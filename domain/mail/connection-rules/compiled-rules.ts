@@ -34,7 +34,7 @@ export type FindRule = (client: ClientConnection) => CompiledRule | null;
 
 export function compileRules(rules: readonly ConnectionRule[], inRanges: RangesMatcher): FindRule {
   const compiled = rules.map((rule) => ({ fits: compileCondition(rule, inRanges), ...compileRule(rule) }));
-  return (client) => compiled.find(({ fits }) => fits(client)) ?? null;
+  return (client) => compiled.find(({ fits: matches }) => matches(client)) ?? null;
 }
 
 function compileCondition(
@@ -84,8 +84,8 @@ function compileList({ allowed, refused }: NonNullable<ConnectionRule['senders']
     const written = patterns?.filter((pattern) => pattern !== NULL_SENDER) ?? [];
     return written.length === 0 ? null : compilePatterns(written, 'address');
   });
-  const onlySome = allowed !== undefined;
-  return (address) => !isRefused?.(address) && (!onlySome || (isAllowed?.(address) ?? false));
+  const hasAllowList = allowed !== undefined;
+  return (address) => !isRefused?.(address) && (!hasAllowList || (isAllowed?.(address) ?? false));
 }
 
 export interface SampleTransaction {

@@ -45,7 +45,7 @@ const listOf = <T extends z.ZodType>(entry: T) =>
 const isRange = (written: string): boolean =>
   [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()].some((form) => form.safeParse(written).success);
 const ranges = listOf(text.refine(isRange, 'an IP address or a range such as 192.0.2.0/24 is expected'));
-const word = (value: unknown): unknown => (typeof value === 'string' ? value.toUpperCase() : value);
+const toUpperCase = (value: unknown): unknown => (typeof value === 'string' ? value.toUpperCase() : value);
 
 const addresses = z.strictObject({
   /** Only these addresses are accepted. */
@@ -70,7 +70,7 @@ const ruleSchema = z.strictObject({
   /** `later` rejects with a temporary error. If absent, the client may connect. */
   connect: z.enum(['refuse', 'later']).optional(),
   /** Features that are neither offered nor accepted. */
-  without: listOf(z.preprocess(word, z.enum(OPTIONAL_FEATURES))).optional(),
+  without: listOf(z.preprocess(toUpperCase, z.enum(OPTIONAL_FEATURES))).optional(),
   /** The connection must be encrypted before a mail transaction starts. */
   tls: z.literal('required').optional(),
   senders: addresses.optional(),

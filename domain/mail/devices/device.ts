@@ -163,13 +163,13 @@ function decide(command: DeviceCommand, device: Device): Decision<DeviceEvent, D
 
 function set(
   wanted: DeviceSettings,
-  present: DeviceSettings | null,
+  current: DeviceSettings | null,
   at: Instant,
 ): Decision<DeviceEvent, DeviceRefusal> {
   const read = deviceSettingsSchema.safeParse(wanted);
   // Authentication by address requires at least one address.
   if (!read.success || (read.data.byAddress && read.data.peers.length === 0)) return refuse('malformed');
-  if (JSON.stringify(read.data) === JSON.stringify(present)) return accept();
+  if (JSON.stringify(read.data) === JSON.stringify(current)) return accept();
   return accept({ type: 'DeviceSet', settings: read.data, at });
 }
 

@@ -33,12 +33,12 @@ const LISTENERS_MAX = 100;
 
 export const mailChecksDecider: Decider<ChooseMailChecks, MailChecksChosen, MailChecks, 'malformed'> = {
   zero: NO_CHECKS,
-  decide({ listeners, seals, sealer, at }, present) {
+  decide({ listeners, seals, sealer, at }, current) {
     if (listeners !== 'all' && (listeners.length > LISTENERS_MAX || listeners.includes('')))
       return refuse('malformed');
     const names = listeners === 'all' ? listeners : [...new Set(listeners)].sort();
     const chosen: MailChecks = { listeners: names, seals, sealer };
-    if (JSON.stringify(chosen) === JSON.stringify(present)) return accept();
+    if (JSON.stringify(chosen) === JSON.stringify(current)) return accept();
     return accept({ type: 'MailChecksChosen', ...chosen, at });
   },
   evolve: (_, { listeners, seals, sealer }) => ({ listeners, seals, sealer }),

@@ -5,7 +5,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import { latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { isUnpackedBefore, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
+import { isAlreadyUnpacked, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
 import { type MailContent, mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
@@ -145,7 +145,7 @@ export function parseMessage(octets: Octets): ParsedMessage | null {
   if (!tree) return null;
   const mediaTypeOf = (name: string): string => lookup(name) ?? '';
   // Webmail readers do not verify signatures, so signed parts can be unpacked too.
-  const unpacked = isUnpackedBefore(tree)
+  const unpacked = isAlreadyUnpacked(tree)
     ? null
     : unpackMail(octets, tree, { newBoundary, mediaTypeOf, insideSignatures: true });
   const inner = unpacked?.octets ? treeOf(unpacked.octets) : null;

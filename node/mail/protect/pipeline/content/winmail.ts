@@ -6,7 +6,7 @@ import { lookup } from 'mrmime';
 import { fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { isUnpackedBefore, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
+import { isAlreadyUnpacked, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
 import { carriedFiles } from '#domain/mail/carried-files.ts';
 import type { Version } from '#domain/mail/stages.ts';
 import type { MailFacts } from '#domain/policy/facts.ts';
@@ -35,7 +35,7 @@ export function unpacked(mail: MailContent): Unpacked {
 
 /** For delivery. The rules use `unpacked`, because any sender can claim that a `winmail.dat` was unpacked. */
 export function unpackedOnce(mail: MailContent): Pick<Unpacked, 'mail' | 'notes'> {
-  if (!isUnpackedBefore(mail.entity)) return unpacked(mail);
+  if (!isAlreadyUnpacked(mail.entity)) return unpacked(mail);
   const { octets, entity } = mail;
   return { mail: { octets, entity }, notes: ['winmail.dat stays as it is: another gateway has unpacked it'] };
 }
@@ -43,7 +43,7 @@ export function unpackedOnce(mail: MailContent): Pick<Unpacked, 'mail' | 'notes'
 /** Also unpacks inside signatures, which the recipient of a PDF cannot verify anyway. */
 export function unpackedForPdf(version: MailContent & Pick<Version, 'unpacked'>): MailContent {
   const { octets, entity } = version;
-  return version.unpacked || isUnpackedBefore(entity) ? { octets, entity } : unpack(version, true).mail;
+  return version.unpacked || isAlreadyUnpacked(entity) ? { octets, entity } : unpack(version, true).mail;
 }
 
 function unpack({ octets, entity }: MailContent, insideSignatures: boolean): Unpacked {
