@@ -1,4 +1,4 @@
-// Adds a person to Sealgate, and lists who has that address. Needs Node 18 and a token with the scope "people".
+// Adds a user to Sealgate, then lists the users with that address. Requires Node 18 and a token with the scope "people".
 //   SEALGATE_URL=https://gateway.example.org:8443 SEALGATE_TOKEN=sgt_… node api-client.mjs jo@example.org "Jo Doe"
 import { randomUUID } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -9,7 +9,7 @@ async function call(procedure, input) {
   const headers = {
     authorization: `Bearer ${process.env.SEALGATE_TOKEN}`,
     'content-type': 'application/json',
-    'idempotency-key': randomUUID(), // The same for all attempts: the change is made once.
+    'idempotency-key': randomUUID(), // Reused for every retry, so the change is applied only once.
   };
   for (let attempt = 1; ; attempt++) {
     const { status, body } = await fetch(`${process.env.SEALGATE_URL}/api/v1/${procedure}`, {
@@ -23,8 +23,8 @@ async function call(procedure, input) {
         body: { detail: `${error.message}.`, remedy: 'Check SEALGATE_URL.' },
       }));
     if (status === 200) return body;
-    const mayPass = status === 503 || body.code === 'under-way';
-    if (!mayPass || attempt === ATTEMPTS) throw new Error(`${body.detail} ${body.remedy}`);
+    const isRetryable = status === 503 || body.code === 'under-way';
+    if (!isRetryable || attempt === ATTEMPTS) throw new Error(`${body.detail} ${body.remedy}`);
     await wait(attempt * 1000);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * An extension of Sealgate: two more content ciphers for S/MIME, and profiles that use them.
- * How to install it: docs/development/developing.md, "Add a cipher or profile". The contract: node/formats/extensions/extension.ts.
+ * A Sealgate extension that adds two S/MIME content ciphers and a profile for each.
+ * Installation: docs/development/developing.md, "Add a cipher or profile". Interface: node/formats/extensions/extension.ts.
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 

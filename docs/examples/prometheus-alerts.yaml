@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: name this file under `rule_files`, and call the job that scrapes the gateways `sealgate`.
+# Prometheus alerting rules. Add this file to `rule_files`, and name the scrape job for the gateways `sealgate`.
 groups:
   - name: sealgate
     rules:
@@ -7,41 +7,41 @@ groups:
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer, and sends no alarms. Check the machine and the process web."
+          summary: "{{ $labels.instance }} is not responding and cannot send alerts. Check the machine and its web process."
       - alert: SealgateNotReady
         expr: sealgate_ready == 0
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} accepts no mail. Run sealgate status there."
+          summary: "{{ $labels.instance }} is not accepting mail. Run sealgate status on it."
       - alert: SealgateAlarm
         expr: sealgate_alarms{severity="red"} > 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.code }} on {{ $labels.instance }}. sealgate status says what to do."
+          summary: "{{ $labels.code }} on {{ $labels.instance }}. Run sealgate status for details."
       - alert: SealgateWarning
         expr: sealgate_alarms{severity="amber"} > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.code }} on {{ $labels.instance }}. sealgate status says what to do."
+          summary: "{{ $labels.code }} on {{ $labels.instance }}. Run sealgate status for details."
       - alert: SealgateManyBounces
         expr: >-
           sum by (instance) (increase(sealgate_delivery_attempts_total{outcome="bounced"}[30m]))
           > 10 + 0.1 * sum by (instance) (increase(sealgate_delivery_attempts_total{outcome="delivered"}[30m]))
         labels: { severity: warning }
         annotations:
-          summary: "Next servers refuse much mail of {{ $labels.instance }}. The page Mails shows their answers."
+          summary: "High bounce rate on {{ $labels.instance }}. See Message tracking for the SMTP replies."
       - alert: SealgateSlow
         expr: histogram_quantile(0.5, sum by (instance, le) (rate(sealgate_mail_transit_seconds_bucket[15m]))) > 60
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "Most mails stay in {{ $labels.instance }} for more than a minute. Run sealgate queue there."
+          summary: "Median transit time on {{ $labels.instance }} exceeds one minute. Run sealgate queue on it."
       - alert: SealgateExpiry
         expr: sealgate_expiry_timestamp_seconds - time() < 86400
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.kind }} ends within a day, or has ended. sealgate certs ending says what to do."
+          summary: "{{ $labels.kind }} expires within a day or has expired. Run sealgate certs expiring for details."

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""A second verifier of an exported Sealgate log. It follows docs/reference/audit-export.md and shares no code with the gateway.
+"""An independent verifier for Sealgate audit exports. It implements docs/reference/audit-export.md and shares no code with the gateway.
 
     python3 verify-export.py log.jsonl [clock-root.pem]
 
-It needs PyNaCl (Debian: python3-nacl). With a file of roots it has `openssl ts` check each time stamp; without one it only checks
-that a stamp names a head of this log. Exit code 0: complete and unchanged. 1: not, and the first wrong line is named.
+Requires PyNaCl (Debian: python3-nacl). Given a file of root certificates, it verifies each timestamp with `openssl ts`; otherwise it
+only checks that each timestamp covers this log. Exits with 0 if the export is complete and unmodified, or with 1 and the first bad line.
 """
 import base64
 import hashlib
@@ -105,7 +105,7 @@ class Log:
         need((header["format"], header["version"]) == ("sealgate-log-export", 1), "is of another format")
         self.cluster, self.keys, self.roots = header["clusterId"], header["keys"], roots
         self.position, self.hash, self.generation = 0, bytes(32), 1
-        self.unstamped = {}  # Position -> hash, behind the last stamped head.
+        self.unstamped = {}  # Position -> hash, for events after the last timestamped head.
         self.stamps, self.has_ended = 0, False
 
     def take(self, line):
@@ -160,7 +160,7 @@ class Log:
 
 
 def verify(path, roots=None):
-    """Gives whether the file is right, and what there is to say."""
+    """Returns whether the file is valid, and the text to print."""
     log, number = None, 0
     with open(path, "rb") as file:
         try:

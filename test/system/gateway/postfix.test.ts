@@ -71,7 +71,7 @@ describe('Sealgate as the filter of Postfix', () => {
   let submissionTls: number;
 
   before(async () => {
-    const files = filesBelow('Postfix delivers, Sealgate is its filter');
+    const files = filesBelow('Sealgate as a content filter');
     const back = await freePort();
     const { send: sending } = parse(files['sealgate.yaml'] ?? '') as { send: { routes: { port: number }[] } };
     gateway = await runGateway({ send: { routes: sending.routes.map((row) => ({ ...row, port: back })) } });
@@ -176,7 +176,7 @@ describe('Sealgate as the filter of Postfix', () => {
 
 describe('Postfix in front of Sealgate and behind it', () => {
   it('passes mail to the mail server inside, delivers what that sends, and returns reports to it', async () => {
-    const files = filesBelow('Postfix in front and behind, the mail server elsewhere');
+    const files = filesBelow('Postfix as an edge relay');
     const [back, front] = [await freePort(), await freePort()];
     const [inside, partner] = [
       await nextHop(),

@@ -14,7 +14,7 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { runWith } from '../../support/node/admin/cli/run-with.ts';
 
 const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
-const section = page.slice(page.indexOf('## Who may connect'), page.indexOf('## What counts as inside'));
+const section = page.slice(page.indexOf('## Connection rules'), page.indexOf('## Trusted senders'));
 const blocks = [...section.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
 const examples = blocks.flatMap((source) =>
   [...source.matchAll(/^# (--.*) → (.*)$/gm)].map(([, words = '', told = '']) => ({ source, words, told })),

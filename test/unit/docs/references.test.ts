@@ -38,7 +38,7 @@ describe('comments, test titles and pages', () => {
 
   it('may refer to things that exist', () => {
     const text =
-      'RFC 5322 §3.4, `node/main.ts`, [rules](docs/guides/rules.md#who-signs) (docs/guides/rules.md, Who signs)';
+      'RFC 5322 §3.4, `node/main.ts`, [rules](docs/guides/rules.md#signing-identity) (docs/guides/rules.md, Signing identity)';
     assert.deepEqual(openReferences('README.md', text, repository), []);
   });
 });
