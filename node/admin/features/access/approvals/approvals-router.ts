@@ -1,4 +1,4 @@
-/** Procedures about two persons' consent: what waits for a second person, and what needs one. */
+/** Procedures for four-eyes approval: pending requests, and the policy that says which actions need approval. */
 
 import { z } from 'zod';
 import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
@@ -6,7 +6,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
-const ID_CHARS_MAX = 36; // A UUID, or its beginning.
+const ID_CHARS_MAX = 36; // A UUID or a prefix of one.
 
 const ownActs = ({ access, caller }: AdminContext) =>
   caller ? access.approvableWith(caller.procedures) : [];

@@ -1,4 +1,4 @@
-/** Requests for consent and its policy, from the read models; changes by their deciders. */
+/** Reads approval requests and the approval policy from the read models, and changes them through their deciders. */
 
 import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
@@ -26,33 +26,33 @@ export interface ApprovalRow {
   readonly askedAtMs: number;
   readonly reason: string;
   readonly untilMs: number;
-  /** `ended`: its time is over. `approved`: who asked can do it now. */
+  /** `ended`: expired. `approved`: the requester can now perform the action. */
   readonly state: 'waiting' | 'approved' | 'declined' | 'used' | 'ended';
   readonly decision: { readonly by: string; readonly atMs: number; readonly reason: string } | null;
-  /** Of who is looking: whether they may approve it, and whether it is their own. */
+  /** Whether the caller may approve the request. `isOwn` says whether the caller made it. */
   readonly mayApprove: boolean;
   readonly isOwn: boolean;
 }
 
 export interface ConsentPolicy {
   readonly demandedFor: readonly ChosenAct[];
-  /** All that it can be demanded for. */
+  /** All actions for which approval can be required. */
   readonly acts: readonly ChosenAct[];
-  /** Of each, the operators who may ask for it and approve it; with fewer than two, consent cannot be demanded. */
+  /** Number of operators who may request and approve each action. Approval can be required only with two or more. */
   readonly persons: Readonly<Record<string, number>>;
 }
 
 export interface Viewer {
   readonly actor: string;
-  /** Those that he may do himself. */
+  /** The actions that the viewer may perform. */
   readonly acts: readonly ChosenAct[];
-  /** Else he sees only the requests that he made or could approve. */
+  /** If false, the viewer sees only requests that they made or could approve. */
   readonly seesAll: boolean;
 }
 
-const PAST_ROWS = 50;
+const PAST_ROWS = 50; // Recent decisions only; the audit log has all of them.
 
-export type ApprovalsService = ReturnType<typeof approvalsService>; // What was decided lately; the log has them all.
+export type ApprovalsService = ReturnType<typeof approvalsService>;
 
 export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => number }, access: AccessRules) {
   const { approvals, operators, ownRoles } = deps.models;
@@ -69,7 +69,7 @@ export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => num
     );
   };
   return {
-    /** Open ones first, then the latest of the others. */
+    /** Open requests first, then the most recent closed ones. */
     async list(viewer: Viewer): Promise<readonly ApprovalRow[]> {
       const nowMs = deps.nowMs();
       const isHis = ({ facts }: KnownApproval): boolean =>
@@ -105,9 +105,9 @@ export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => num
     async policy(): Promise<ConsentPolicy> {
       return { demandedFor: approvals.demandedFor, acts: APPROVABLE_ACTIONS, persons: persons() };
     },
-    /** To demand less needs consent itself, but for the command line on the machine, where every key is within reach. */
+    /** Relaxing the policy needs approval itself, except from the local command line, which has access to every key anyway. */
     async setPolicy({ acts }: { acts: readonly ChosenAct[] }, by: Actor) {
-      await awaitReadModels(deps); // What another gateway recorded just now counts.
+      await awaitReadModels(deps); // Include changes that another gateway has just recorded.
       const counts = persons();
       const fewest = Math.min(
         ...acts.filter((act) => !approvals.isDemandedFor(act)).map((act) => counts[act] ?? 0),

@@ -1,13 +1,14 @@
 /**
- * Does a guarded act, when the company's policy lets one person do it, or another operator has approved exactly this.
+ * Runs a guarded action if the policy needs no approval for it, or if another operator has approved exactly this
+ * action.
  *
- *     return withConsent(parts, { act: 'export-private-key', about: { key: id }, exactly: { id, format } }, by, () =>
+ *     return withApproval(deps, { act: 'export-private-key', about: { key: id }, exactly: { id, format } }, by, () =>
  *       exportIt(),
  *     );
  *
- * Without an approval the first call records the request and is refused with `needs-consent`; the same call after the
- * approval does it, once. Check before it what can be refused anyway, so that nobody approves what is not possible. An
- * approval is used up before `carryOut` begins: when that fails, somebody has to approve again.
+ * Without an approval, the first call records a request and fails with `needs-consent`. After approval, the same call
+ * succeeds once. Validate the input beforehand, so that nobody approves an action that cannot succeed. The approval is
+ * consumed before `run` starts; if `run` fails, a new approval is needed.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
@@ -24,9 +25,9 @@ import {
 
 export interface GuardedAction {
   readonly act: GuardedAct;
-  /** Shown to who decides; each name has a text in `approvals.about`. No secrets: it stands in the log. */
+  /** Shown to the approver; each key has a label in `approvals.about`. Stored in the event log, so it must hold no secrets. */
   readonly about: Readonly<Record<string, string>>;
-  /** Whatever else decides what is done. Only its digest is recorded. */
+  /** Any other input that determines the action. Only its digest is recorded. */
   readonly exactly?: unknown;
 }
 
@@ -46,8 +47,8 @@ export async function withApproval<T>(
 }
 
 /**
- * The approval that lets `by` do it now, null when none is needed. Otherwise asks for one, once, and is refused with
- * `needs-consent`: for who wants to ask before everything for the act is at hand.
+ * Returns the ID of the approval that lets `by` act now, or null if none is needed. Otherwise records a request (once)
+ * and fails with `needs-consent`. Use it to request approval before all inputs of the action are available.
  */
 export async function requestApproval(
   deps: ServiceDeps,

@@ -1,7 +1,8 @@
 /**
- * Consent where nothing can be recorded first: the second operator gives name and password in the same request.
+ * Four-eyes approval for when the event log is not writable: the second operator's name and password come in the same
+ * request.
  *
- * The command line on the machine needs none: whoever has it has the data folder, and may be the only one left.
+ * The local command line needs no approval: its user has access to the data folder and may be the only operator left.
  */
 
 import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
@@ -12,11 +13,11 @@ import type { AdminContext } from '#node/admin/server/api/context.ts';
 interface SecondPerson {
   readonly name: string;
   readonly password: string;
-  /** Of the authenticator app, for an operator with a second factor. */
+  /** Authenticator app code, if the operator uses 2FA. */
   readonly code?: string | undefined;
 }
 
-/** The reason as it is recorded: with who agreed. */
+/** Returns the reason to record, extended with the approver's name. */
 export async function approvedReason(
   ctx: AdminContext,
   act: ChosenAct,

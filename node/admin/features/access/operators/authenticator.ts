@@ -1,6 +1,6 @@
 /**
- * How operators prove who they are: password, code, passkey, each behind a lock-out. The same answer, in the same time, for an
- * account that does not exist, is disabled, or has another password.
+ * Authenticates operators by password, code or passkey, with lockout. The response and its timing are the same for an
+ * unknown account, a disabled account and a wrong password.
  */
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
@@ -16,15 +16,15 @@ import { type OperatorsService } from './operators-service.ts';
 import { type SignInMethod } from '#domain/admin/operators/session.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 
-const USED_KEPT = 1_000; // Challenges and codes; far more than operators use in the minutes for which one is good.
+const USED_KEPT = 1_000; // Challenges and codes; far more than are used in the minutes for which one is valid.
 
 export interface Credentials {
-  /** May be left out with a passkey alone. */
+  /** Optional when signing in with only a passkey. */
   readonly name?: string | undefined;
   readonly password?: string | undefined;
-  /** Of the app, or a recovery code. */
+  /** An authenticator app code or a recovery code. */
   readonly code?: string | undefined;
-  /** The browser's response, as `node/platform/auth/passkey.ts` reads it. */
+  /** The browser's response, in the format that `node/platform/auth/passkey.ts` parses. */
   readonly passkey?: { readonly challenge: string; readonly told: string } | undefined; // legacy name
 }
 
@@ -37,12 +37,12 @@ export interface Authenticated {
 export type AuthenticationFailure =
   | { readonly kind: 'wrong' }
   | { readonly kind: 'wait'; readonly waitMs: number }
-  /** The password is right. Show it again, with a code or one of these passkeys. */
+  /** The password is correct. Send it again with a code or one of these passkeys. */
   | { readonly kind: 'second-step'; readonly app: boolean; readonly passkeys: readonly string[] }
   | { readonly kind: 'wrong-second-step' }
-  /** The password is right, but this operator signs in at the provider. */
+  /** The password is correct, but this operator must sign in through the identity provider. */
   | { readonly kind: 'use-provider' }
-  /** No code can be marked as used now, so none is taken. */
+  /** Codes are not accepted at the moment because they cannot be marked as used. */
   | { readonly kind: 'no-codes-now' };
 
 export class Authenticator {
@@ -50,9 +50,9 @@ export class Authenticator {
   readonly #deps: SignInDeps;
   readonly #operators: OperatorsService;
   readonly #passwords = createLockout();
-  /** Of its own: who knows the password must not be able to clear it. */
+  /** A separate lockout, so that knowing the password is not enough to reset it. */
   readonly #codes = createLockout();
-  /** Used while the event log is not writable. */
+  /** Replay protection for when the event log is not writable. */
   #used: readonly string[] = [];
 
   constructor(deps: SignInDeps, operators: OperatorsService) {
@@ -60,7 +60,7 @@ export class Authenticator {
     this.#operators = operators;
   }
 
-  /** All that the operator has to show. */
+  /** Checks all factors that the operator needs. */
   async whole(shown: Credentials, address: string): Promise<Authenticated | AuthenticationFailure> {
     if (shown.password === undefined) return this.#passkeyAlone(shown, address);
     const first = await this.password(shown.name ?? '', shown.password, address);
@@ -74,7 +74,8 @@ export class Authenticator {
   ): Promise<Authenticated | AuthenticationFailure> {
     const { models, nowMs } = this.#deps;
     const isBreakGlass = name === models.signIn.settings.breakGlass;
-    // Its password is the machine's and cannot be guessed; strangers must not be able to keep it locked.
+    // The break-glass password is generated and unguessable. Lock by network, so that outsiders cannot keep the account
+    // locked.
     const locked = isBreakGlass ? `from ${networkOf(address)}` : `named ${name}`;
     const waitMs = this.#passwords.attempt(locked, address, nowMs());
     if (waitMs > 0) return this.#wait(waitMs);
@@ -119,9 +120,9 @@ export class Authenticator {
   }
 
   /**
-   * For a confirmation, and for a second person: both are needed to recover a cluster, whose log takes no changes. The code of the
-   * app is then remembered on this gateway alone. That is too little for a new session, and enough beside one that is open.
-   * A recovery code is not taken so: it would stay good for ever.
+   * Authenticates a confirmation or a second operator. Both are needed to recover a cluster whose event log is not
+   * writable. In that case the app code is marked as used on this gateway only, which is too weak for a new session but
+   * sufficient alongside an open one. Recovery codes are not accepted this way, because they would stay valid forever.
    */
   async besideSession(shown: Credentials, address: string): Promise<Authenticated | AuthenticationFailure> {
     if (shown.password === undefined) return this.#passkeyAlone(shown, address);
@@ -148,7 +149,7 @@ export class Authenticator {
     return true;
   }
 
-  /** Two factors only where the authenticator has checked a PIN or a finger. */
+  /** A passkey counts as two factors only if the authenticator verified a PIN or biometric. */
   async #passkeyAlone(
     { name, passkey }: Credentials,
     address: string,
@@ -169,7 +170,7 @@ export class Authenticator {
   async #useCode(operator: string, code: string): Promise<SignInMethod | null> {
     const at = this.#deps.nowMs();
     const { app } = this.#deps.models.signIn.credentialsOf(operator);
-    // A recovery code must work without `keys`, too.
+    // Recovery codes must work even when the `keys` process is down.
     if (app && isTotpShaped(code)) {
       const step = totpStepOf(await openSecret(this.#deps, app.secret), code, app.usedStep, at);
       if (step === null || this.#used.includes(`${operator} ${step}`)) return null;
@@ -179,7 +180,7 @@ export class Authenticator {
     return isUsed ? 'recovery-code' : null;
   }
 
-  /** Works without the log, too: what was signed is seen by nobody but browser and gateway, unlike a code on a screen. */
+  /** Works without a writable event log: unlike a code on a screen, the signature is seen only by the browser and the gateway. */
   async #hasSigned(
     operator: string,
     { challenge, told: response }: NonNullable<Credentials['passkey']>, // legacy name

@@ -1,4 +1,4 @@
-/** Which operator a person of the identity provider is: by issuer and subject, never by a name or a mail address. */
+/** Maps an identity provider's user to an operator by issuer and subject, never by name or email address. */
 import { randomBytes } from 'node:crypto';
 import { credentialsDecider, credentialsStream, type Identity } from '#domain/admin/operators/credentials.ts';
 import { isRole } from '#domain/admin/operators/role.ts';
@@ -15,7 +15,7 @@ const NAME_CHARS_MAX = 200;
 
 export type Found =
   | { readonly kind: 'found'; readonly account: Account }
-  /** The subject is included so that they can ask an administrator for it. */
+  /** Includes the subject, so that the user can ask an administrator to link it. */
   | { readonly kind: 'not-bound'; readonly subject: string }
   | { readonly kind: 'no-role' };
 
@@ -35,7 +35,7 @@ export async function bind(
   await record(deps, credentialsDecider, credentialsStream(id), { type: 'Bind', identity, at: by.atMs }, by);
 }
 
-/** Where roles come from a claim, they are brought up to date, and who has one becomes an operator. Rejects with AdminRefusal. */
+/** If roles come from a claim, updates them and creates an operator for any user who has one. Rejects with AdminRefusal. */
 export async function operatorFor(
   deps: SignInDeps,
   operators: OperatorsService,
@@ -57,7 +57,7 @@ export async function operatorFor(
       id = idOf(claims);
       if (id === '' || (await operators.credential(id)) !== null) return { kind: 'not-bound', subject };
       const name = (valuesOf(claims, 'name')[0] ?? '').replace(/\p{Cc}/gu, ' ').slice(0, NAME_CHARS_MAX);
-      const passwordHash = await hashPassword(randomBytes(32).toString('hex')); // Nobody knows it.
+      const passwordHash = await hashPassword(randomBytes(32).toString('hex')); // Never disclosed.
       await operators.create({ id, name, ...chosen, passwordHash, mustChange: false }, by());
       await bind(deps, id, identity, by());
     }
@@ -71,7 +71,7 @@ export async function operatorFor(
   return account.enabled ? { kind: 'found', account } : { kind: 'no-role' };
 }
 
-/** For a new operator. */
+/** Derives the ID of a new operator. */
 function idOf(claims: Person['claims']): string {
   const [name = ''] = ['preferred_username', 'email', 'sub'].flatMap((claim) => valuesOf(claims, claim));
   return (name.toLowerCase().split('@')[0] ?? '')

@@ -1,6 +1,6 @@
 /**
- * The account for the day on which the identity provider or the second factors fail: an administrator with a long password of the
- * machine's and nothing else. Each sign-in raises an alarm until somebody else acknowledges it.
+ * The emergency account for when the identity provider or 2FA fails: an administrator with only a long generated
+ * password. Each sign-in raises an alert until another operator acknowledges it.
  */
 
 import { credentialsDecider, credentialsStream } from '#domain/admin/operators/credentials.ts';
@@ -24,9 +24,9 @@ export async function makeBreakGlass(deps: SessionDeps, operators: OperatorsServ
       `A regular operator is named ${ID}. Disable that operator first.`,
     );
   }
-  // A request's id is good for one stream, once.
+  // A request ID can be used only once, for one stream.
   const step = (name: string): Actor => ({ ...by, requestId: `${by.requestId}/${name}` });
-  // First: there is no moment at which the account works and raises no alarm.
+  // Record this first, so that the account never works without raising an alert.
   const command = { type: 'ChooseBreakGlass', operator: ID, at: by.atMs } as const;
   await record(deps, signInDecider, SIGN_IN_STREAM, command, step('choose'));
   const password = readablePassword();
@@ -34,7 +34,8 @@ export async function makeBreakGlass(deps: SessionDeps, operators: OperatorsServ
   const roles = ['administrator'] as const;
   if (known === null) await operators.create({ ...account, name: '', roles }, step('create'));
   else {
-    // With a passkey or by the provider, whoever had this name before would come in as administrator, and raise no alarm.
+    // Otherwise a previous owner of this name could sign in as administrator by passkey or identity provider, without
+    // an alert.
     const remove = { type: 'RemoveFactor', factor: 'all', keeps: null, at: by.atMs } as const;
     await attempt(deps, credentialsDecider, credentialsStream(ID), remove, step('factors'));
     await bind(deps, ID, null, step('unbind'));
@@ -46,7 +47,7 @@ export async function makeBreakGlass(deps: SessionDeps, operators: OperatorsServ
   return { id: ID, password };
 }
 
-/** Those that nobody has acknowledged, also where the log does not have them yet. */
+/** Unacknowledged sign-ins, including those not yet in the event log. */
 export function breakGlassUses(deps: SessionDeps): SessionRow[] {
   const { acknowledged } = deps.models.signIn.settings;
   return knownSessions(deps)

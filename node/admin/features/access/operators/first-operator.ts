@@ -1,6 +1,4 @@
-/**
- * The first operator of a new gateway: `admin`, with a password made by the machine and shown once by the caller.
- */
+/** Creates the first operator of a new gateway: `admin`, with a generated password that the caller displays once. */
 import { randomUUID } from 'node:crypto';
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
@@ -10,12 +8,11 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { hashPassword, readablePassword } from './password.ts';
 
 const FIRST_OPERATOR = 'admin';
-const SIGN_IN_FORMAT = 3; // Of the log: the first that has a policy for signing in.
+const SIGN_IN_FORMAT = 3; // The first event log format that has a sign-in policy.
 
 /**
- * Adds `admin` when the log has no such operator; null when there is one already (another gateway may have
- * been quicker). Rejects with LogError codes and `disconnected`.
- * `mustChange`: the password is good for one sign-in that sets another; a try-out does without.
+ * Adds `admin`, or returns null if it already exists (another gateway may have been first). Rejects with LogError codes
+ * and `disconnected`. With `mustChange`, the password must be changed at the first sign-in; demo mode turns that off.
  */
 export async function ensureFirstOperator(
   ledger: Pick<LedgerPort, 'append' | 'readStream'>,
@@ -26,7 +23,7 @@ export async function ensureFirstOperator(
   const password = readablePassword();
   const atMs = Date.now();
   const meta = () => ({ requestId: randomUUID(), actor: 'system', reason: 'first start', atMs });
-  // Only a new gateway has no scripts yet that a question would stop.
+  // Enabled only on new gateways, because confirmation prompts would break existing scripts.
   const policy = { secondFactor: false, confirmDangerous: true };
   if (readsFormat() >= SIGN_IN_FORMAT)
     await execute(ledger, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy, at: atMs }, meta());
@@ -45,6 +42,6 @@ export async function ensureFirstOperator(
     },
     meta(),
   );
-  if (added.kind === 'refused') return null; // Another gateway of the cluster was quicker.
+  if (added.kind === 'refused') return null; // Another gateway in the cluster was first.
   return { name: FIRST_OPERATOR, password };
 }

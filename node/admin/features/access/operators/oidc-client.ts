@@ -1,8 +1,9 @@
 /**
- * Talks to the company's identity provider: OpenID Connect Core 1.0 §3.1, the code flow, with PKCE (RFC 7636), state and nonce.
+ * Client for the identity provider: OpenID Connect Core 1.0 §3.1 authorization code flow with PKCE (RFC 7636), state
+ * and nonce.
  *
- * Every request goes through the process `fetch`, and the signature of the ID token is checked here. The package is loaded when
- * somebody needs it. Errors: rejects with whatever went wrong; `problemOf` makes a line of it.
+ * All requests go through the `fetch` process; the ID token's signature is verified here. The library is loaded on
+ * first use. Functions reject with the underlying error, which `problemOf` formats as one line.
  */
 import type { Configuration, CustomFetch } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
@@ -10,9 +11,9 @@ import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import { openSecret } from './sealed-values.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
-/** A page, not a procedure: a browser that comes from another site brings no cookie, and the API refuses it. */
+/** A page rather than a procedure: a browser arriving from another site sends no cookie, and the API would reject it. */
 const RETURN_PATH = '/sign-in/return';
-const LIMITS = { timeoutMs: 15_000, bytesMax: 1024 * 1024 }; // Somebody waits; a set of keys has some kilobytes.
+const LIMITS = { timeoutMs: 15_000, bytesMax: 1024 * 1024 }; // A user is waiting; a key set is a few kilobytes.
 const PROBLEM_CHARS_MAX = 400;
 
 export interface Checks {
@@ -24,12 +25,12 @@ export interface Checks {
 
 export interface Person {
   readonly subject: string;
-  /** When the provider last saw a proof of theirs; 0 when it does not tell. */
+  /** When the user last authenticated at the provider; 0 if it does not say. */
   readonly provenAtMs: number;
   readonly claims: Readonly<Record<string, unknown>>;
 }
 
-/** What never leaves the machine needs no TLS. */
+/** Loopback traffic needs no TLS. */
 export const isLoopback = ({ hostname }: URL): boolean =>
   /^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname);
 
@@ -76,14 +77,14 @@ export async function discover(deps: SignInDeps, provider: Provider): Promise<Co
       execute: [oidc.enableNonRepudiationChecks, ...(isLoopback(issuer) ? [oidc.allowInsecureRequests] : [])],
     },
   );
-  // Stricter than the package, which lets the address that all tenants of Microsoft share stand for each of them.
+  // Stricter than the library, which accepts Microsoft's shared multi-tenant URL for any tenant.
   const issuerValue = configuration.serverMetadata().issuer;
   if (issuerValue !== provider.issuer)
     throw new Error(`the provider identifies itself as ${issuerValue}: use exactly this value as the issuer`);
   return configuration;
 }
 
-/** Where the browser goes. `again`: the provider shall ask for a proof even if it has a session. */
+/** Builds the URL to redirect the browser to. `reauthenticate` makes the provider prompt even if it has a session. */
 export async function authorizationUrl(
   configuration: Configuration,
   { scopes }: Provider,
@@ -99,12 +100,12 @@ export async function authorizationUrl(
     code_challenge_method: 'S256',
     state,
     nonce,
-    ...(again && { prompt: 'login', max_age: '0' }), // Core §3.1.2.1: with max_age the token must tell auth_time.
+    ...(again && { prompt: 'login', max_age: '0' }), // Core §3.1.2.1: with max_age, the token must contain auth_time.
   });
   return { url: url.href, checks: { page, state, nonce, verifier } };
 }
 
-/** `query`: what the browser has brought back. */
+/** `query` is the query string that the browser returned with. */
 export async function personOf(
   configuration: Configuration,
   { rolesClaim }: Provider,
@@ -122,7 +123,7 @@ export async function personOf(
   });
   const token = tokens.claims();
   if (!token) throw new Error('no ID token');
-  // Core §5.4: in this flow a provider may give the claims of scopes only there.
+  // Core §5.4: in this flow, a provider may return scope claims only from the UserInfo endpoint.
   const asksMore = rolesClaim !== '' && valuesOf(token, rolesClaim).length === 0;
   const more =
     asksMore && configuration.serverMetadata().userinfo_endpoint
@@ -131,7 +132,7 @@ export async function personOf(
   return { subject: token.sub, provenAtMs: (token.auth_time ?? 0) * 1000, claims: { ...token, ...more } };
 }
 
-/** The texts of a claim; `realm_access.roles` reaches into another, as Keycloak has it. */
+/** The string values of a claim. Dotted names such as Keycloak's `realm_access.roles` select nested claims. */
 export function valuesOf(claims: Person['claims'], name: string): string[] {
   const inner = (at: unknown, key: string): unknown => (at as Record<string, unknown> | null)?.[key];
   return [claims[name] ?? name.split('.').reduce(inner, claims)]

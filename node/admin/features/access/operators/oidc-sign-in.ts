@@ -1,6 +1,6 @@
 /**
- * The two steps of a sign-in at the identity provider. Between them the browser keeps a sealed ticket: an answer of the provider
- * is worth nothing in another browser, and any gateway can take it.
+ * The two steps of signing in through the identity provider. Between them the browser holds a sealed ticket, so the
+ * provider's response is useless in another browser and any gateway can accept it.
  */
 import type { Configuration } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
@@ -12,7 +12,7 @@ import { openTicket, sealTicket } from './sealed-values.ts';
 import type { Account } from './sessions.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
-/** Strangers can begin a sign-in: they must not be able to make the gateway flood the provider. */
+/** Anyone can start a sign-in, so discovery is cached to stop them flooding the provider through the gateway. */
 const DISCOVERY_KEPT_MS = 5 * 60_000;
 const FAILURE_KEPT_MS = 5_000;
 
@@ -21,7 +21,7 @@ const FAILED = { kind: 'failed' } as const;
 
 type Begun =
   | { readonly kind: 'go'; readonly url: string; readonly state: string; readonly ticket: string }
-  /** The provider is not set up for this address of the page. */
+  /** The provider is not configured for this origin of the admin UI. */
   | { readonly kind: 'other-page' }
   | typeof FAILED;
 
@@ -37,7 +37,7 @@ type Returned =
   | typeof FAILED;
 
 export interface OidcSignIn {
-  /** `confirms`: the session for which the operator proves again who they are. */
+  /** `confirms` is the session being re-authenticated, or null for a new sign-in. */
   begin(page: string, confirms: string | null): Promise<Begun>;
   finish(back: { readonly ticket: string; readonly query: string }, address: string): Promise<Returned>;
 }

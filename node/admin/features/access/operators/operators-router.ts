@@ -1,4 +1,4 @@
-/** Procedures about the operators of the gateway themselves. */
+/** Procedures for managing operators. */
 import { z } from 'zod';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import {
@@ -19,7 +19,7 @@ const id = z
   .trim()
   .regex(/^[a-z0-9][a-z0-9._-]{0,63}$/, 'lower-case letters, digits, dots, hyphens');
 const roles = z.array(z.enum(ROLES)).max(ROLES.length);
-const OWN_ROLES_MAX = 20; // More than there are areas to permit.
+const OWN_ROLES_MAX = 20; // More than the number of permission areas.
 const ownRoles = z.array(line(40)).max(OWN_ROLES_MAX).optional();
 
 export const operatorsRouter = router({
@@ -27,7 +27,7 @@ export const operatorsRouter = router({
     ctx.services.operators.list(),
   ),
 
-  /** The first password is made here and shown once. */
+  /** Generates the initial password, which is shown once. */
   create: change({
     access: 'operators',
     scope: 'gateway',
@@ -59,7 +59,7 @@ export const operatorsRouter = router({
       return { password };
     }),
 
-  /** Null: he sees all organisations, and the gateway itself. */
+  /** A null organisation gives access to all organisations and to the gateway itself. */
   setScope: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, organisation: organisationName.nullable(), reason }))
     .mutation(forwardTo((services) => services.operators.setScope)),

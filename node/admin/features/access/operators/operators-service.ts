@@ -1,4 +1,4 @@
-/** Operators of the admin server; the password hash leaves here only for the sign-in. */
+/** Manages operators. Password hashes are exposed only to the sign-in code. */
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -7,22 +7,21 @@ import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.t
 import type { KnownOperator } from '#projections/operators.ts';
 
 export interface OperatorRow {
-  /** The name to sign in with; part of the stream's name. */
+  /** The sign-in name; part of the stream name. */
   readonly id: string;
-  /** For display. */
+  /** Display name. */
   readonly name: string;
   readonly roles: readonly Role[];
-  /** Custom roles, and the permissions of all of them; absent: none. */
+  /** Custom roles; `permissions` is the union of their permissions. Absent if there are none. */
   readonly ownRoles?: readonly string[] | undefined;
   readonly permissions?: readonly string[];
-  /** The one whose mail, people and rules he sees; null: all, and the gateway itself. */
+  /** The organisation whose messages, users and rules the operator sees; null for all of them and the gateway itself. */
   readonly organisation: string | null;
   readonly enabled: boolean;
-  /** The password was made by the machine: the next sign-in sets another before anything else. */
+  /** The password was generated and must be changed at the next sign-in. */
   readonly mustChange: boolean;
 }
 
-// ── Mailbox of the try-out ──────────────────────────────────────────────────────────────────────────────────────────
 
 export type OperatorsService = ReturnType<typeof operatorsService>;
 
@@ -58,7 +57,7 @@ export function operatorsService(deps: ServiceDeps) {
     async list(): Promise<readonly OperatorRow[]> {
       return [...operators.all()].map(rowOf);
     },
-    /** For sign-in: the PHC string of the password beside the row; null when there is no such operator. */
+    /** For sign-in: the row with the password's PHC string, or null if there is no such operator. */
     async credential(id: string): Promise<(OperatorRow & { readonly passwordHash: string }) | null> {
       const found = operators.get(id);
       return found ? { ...rowOf(found), passwordHash: found.passwordHash } : null;
@@ -92,7 +91,7 @@ export function operatorsService(deps: ServiceDeps) {
       };
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
-    /** Without `ownRoles` the custom ones stay. */
+    /** If `ownRoles` is omitted, the custom roles are unchanged. */
     async setRoles(
       { id, ...chosen }: { id: string; roles: readonly Role[]; ownRoles?: readonly string[] | undefined },
       by: Actor,

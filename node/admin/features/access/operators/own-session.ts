@@ -1,4 +1,4 @@
-/** The session of the caller, for procedures that are about one's own account. */
+/** The caller's session, for procedures that act on the caller's own account. */
 import type { Session } from '#domain/admin/operators/session.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';

@@ -1,8 +1,8 @@
 /**
- * Passwords of operators: argon2id (RFC 9106) in PHC string form, `$argon2id$v=19$m=…,t=…,p=…$salt$hash`.
+ * Operator passwords: argon2id (RFC 9106) in PHC string format, `$argon2id$v=19$m=…,t=…,p=…$salt$hash`.
  *
- * Verification runs in the libuv pool and never more than VERIFY_CONCURRENCY at once, so that a flood of sign-ins costs
- * a bounded amount of memory.
+ * Verification runs in the libuv pool, at most VERIFY_CONCURRENCY at a time, so that a flood of sign-ins uses bounded
+ * memory.
  */
 import { argon2, randomBytes, randomInt, timingSafeEqual } from 'node:crypto';
 
@@ -13,10 +13,10 @@ const LANES = 4;
 const SALT_BYTES = 16;
 const TAG_BYTES = 32;
 const VERIFY_CONCURRENCY = 2; // 2 × 64 MiB at most.
-const VERIFY_WAITING_MAX = 50; // Beyond that a sign-in waits longer than its user.
+const VERIFY_WAITING_MAX = 50; // With a longer queue, users would give up before their turn.
 
-export const PASSWORD_CHARS_MIN = 12; // NIST SP 800-63B-4 §3.1.1 asks for 15 as sole factor, 8 with a second; locked out in between.
-export const PASSWORD_CHARS_MAX = 256; // A password is not a file.
+export const PASSWORD_CHARS_MIN = 12; // NIST SP 800-63B-4 §3.1.1 requires 15 without 2FA and 8 with it; we add lockout.
+export const PASSWORD_CHARS_MAX = 256;
 
 interface Cost {
   readonly memory: number;
@@ -36,7 +36,7 @@ async function tagOf(password: string, salt: Uint8Array, length: number, cost: C
   } else running += 1;
   try {
     return await new Promise((resolve, reject) => {
-      // The same password typed on another keyboard must be the same octets (RFC 8265 §4.2).
+      // The same password typed on another keyboard must yield the same bytes (RFC 8265 §4.2).
       const message = password.normalize('NFC');
       argon2('argon2id', { message, nonce: salt, tagLength: length, ...cost }, (error, tag) =>
         error ? reject(error) : resolve(tag),
@@ -61,12 +61,12 @@ export async function hashPassword(password: string): Promise<string> {
 const PHC =
   /^\$argon2id\$v=19\$m=(\d{1,7}),t=(\d{1,2}),p=(\d{1,2})\$([A-Za-z0-9+/]{11,86})\$([A-Za-z0-9+/]{22,86})$/;
 
-/** A hash of no password at all, of the usual cost: what an unknown account is checked against. */
+/** A hash that matches no password, with the usual cost. Unknown accounts are checked against it. */
 export const NO_PASSWORD_HASH = `$argon2id$v=19$m=${MEMORY_KIB},t=${PASSES},p=${LANES}$${base64(
   randomBytes(SALT_BYTES),
 )}$${base64(randomBytes(TAG_BYTES))}`;
 
-/** False for a wrong password. Throws for a string that is no PHC string of ours, and `code: busy` under a flood. */
+/** Returns false for a wrong password. Throws for an unsupported PHC string, and with `code: busy` under overload. */
 export async function passwordMatches(password: string, phc: string): Promise<boolean> {
   const match = PHC.exec(phc);
   if (!match) throw new Error('not an argon2id PHC string');
@@ -77,7 +77,7 @@ export async function passwordMatches(password: string, phc: string): Promise<bo
   return timingSafeEqual(actual, expected);
 }
 
-/** Without letters and digits that look alike; 5 groups of 4 of 31 signs are 99 bits. */
+/** Omits look-alike characters. 5 groups of 4 from 31 characters give 99 bits. */
 const READABLE = 'abcdefghjkmnpqrstuvwxyz23456789';
 const GROUPS = 5;
 const GROUP_CHARS = 4;

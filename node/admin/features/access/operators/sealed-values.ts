@@ -1,13 +1,13 @@
 /**
- * What the sign-in has `keys` seal: secrets that stand in events, and tickets that a browser holds between two steps, so that any
- * gateway can take the second one.
+ * Values that sign-in encrypts through the `keys` process: secrets stored in events, and tickets that a browser holds
+ * between two steps so that any gateway can handle the second.
  */
 
 import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
-const TICKET_MS = 15 * 60_000; // Time to install an app, or to find the key ring.
+const TICKET_MS = 15 * 60_000; // Enough time to install an app or fetch a security key.
 
 export const sealSecret = ({ keys }: SignInDeps, secret: string): Promise<string> =>
   keys.sealToken({ purpose: 'sign-in-secret', data: Buffer.from(secret) }).catch(throwRefusal);
@@ -15,9 +15,9 @@ export const sealSecret = ({ keys }: SignInDeps, secret: string): Promise<string
 export const openSecret = async ({ keys }: SignInDeps, token: string): Promise<string> =>
   Buffer.from(await keys.openToken({ purpose: 'sign-in-secret', token }).catch(throwRefusal)).toString();
 
-/** What each kind of ticket holds. */
+/** The payload of each kind of ticket. */
 interface Tickets {
-  /** Sealing makes each one unique: the ticket itself is the challenge. */
+  /** Sealing makes each ticket unique, so the ticket itself serves as the challenge. */
   readonly challenge: Record<never, never>;
   readonly app: { readonly operator: string; readonly secret: string };
   readonly provider: {
@@ -26,7 +26,7 @@ interface Tickets {
     readonly state: string;
     readonly nonce: string;
     readonly verifier: string;
-    /** The session that is to be confirmed; null for a sign-in. */
+    /** The session to confirm; null for a sign-in. */
     readonly confirms: string | null;
   };
 }
@@ -40,7 +40,7 @@ export function sealTicket<Kind extends keyof Tickets>(
   return keys.sealToken({ purpose: 'sign-in-ticket', data }).catch(throwRefusal);
 }
 
-/** Null: not ours, of another kind, or too old. */
+/** Returns null if the ticket is invalid, of another kind or expired. */
 export async function openTicket<Kind extends keyof Tickets>(
   { keys, nowMs }: SignInDeps,
   kind: Kind,

@@ -1,8 +1,9 @@
 /**
- * What has happened to sessions on this gateway and is not in the log yet.
+ * Session events of this gateway that are not in the event log yet.
  *
- * Operators must get in when the log takes no changes: that is when they are needed. So each fact is kept here first, counts on
- * this gateway at once, and goes into the log as soon as it can.
+ * Operators must be able to sign in while the event log is not writable, since that is when they are needed. Each event
+ * is therefore stored here first, takes effect on this gateway immediately, and is appended to the event log as soon as
+ * possible.
  */
 import { join } from 'node:path';
 import {
@@ -17,8 +18,8 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { attempt, type SignInDeps, withTimeout } from './sign-in-deps.ts';
 
-const RETRY_MS = 5_000; // A sign-out must reach the other gateways soon after they are back.
-const FACTS_MAX = 2_000; // About 1 MB. Beyond that, those of sessions that are long over are given up.
+const RETRY_MS = 5_000; // A sign-out must reach the other gateways soon after they return.
+const FACTS_MAX = 2_000; // About 1 MB. Beyond that, events of expired sessions are dropped.
 
 interface SessionFact {
   readonly id: string;
@@ -29,12 +30,12 @@ interface SessionFact {
 export interface SessionOutbox {
   /** Oldest first. */
   waiting(): readonly SessionFact[];
-  /** Resolves, always, when the log has it, or when it is clear that this takes longer. */
+  /** Resolves once the event is in the event log, or after a timeout. Never rejects. */
   add(fact: SessionFact): Promise<void>;
   stop(): void;
 }
 
-/** Where the facts outlast the process. */
+/** Persists the events across restarts. */
 interface Shelf {
   read(): string | null;
   write(text: string): void;
@@ -53,7 +54,7 @@ export function sessionOutbox(deps: SignInDeps, shelf: Shelf): SessionOutbox {
     try {
       shelf.write(JSON.stringify(facts));
     } catch (error) {
-      // A full disk is one of the things that operators sign in for.
+      // Not fatal: operators may be signing in to fix a full disk.
       deps.log.error({ error: (error as Error).message }, 'sessions are kept in memory only');
     }
   };

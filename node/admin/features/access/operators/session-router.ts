@@ -1,4 +1,4 @@
-/** Procedures about the operator's own session: sign in and out, who am I, prove it again, change my password. */
+/** Procedures for the caller's own session: sign in and out, get the current operator, re-authenticate, change the password. */
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -13,7 +13,7 @@ import { RECENT_MS } from './sign-in.ts';
 import { passkeyResponse, twoFactorProcedures } from './two-factor-procedures.ts';
 
 const NAME_CHARS_MAX = 64;
-const GUESSES_MIN = 1e10; // zxcvbn's best mark: enough behind a lock-out and a slow hash.
+const GUESSES_MIN = 1e10; // zxcvbn's top score, which is enough with lockout and a slow hash.
 
 const name = z.string().trim().min(1).max(NAME_CHARS_MAX);
 const password = z.string().min(1).max(PASSWORD_CHARS_MAX);
@@ -24,7 +24,7 @@ const proof = z.strictObject({
   passkey: passkeyResponse.optional(),
 });
 
-/** A session never outlives the next sign-in on the same browser. */
+/** A new sign-in ends the browser's previous session. */
 async function replaceToken(ctx: AdminContext, token: string | null): Promise<void> {
   if (ctx.token) await ctx.signIn.signOut(ctx.token);
   ctx.setToken(token);
@@ -51,7 +51,7 @@ export const sessionRouter = router({
     },
   ),
 
-  /** What the sign-in page offers beside the password. */
+  /** The sign-in methods offered besides the password. */
   ways: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     ({ ctx }) => {
       const { signIn } = ctx.signIn.parts.models;
@@ -60,12 +60,12 @@ export const sessionRouter = router({
     },
   ),
 
-  /** For a passkey to sign. */
+  /** A challenge for a passkey to sign. */
   challenge: change({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(({ ctx }) =>
     sealTicket(ctx.signIn.parts, 'challenge', {}),
   ),
 
-  /** `wrong` says neither whether the account exists nor what was wrong. */
+  /** The result `wrong` reveals neither whether the account exists nor what was incorrect. */
   signIn: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
     .input(proof.extend({ name: name.optional() }))
     .mutation(async ({ ctx, input }) => {
@@ -79,7 +79,7 @@ export const sessionRouter = router({
       return { kind: 'signed-in', name: result.account.id } as const;
     }),
 
-  /** Takes what a sign-in takes. */
+  /** Accepts the same credentials as a sign-in. */
   confirm: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(proof)
     .mutation(async ({ ctx, input }) => {
@@ -90,7 +90,7 @@ export const sessionRouter = router({
       return { kind: 'confirmed' } as const;
     }),
 
-  /** `page`: the origin of the page. */
+  /** `page` is the origin of the admin UI. */
   beginAtProvider: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ page: z.string().max(300), confirms: z.boolean().default(false) }))
     .mutation(({ ctx, input }) =>
@@ -128,7 +128,7 @@ export const sessionRouter = router({
     },
   ),
 
-  /** One of one's own. */
+  /** Ends one of the caller's own sessions. */
   end: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ id: z.string().max(64) }))
     .mutation(({ ctx, input: { id } }) => {
@@ -145,12 +145,12 @@ export const sessionRouter = router({
       const by = actorOf(ctx, '');
       const self = ctx.caller!.name;
       const session = sessionOf(signIn.parts, ctx.caller?.session?.id ?? '');
-      // By the actor: the name of another kind of caller may be an operator's, too.
+      // Check the actor, because another kind of caller may have the same name as an operator.
       const proven =
         by.actor === `operator/${self}` ? await signIn.proofs.password(self, input.current, address) : null;
       if (proven?.kind !== 'proven') throw unfit('the current password is incorrect');
       if (proven.method === 'break-glass') throw unfit("the gateway generates this account's password");
-      // Whoever made or saw the present one would go on knowing it. Compared as the hash takes it (password.ts).
+      // Whoever set or saw the current password would still know it. Normalised as for hashing (password.ts).
       if (input.next.normalize('NFC') === input.current.normalize('NFC')) {
         throw unfit('the new password must differ from the current one');
       }
@@ -162,7 +162,7 @@ export const sessionRouter = router({
       }
       const passwordHash = await hashPassword(input.next);
       await ctx.services.operators.setPassword({ id: self, passwordHash, mustChange: false }, by);
-      // All sessions of the operator have ended by the change itself; this browser gets a new one.
+      // The password change has ended all of the operator's sessions, so open a new one for this browser.
       if (session === null) return;
       const account = { ...proven.account, passwordHash };
       await replaceToken(ctx, await signIn.open(account, session.method, address, session.provenAt));

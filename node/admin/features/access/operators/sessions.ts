@@ -1,8 +1,8 @@
 /**
- * Sessions of signed-in operators as this gateway knows them: those in the log, with what waits in its outbox.
+ * Operator sessions as this gateway knows them: those in the event log, plus pending events from the outbox.
  *
- * A session ends when it was idle for too long, after its absolute time, and on sign-out. It also ends with a change of the
- * account. That needs no event of its own, since each request compares the session with the account of now.
+ * A session ends on idle timeout, on absolute timeout and on sign-out. It also ends when the account changes. That
+ * needs no event, because each request compares the session with the current account.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -28,7 +28,7 @@ export interface SessionRow {
   readonly method: SignInMethod;
   readonly address: string;
   readonly openedAtMs: number;
-  /** Up to some minutes before the last request. */
+  /** May lag the last request by a few minutes. */
   readonly usedAtMs: number;
 }
 
@@ -47,7 +47,7 @@ export function sessionOf({ models, outbox, nowMs }: SessionDeps, id: string): S
     );
 }
 
-/** Ended ones, too. */
+/** Includes ended sessions. */
 export function knownSessions(deps: SessionDeps): [string, Session][] {
   const ids = new Set([...deps.models.signIn.sessions.keys(), ...deps.outbox.waiting().map(({ id }) => id)]);
   return [...ids].flatMap((id): [string, Session][] => {
@@ -56,12 +56,12 @@ export function knownSessions(deps: SessionDeps): [string, Session][] {
   });
 }
 
-/** The hash of a password has a random salt, so nothing can be tried against this. */
+/** The password hash has a random salt, so this digest cannot be used to guess the password. */
 export function stampOf({ models: { signIn } }: SignInDeps, { id, passwordHash }: Account): string {
   return digestOf(JSON.stringify([passwordHash, signIn.timesDisabled(id), signIn.subjectOf(id)]));
 }
 
-/** Whether the account is still the one that the session was opened with. */
+/** Whether the account is unchanged since the session was opened. */
 export function matchesAccount(deps: SignInDeps, id: string, session: Session, account: Account): boolean {
   const { generation, keeps } = deps.models.signIn.credentialsOf(account.id);
   const hasSameFactors = generation === session.generation || keeps === id;
@@ -87,7 +87,7 @@ export async function openSessions(deps: SessionDeps, operators: OperatorsServic
   return rows.sort((a, b) => b.openedAtMs - a.openedAtMs);
 }
 
-/** `isEverywhere` false: other gateways know the session, and learn of its end only when the log takes changes again. */
+/** If `isEverywhere` is false, other gateways will accept the session until the event log is writable again. */
 export async function endSession(
   deps: SessionDeps,
   id: string,

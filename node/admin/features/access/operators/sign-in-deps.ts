@@ -1,4 +1,4 @@
-/** What the sign-in is made of, and how it records. */
+/** Dependencies of the sign-in code, and its helpers for recording events. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Decider } from '#domain/kernel/decider.ts';
@@ -12,7 +12,7 @@ import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SignInProjection } from '#projections/sign-in.ts';
 
-/** Operators sign in to find out what is wrong: they do not wait longer for a log that does not answer. */
+/** Operators may be signing in to diagnose an outage, so the wait for an unresponsive event log is limited. */
 const LOG_WAIT_MS = 10_000;
 
 export interface SignInDeps {
@@ -28,7 +28,7 @@ export interface SignInDeps {
   readonly nowMs: () => number;
 }
 
-/** The operator, of their own accord. */
+/** An operator acting on their own behalf. */
 export const selfActor = (operator: string, atMs: number, reason = ''): Actor => ({
   actor: `operator/${operator}`,
   reason,
@@ -36,7 +36,7 @@ export const selfActor = (operator: string, atMs: number, reason = ''): Actor =>
   atMs,
 });
 
-/** Null when the log has not answered in time, or has failed. The work may still go on. */
+/** Resolves to null if the event log fails or times out. The work may still continue. */
 export const withTimeout = <T>(work: Promise<T>): Promise<T | null> =>
   Promise.race([work.catch(() => null), wait(LOG_WAIT_MS, null, { ref: false })]);
 
@@ -47,7 +47,7 @@ export async function catchUp({ ledger, feed }: SignInDeps): Promise<void> {
   await feed.reached((await ledger.head()).position);
 }
 
-/** Executes a command and waits until the read model shows it. Rejects with AdminRefusal when the log does not take it. */
+/** Executes a command and waits until the read model reflects it. Rejects with AdminRefusal if the append fails. */
 export async function attempt<C, E extends { readonly type: string }, S, R extends string>(
   deps: SignInDeps,
   decider: Decider<C, E, S, R>,
@@ -64,7 +64,7 @@ export async function attempt<C, E extends { readonly type: string }, S, R exten
   }
 }
 
-/** The same, and a refusal of the decider rejects, too. Gives the events. */
+/** Like `attempt`, but also rejects if the decider refuses. Returns the events. */
 export async function record<C, E extends { readonly type: string }, S, R extends string>(
   deps: SignInDeps,
   decider: Decider<C, E, S, R>,

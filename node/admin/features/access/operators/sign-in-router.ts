@@ -1,4 +1,4 @@
-/** Procedures about how all operators sign in: policy, identity provider, lost factors, sessions, the break-glass account. */
+/** Procedures for administering sign-in: policy, identity provider, lost factors, sessions and the break-glass account. */
 import { z } from 'zod';
 import { isRole } from '#domain/admin/operators/role.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -62,7 +62,7 @@ export const signInRouter = router({
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.services.signIn.removeProvider(actorOf(ctx, input.reason))),
 
-  /** OpenID Connect Core 1.0, section 2: a subject has 255 characters at most. */
+  /** OpenID Connect Core 1.0 §2 limits a subject to 255 characters. */
   bind: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, subject: line(255).min(1).nullable(), reason }))
     .mutation(forwardTo((services) => services.signIn.bind)),

@@ -1,4 +1,4 @@
-/** Settings of the sign-in, and what an administrator does about the factors and sessions of others. */
+/** Sign-in settings, and administration of other operators' factors and sessions. */
 import { credentialsDecider, credentialsStream } from '#domain/admin/operators/credentials.ts';
 import {
   type Provider,
@@ -20,7 +20,7 @@ import { record } from './sign-in-deps.ts';
 export interface Factors {
   readonly appSinceMs: number | null;
   readonly passkeys: readonly { id: string; name: string; page: string; sinceMs: number }[];
-  /** Those that are not used yet. */
+  /** Number of unused recovery codes. */
   readonly recoveryCodes: number;
 }
 
@@ -39,9 +39,9 @@ export interface SignInState {
   readonly policy: SignInPolicy;
   readonly provider: ProviderSettings | null;
   readonly breakGlass: { readonly id: string; readonly enabled: boolean } | null;
-  /** Sign-ins of the break-glass account that nobody has acknowledged. */
+  /** Unacknowledged sign-ins of the break-glass account. */
   readonly breakGlassUses: readonly SessionRow[];
-  /** All operators but the break-glass account. `subject`: who they are at the provider. */
+  /** All operators except the break-glass account. `subject` is their ID at the identity provider. */
   readonly accounts: readonly (Factors & { id: string; enabled: boolean; subject: string | null })[];
 }
 
@@ -51,7 +51,7 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
     void (await record(deps, signInDecider, SIGN_IN_STREAM, command, by));
   return {
     state: () => stateOf(deps, operators),
-    /** What is left out stays. */
+    /** Omitted fields are unchanged. */
     async setPolicy(
       change: { [Key in keyof SignInPolicy]?: boolean | undefined },
       by: Actor,
@@ -61,13 +61,13 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
       await perform({ type: 'SetPolicy', policy: { secondFactor, confirmDangerous }, at: by.atMs }, by);
       return signIn.settings.policy;
     },
-    /** Asks the provider first. Without `secret` the one before stays, if the issuer does. */
+    /** Runs discovery first. If `secret` is omitted and the issuer is unchanged, the existing secret is kept. */
     async setProvider(
       { secret: given, ...settings }: ProviderSettings & { secret?: string | undefined },
       by: Actor,
     ) {
       const before = signIn.settings.provider;
-      // The secret of one provider is never sent to another.
+      // Never send one provider's secret to another.
       const kept = before?.issuer === settings.issuer ? before.secret : null;
       const secret = given === undefined ? kept : await sealSecret(deps, given);
       if (secret === null)
@@ -79,7 +79,7 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
       await perform({ type: 'SetProvider', provider, at: by.atMs }, by);
     },
     removeProvider: (by: Actor) => perform({ type: 'SetProvider', provider: null, at: by.atMs }, by),
-    /** Null: the operator signs in with the password again. */
+    /** A null subject returns the operator to password sign-in. */
     async bind({ id, subject }: { id: string; subject: string | null }, by: Actor) {
       const { provider, breakGlass } = signIn.settings;
       if ((await operators.credential(id)) === null)
@@ -101,9 +101,9 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
       if (sessionOf(deps, id) === null) throw new AdminRefusal('unknown', 'There is no such session.');
       return endSession(deps, id, by);
     },
-    /** Makes the account, or gives it another password. */
+    /** Creates the account, or resets its password. */
     makeBreakGlass: (by: Actor) => makeBreakGlass(deps, operators, by),
-    /** Without `sessions`: all uses until now. Gives those that it has acknowledged. */
+    /** Acknowledges the given sessions, or all so far if omitted, and returns them. */
     acknowledge: acknowledge.bind(null, deps),
   };
 }

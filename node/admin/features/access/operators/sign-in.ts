@@ -1,4 +1,4 @@
-/** Sign-in of operators: from a proof to a session, and from a session to the caller of a procedure. */
+/** Operator sign-in: opens a session after authentication, and resolves a session to the caller of a procedure. */
 
 import { randomBytes } from 'node:crypto';
 import { hasFactor } from '#domain/admin/operators/credentials.ts';
@@ -22,9 +22,9 @@ import {
 import { selfActor } from './sign-in-deps.ts';
 
 const TOKEN_BYTES = 32;
-/** Use is recorded this seldom, not for each request. So a session ends up to this much before its idle time is over, never after. */
+/** Activity is recorded at this interval, not per request. A session may therefore idle out this much early, but never late. */
 const USE_RECORDED_EVERY_MS = 5 * 60_000;
-export const RECENT_MS = 10 * 60_000; // One piece of work with several dangerous steps.
+export const RECENT_MS = 10 * 60_000; // Long enough for one task with several dangerous steps.
 
 const callerFrom = (operator: OperatorRow, access: AccessRules): Caller => ({
   actor: `operator/${operator.id}`,
@@ -36,7 +36,7 @@ const callerFrom = (operator: OperatorRow, access: AccessRules): Caller => ({
   mustChange: operator.mustChange,
 });
 
-/** Of an operator with a second factor at the command line. `run` is random, and the same for all requests of one command. */
+/** A 2FA code from the command line. `run` is a random value shared by all requests of one command. */
 interface CommandCode {
   readonly code: string;
   readonly run: string;
@@ -52,7 +52,7 @@ export class SignIn {
       knownSessions(this.parts).filter(([, session]) => isRunning(session, this.parts.nowMs())).length,
   };
   readonly #access: AccessRules;
-  /** A code is good once, and a command asks several times. */
+  /** A code is valid only once, but a command makes several requests. */
   readonly #runs = new Map<string, { readonly isProven: Promise<boolean>; usedMs: number }>();
 
   constructor(deps: SessionDeps, operators: OperatorsService, access: AccessRules) {
@@ -67,7 +67,7 @@ export class SignIn {
     return this.proofs.counts;
   }
 
-  /** Gives the token for the cookie. */
+  /** Returns the token for the session cookie. */
   async open(account: Account, method: SignInMethod, address: string, provenAtMs: number): Promise<string> {
     const { parts: deps } = this;
     const token = randomBytes(TOKEN_BYTES).toString('base64url');
@@ -81,7 +81,7 @@ export class SignIn {
     return token;
   }
 
-  /** The operator of this session has proven again who they are. */
+  /** Records that the session's operator has re-authenticated. */
   async confirm(id: string, operator: string, method: SignInMethod): Promise<void> {
     const by = selfActor(operator, this.parts.nowMs());
     await this.parts.outbox.add({ id, event: { type: 'OperatorConfirmed', method, at: by.atMs }, by });
@@ -94,11 +94,11 @@ export class SignIn {
       await endSession(this.parts, id, selfActor(session.operator, this.parts.nowMs()));
   }
 
-  /** With today's roles; null when the session has ended. `active` false: the page asked by itself, nobody is there. */
+  /** Returns the caller with their current roles, or null if the session has ended. `active` is false for background polling. */
   async callerOf(token: string, active: boolean): Promise<Caller | null> {
     const { parts: deps } = this;
     const id = digestOf(token);
-    if (sessionOf(deps, id) === null) await waitForCluster(deps); // Another gateway may have opened it just now.
+    if (sessionOf(deps, id) === null) await waitForCluster(deps); // Another gateway may have just opened it.
     const account = await this.operators.credential(sessionOf(deps, id)?.operator ?? '');
     const [session, at] = [sessionOf(deps, id), deps.nowMs()];
     if (!session || !account || !isRunning(session, at) || !matchesAccount(deps, id, session, account))
@@ -113,11 +113,11 @@ export class SignIn {
     };
   }
 
-  /** The operator whom the command line names, for one request; null when something is wrong. Counts towards the lock-out. */
+  /** Authenticates an operator named on the command line, for one request. Failures return null and count towards lockout. */
   async callerBy(name: string, password: string, given: CommandCode | null): Promise<Caller | null> {
     const address = 'command line';
     const first = await this.proofs.password(name, password, address);
-    // The break-glass account is for the page, where its use is recorded. On the machine nobody needs it.
+    // The break-glass account is only for the admin UI, where its use is recorded. It is not needed on the host.
     if (first.kind !== 'proven' || first.method !== 'password') return null;
     const has = this.parts.models.signIn.credentialsOf(name);
     if (hasFactor(has)) {
@@ -135,7 +135,7 @@ export class SignIn {
     return this.#caller(first.account, 'password');
   }
 
-  /** An operator who agrees, within the request of another one; null when something is wrong. */
+  /** Authenticates an approver within another operator's request. Returns null on failure. */
   async secondPerson(shown: Credentials, address: string): Promise<Caller | null> {
     const result = await this.proofs.besideSession(shown, address);
     const isPerson = result.kind === 'proven' && result.method !== 'break-glass';
@@ -143,7 +143,7 @@ export class SignIn {
   }
 
   #caller(account: Account, method: SignInMethod): Caller {
-    // Factors are the provider's business, and the break-glass account is for the day on which they fail.
+    // The identity provider handles its own 2FA, and the break-glass account exists for when 2FA fails.
     if (method === 'provider' || method === 'break-glass')
       return { ...callerFrom(account, this.#access), mustChange: false };
     const { signIn } = this.parts.models;

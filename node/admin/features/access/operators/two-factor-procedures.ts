@@ -1,4 +1,4 @@
-/** Procedures by which operators set up and remove their own second factors. Each change needs a recent proof, whatever the policy. */
+/** Procedures with which operators manage their own 2FA. Every change needs recent authentication, regardless of the policy. */
 
 import { z } from 'zod';
 import {
@@ -20,7 +20,7 @@ import { factorsOf } from './sign-in-service.ts';
 
 const ticket = z.string().max(1_000);
 export const passkeyResponse = z.strictObject({ challenge: ticket, told: z.string().max(12_000) }); // legacy name
-/** `app`, `all`, or the id of a passkey. */
+/** `app`, `all` or a passkey ID. */
 export const factorName = z.string().min(1).max(4_000);
 export const pageOrigin = z
   .url({ protocol: /^https?$/ })
@@ -34,7 +34,7 @@ function changing(ctx: AdminContext) {
       'not-allowed',
       'This account does not use two-factor authentication on this gateway.',
     );
-  // Whoever handed out the first password could otherwise leave a passkey of their own behind.
+  // Otherwise whoever issued the initial password could register a passkey of their own.
   if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'Set your own password first.');
   if (!ctx.caller?.session?.isRecent) throw needsConfirmation();
   const { parts: deps } = ctx.signIn;
@@ -46,7 +46,7 @@ function changing(ctx: AdminContext) {
     keeps: id,
     at: deps.nowMs(),
     perform,
-    /** The codes are shown now and never again; none, where those that were made before still count. */
+    /** New recovery codes are shown only once. None are returned if the existing ones remain valid. */
     async withCodes(command: (digests: readonly string[]) => CredentialsCommand) {
       const { codes, digests } = newRecoveryCodes();
       const events = await perform(command(digests));
@@ -62,7 +62,7 @@ export const twoFactorProcedures = {
     ({ ctx }) => factorsOf(ctx.signIn.parts.models.signIn, ownSession(ctx).operator),
   ),
 
-  /** Nothing counts until `addApp` has seen a code. `host`: what the app shall call this gateway. */
+  /** Has no effect until `addApp` verifies a code. `host` is this gateway's label in the app. */
   beginApp: change({
     access: 'signed-in',
     scope: 'organisation',
@@ -111,7 +111,7 @@ export const twoFactorProcedures = {
       if (made === null || made.id === 'app' || made.id === 'all') {
         throw new AdminRefusal('malformed', 'This passkey was not created for this site.');
       }
-      // Web Authentication §7.1: an id that somebody has already is refused.
+      // Web Authentication §7.1: reject a credential ID that is already registered.
       if (
         deps.models.signIn.findOperator(({ passkeys }) => passkeys.some(({ id }) => id === made.id)) !== null
       ) {

@@ -1,4 +1,4 @@
-/** Procedures about the organisations that share this cluster. */
+/** Procedures for the organisations that share this cluster. */
 import { z } from 'zod';
 import {
   change,

@@ -1,4 +1,4 @@
-/** Organisations of the admin server, from the read models; changes by their deciders. */
+/** Reads organisations from the read models and changes them through their deciders. */
 
 import { copyRecipients } from '#domain/policy/copy-recipients.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
@@ -11,14 +11,14 @@ import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts'
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
 export interface OrganisationRow {
-  /** `first`: the one that has every mail domain which was given to no other. */
+  /** The organisation named `first` owns every mail domain that is not assigned to another. */
   readonly name: string;
   readonly domains: readonly string[];
-  /** It has a rule book of its own; else the common one decides. */
+  /** Whether it has its own rule set. Otherwise the shared rule set applies. */
   readonly ownRules: boolean;
-  /** People of other organisations to whom the common rules give copies of its mail, or alerts about it. */
+  /** Users of other organisations who receive copies of its messages, or alerts about them, under the shared rules. */
   readonly readElsewhere: readonly string[];
-  /** Operators who see nothing but this organisation. */
+  /** Operators who are restricted to this organisation. */
   readonly operators: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export function organisationsService(deps: ServiceDeps) {
         .map((item) => item.operatorId),
     };
   };
-  /** Those of a new gateway. */
+  /** Publishes the default rule set of a new gateway. */
   async function publishFirstRules(name: string, by: Actor): Promise<void> {
     const stream = ruleSetStream(name);
     // The event log treats the same ID as a repeat of the same request.
@@ -49,17 +49,17 @@ export function organisationsService(deps: ServiceDeps) {
     await perform(deps, ruleSetDecider, stream, { type: 'PublishRuleBookDraft', at: by.atMs }, as('publish'));
   }
   return {
-    /** The first one first. */
+    /** The organisation named `first` is listed first. */
     async list(): Promise<readonly OrganisationRow[]> {
       return organisations.names().map(rowOf);
     },
     async add({ name }: { name: string }, by: Actor) {
       const command = { type: 'AddOrganisation' as const, name, at: by.atMs };
       await perform(deps, organisationDecider, organisationStream(name), command, by);
-      // Those of another company may send copies of mail to its archive and its people.
+      // The shared rules may send copies to another company's archive or users.
       if (policy.of(name).published === null) await publishFirstRules(name, by);
     },
-    /** Refused while it has mail domains or operators. */
+    /** Fails while the organisation has mail domains or operators. */
     async remove({ name }: { name: string }, by: Actor) {
       const { domains, operators: theirs } = rowOf(knownOrganisation(deps.models, name));
       const left = [...domains, ...theirs];
@@ -71,7 +71,7 @@ export function organisationsService(deps: ServiceDeps) {
       const command = { type: 'RemoveOrganisation' as const, at: by.atMs };
       await perform(deps, organisationDecider, organisationStream(name), command, by);
     },
-    /** A mail domain of ours belongs to this organisation from now on, with its people. */
+    /** Assigns a mail domain and its users to this organisation. */
     async giveDomain({ domain, organisation }: { domain: string; organisation: string }, by: Actor) {
       const chosen = knownOrganisation(deps.models, organisation);
       const command = { type: 'ChooseOrganisation' as const, organisation: chosen, at: by.atMs };

@@ -1,4 +1,4 @@
-/** What belongs to one organisation: by its mail domains. */
+/** Decides what belongs to an organisation, based on its mail domains. */
 
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -6,17 +6,17 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 export interface Scope {
   readonly organisation: string;
-  /** The address is in one of its mail domains. */
+  /** Whether the address is in one of its mail domains. */
   has(address: string): boolean;
-  /** The same for one that somebody typed; refused when it is none. Read as whoever uses it reads it. */
+  /** Like `has`, for user input. Parses the address as the services do, and throws if it is invalid. */
   hasTyped(address: string): boolean;
-  /** The same for a domain that somebody typed. */
+  /** Like `hasTyped`, for a domain. */
   hasDomain(domain: string): boolean;
 }
 
 type People = Pick<ReadModels, 'people'>;
 
-/** At a past moment it is what was theirs then and is still theirs `today`. */
+/** In a past view, the scope covers what belonged to the organisation then and still does `today`. */
 export function scopeOf(models: People, organisation: string, today: People = models): Scope {
   const has = (address: string): boolean =>
     models.people.organisationOf(address) === organisation &&
@@ -29,5 +29,5 @@ export function scopeOf(models: People, organisation: string, today: People = mo
   };
 }
 
-/** What is another's is not there: no answer tells whether it exists. */
+/** Another organisation's data is reported as not found, so that responses do not reveal whether it exists. */
 export const notFound = (what: string): AdminRefusal => new AdminRefusal('unknown', what);

@@ -1,6 +1,6 @@
 /**
- * Certificates and keys of the people of one organisation. Those of partners are everybody's who writes to them, and tell who
- * writes to whom: they are left to the operators of the gateway.
+ * Certificates and keys of one organisation's users. External certificates are shared and reveal who corresponds with
+ * whom, so only gateway-wide operators see them.
  */
 
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
@@ -28,7 +28,7 @@ export function scopedCertificates(certificates: CertificatesService, scope: Sco
     get,
     async list(request) {
       const { rows } = await certificates.list(whole(request));
-      return paginate(rows.filter(isTheirs), { ...request, order: undefined }); // Sorted already.
+      return paginate(rows.filter(isTheirs), { ...request, order: undefined }); // Already sorted.
     },
     async export(request) {
       await theirs(request.id);

@@ -1,7 +1,7 @@
 /**
- * Mails as the operators of one organisation see them: the recipients about whom its rules decided, and what became of these.
+ * Messages as seen by one organisation's operators: the recipients that its rules applied to, and their outcomes.
  *
- * Of a mail from outside to two organisations each sees its own part, as if the other had not been named.
+ * For an incoming message to two organisations, each sees only its own part, as if the other had not been addressed.
  */
 import type { TraceView } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailParts } from '#node/admin/features/mail/messages/trace-records.ts';
@@ -10,13 +10,13 @@ import { termsOf } from '#node/admin/features/mail/messages/trace-terms.ts';
 import type { HeldAct, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { notFound, type Scope } from './scope.ts';
 
-/** What is found is compared once more with what is seen: a search must not tell who else got the mail. */
+/** Matches are checked again against the visible part, so that a search cannot reveal other recipients. */
 export const scopedTraceView = (scope: Scope): TraceView => ({
   of: (parts) => partsWithin(parts, scope),
   isFoundBy: (request, spoolId, parts) => foundByTerms(request, spoolId, termsOf(parts)),
 });
 
-/** Null: nothing of it is theirs. */
+/** Returns null if no part of the message belongs to the organisation. */
 function partsWithin(parts: MailParts, scope: Scope): MailParts | null {
   const { received, decided, sent, acts, holds } = parts;
   const sender = received?.sender ?? null;
@@ -29,7 +29,7 @@ function partsWithin(parts: MailParts, scope: Scope): MailParts | null {
   const addresses = new Set(seen?.map(({ recipient }) => recipient) ?? all.filter(mayBeTheirs));
   if (addresses.size === 0) return null;
   const copies = new Set(seen?.flatMap((item) => item.copies.map(({ queueId }) => queueId)) ?? []);
-  // A report to the sender names all for whom the mail came back.
+  // A bounce names every failed recipient, so it is shown only if all recipients are visible.
   const isWhole = all.every((address) => addresses.has(address));
   return {
     received: received && {
@@ -49,13 +49,13 @@ const ANY = { search: '', kind: null, rule: '', sender: '', recipient: '', befor
 
 type ScopedQueue = Pick<QueueService, 'held' | 'heldEverywhere' | 'outline' | 'act' | 'actOnMany'>;
 
-/** Only what is held: the queue is the gateway's own business. */
+/** Quarantine only: the delivery queue is reserved for gateway-wide operators. */
 export function scopedQueue(queue: QueueService, { organisation }: Scope): ScopedQueue {
   const heldEverywhere: QueueService['heldEverywhere'] = async (query) => {
     const found = await queue.heldEverywhere({ ...query, organisation });
     return { ...found, rows: found.rows.filter((row) => row.organisation === organisation) };
   };
-  /** An id may be shortened: it is looked for among theirs, and the whole one is passed on. */
+  /** Resolves a possibly abbreviated ID among the organisation's messages and returns the full ID. */
   const theirs = async (input: string): Promise<string> => {
     const { rows } = await heldEverywhere({ ...ANY, search: input });
     const [item, another] = rows.filter(({ holdId }) => holdId.startsWith(input));

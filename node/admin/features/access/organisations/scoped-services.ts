@@ -1,6 +1,6 @@
 /**
- * What operators of one organisation reach: services that show and change nothing of another. A topic that is not named here is not
- * there for them; they may call only procedures declared with `scope: 'organisation'`.
+ * Services for one organisation's operators, which neither show nor change another organisation's data. Services not
+ * listed here are unavailable to them; they may call only procedures declared with `scope: 'organisation'`.
  */
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
@@ -31,12 +31,12 @@ export function scopedServices(
   return (organisation) => {
     const scope = scopeOf(models, organisation, past?.today);
     const within: Partial<{ [Topic in keyof AdminServices]: Partial<AdminServices[Topic]> | null }> = {
-      // Of these only the own password is set, by the session.
+      // Used only by the session procedure that changes the caller's own password.
       operators: { setPassword: services.operators.setPassword },
       organisations: {
         list: async () => (await services.organisations.list()).filter(({ name }) => name === organisation),
       },
-      tokens: services.tokens, // Its procedures look at the caller's organisation.
+      tokens: services.tokens, // Its procedures check the caller's organisation.
       disclose: services.disclose,
       queue: scopedQueue(services.queue, scope),
       directory: { names: async () => scopedDirectoryNames(models, scope) },
@@ -54,7 +54,7 @@ export function scopedServices(
   };
 }
 
-/** The event changes something of theirs, by the name of its stream. */
+/** Whether the event concerns the organisation, judging by its stream name. */
 function isAbout({ stream }: Pick<StoredEvent, 'stream'>, scope: Scope, models: ReadModels): boolean {
   const [kind = '', id = '', ...more] = stream.split('/');
   switch (kind) {
@@ -93,7 +93,7 @@ function isAbout({ stream }: Pick<StoredEvent, 'stream'>, scope: Scope, models: 
   }
 }
 
-/** The rule book of one organisation, for its own operators: whatever they ask for, it is theirs. */
+/** The policy service, pinned to one organisation's rule set. */
 function scopedPolicy(policy: PolicyService, { organisation }: Scope): PolicyService {
   const theirs = <R extends { readonly organisation?: string | undefined }>(request: R) => {
     if (request.organisation !== undefined && request.organisation !== organisation)

@@ -1,4 +1,4 @@
-/** People, mail domains and PDF passwords as the operators of one organisation see and change them. */
+/** Users, mail domains and PDF passwords as seen and changed by one organisation's operators. */
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isAnySender } from '#domain/partners/pdf/pdf-pair.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
@@ -14,7 +14,7 @@ import { notFound, type Scope } from './scope.ts';
 
 const NO_PERSON = 'There is no user with this address.';
 
-/** Deputies as the operators of one organisation see and appoint them. */
+/** Delegates, restricted to one organisation. */
 export function scopedDelegates(deputies: DelegatesService, scope: Scope): DelegatesService {
   const ours = (...addresses: string[]): void => {
     if (!addresses.every(scope.hasTyped)) throw notFound(NO_PERSON);
@@ -35,7 +35,7 @@ export function scopedDelegates(deputies: DelegatesService, scope: Scope): Deleg
 const NOT_OURS = 'This is not one of your mail domains.';
 const NO_PAIR = 'There is no password for this pair.';
 
-/** All rows, to be filtered before they are counted. */
+/** Requests all rows, so that they can be filtered before pagination. */
 export const whole = <R extends PageRequest>(request: R): R => ({
   ...request,
   page: 0,
@@ -104,7 +104,7 @@ type ScopedPdf = Pick<
   'pairs' | 'pair' | 'show' | 'reset' | 'resendNotice' | 'templates' | 'setTemplate' | 'removeTemplate'
 >;
 
-/** A password that all senders share is of no sender: it is left to the operators of the gateway. */
+/** A password shared by all senders belongs to no organisation, so only gateway-wide operators see it. */
 export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
   const isTheirs = ({ sender }: PairAddresses): boolean => !isAnySender(sender) && scope.hasTyped(sender);
   const theirs = (pair: PairAddresses): void => {
@@ -146,7 +146,7 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
   };
 }
 
-/** What rules of one organisation can ask about its people: groups and attributes that these have. */
+/** The groups and attributes of an organisation's users, for use in its rules. */
 export function scopedDirectoryNames(
   { directory }: Pick<ReadModels, 'directory'>,
   scope: Scope,

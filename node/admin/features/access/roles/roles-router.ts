@@ -1,4 +1,4 @@
-/** Procedures about custom roles, and the permissions that they are made of. */
+/** Procedures for custom roles and their permissions. */
 import { z } from 'zod';
 import { OWN_ROLE_NAME } from '#domain/admin/operators/role.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';

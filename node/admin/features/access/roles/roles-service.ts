@@ -1,4 +1,4 @@
-/** Custom roles from the read models; changes by their decider. */
+/** Reads custom roles from the read models and changes them through their decider. */
 import { ownRoleDecider, ownRoleStream } from '#domain/admin/operators/role.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -6,7 +6,7 @@ import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/a
 export interface OwnRoleRow {
   readonly name: string;
   readonly permissions: readonly string[];
-  /** Who has it. */
+  /** Operators who have this role. */
   readonly operators: readonly string[];
 }
 
@@ -17,13 +17,13 @@ export function rolesService(deps: ServiceDeps) {
   return {
     list: async (): Promise<readonly OwnRoleRow[]> =>
       [...ownRoles.all].map(([name, permissions]) => ({ name, permissions, operators: holders(name) })),
-    /** Makes or changes it; whoever has it gains and loses with the next request. */
+    /** Creates or updates a role. The change applies from each holder's next request. */
     async set({ name, permissions }: { name: string; permissions: readonly string[] }, by: Actor) {
       const command = { type: 'DefineRole' as const, name, permissions, at: by.atMs };
       await perform(deps, ownRoleDecider, ownRoleStream(name), command, by);
     },
     async remove({ name }: { name: string }, by: Actor) {
-      await awaitReadModels(deps); // Who got it on another gateway just now counts.
+      await awaitReadModels(deps); // Include assignments just made on another gateway.
       const command = { type: 'RemoveRole' as const, holders: holders(name).length, at: by.atMs };
       await perform(deps, ownRoleDecider, ownRoleStream(name), command, by);
     },

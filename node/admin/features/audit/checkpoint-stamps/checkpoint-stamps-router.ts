@@ -1,4 +1,4 @@
-/** Procedures about the time stamps of the log. */
+/** Procedures for time-stamping the event log. */
 import { z } from 'zod';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 

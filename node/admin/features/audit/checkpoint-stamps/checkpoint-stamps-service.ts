@@ -1,4 +1,4 @@
-/** Time stamps of the log for the admin server: the choice, the last stamp, and the alarm when they fail. */
+/** Time-stamping of the event log: the setting, the latest stamp, and the alert on failure. */
 
 import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -8,12 +8,12 @@ import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.t
 import type { ReadModels } from '#projections/read-models.ts';
 
 export interface CheckpointStampsState {
-  /** Null: the log is not stamped. */
+  /** Null if time-stamping is off. */
   readonly everyMinutes: number | null;
   readonly last: { readonly position: string; readonly authority: string; readonly atMs: number } | null;
-  /** Since the last stamp; null: none. */
+  /** The failure since the latest stamp, if any. */
   readonly failure: { readonly why: string; readonly sinceMs: number } | null;
-  /** Something has happened that no stamp covers. */
+  /** Whether there are events that no stamp covers. */
   readonly hasUnstamped: boolean;
 }
 
@@ -29,7 +29,7 @@ export function checkpointStampsService(deps: ServiceDeps) {
         failure: failure && everyMinutes !== null ? { why: failure.why, sinceMs: failure.at } : null,
       };
     },
-    /** Refused without a time stamp server. */
+    /** Fails if no time stamp server is configured. */
     async choose({ everyMinutes }: { everyMinutes: number | null }, by: Actor) {
       if (everyMinutes !== null && timeStamps.servers.length === 0)
         throw new AdminRefusal('not-allowed', 'There is no time stamp server. Add one first.');

@@ -1,6 +1,6 @@
 /**
- * Has the head of the log stamped, by one gateway of the cluster: when something has happened, and the last stamp is old enough.
- * A stamp or its failure does not count as something that has happened, so an idle gateway writes nothing.
+ * Time-stamps the head of the event log, on one gateway of the cluster, when there are new events and the latest stamp
+ * is old enough. Stamps and their failures do not count as new events, so an idle gateway writes nothing.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -16,7 +16,7 @@ import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/servic
 import { requestTimeStamp, type TimeStampPorts } from '#node/pki/time-stamps/time-stamp-client.ts';
 import { appendWithRetry, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
 
-const RETRY_MS = MINUTE_MS; // After a failure.
+const RETRY_MS = MINUTE_MS; // Delay after a failure.
 
 type StampingDeps = ServiceDeps & Omit<TimeStampPorts, 'keys'>;
 
@@ -27,14 +27,14 @@ export function checkpointStampJob(deps: StampingDeps, leads: () => Promise<bool
     const { everyMinutes, stamps, hasUnstamped } = models.checkpointStamps;
     const { servers } = models.timeStamps;
     if (everyMinutes === null || !hasUnstamped) return;
-    // A clock that was set back must not keep it waiting.
+    // Use the absolute difference, so that a clock set backwards does not stall the job.
     const isRecent = (atMs: number, withinMs: number): boolean => Math.abs(nowMs() - atMs) < withinMs;
     if (stamps.last && isRecent(stamps.last.at, everyMinutes * MINUTE_MS)) return;
     if (servers === tried.servers && isRecent(tried.atMs, RETRY_MS)) return;
     if (!(await ledger.status()).writable || !(await leads())) return;
     tried = { atMs: nowMs(), servers };
     const command = await stampHead(deps);
-    // By the read model: the stream is long, and each event of it large.
+    // Decide from the read model, because the stream is long and its events are large.
     const decision = stampsDecider.decide(command, stamps);
     const [event] = decision.kind === 'accepted' ? decision.events : [];
     if (!event) return;
@@ -47,14 +47,14 @@ export function checkpointStampJob(deps: StampingDeps, leads: () => Promise<bool
     const draft = draftOf(stampsDecider, STAMPS_STREAM, event, meta, 0);
     await appendWithRetry(ledger, [draft], { stream: STAMPS_STREAM, version: stamps.version }).catch(
       (error) => {
-        if (errorCode(error) !== 'version-conflict') throw error; // Else another gateway was first.
+        if (errorCode(error) !== 'version-conflict') throw error; // A conflict means another gateway was first.
       },
     );
     await awaitReadModels(deps);
   };
 }
 
-/** By the first server that does it. */
+/** Tries the servers in order until one succeeds. */
 async function stampHead(deps: StampingDeps): Promise<StampCommand> {
   const [{ clusterId }, { position, hash }] = await Promise.all([deps.ledger.identity(), deps.ledger.head()]);
   const head = { position: String(position), hash: Buffer.from(hash).toString('hex') };

@@ -1,8 +1,8 @@
 /**
- * The export of the log as a download, written while it is read: it may be larger than any memory.
+ * Streams the event log export as a download, since it may not fit in memory.
  *
- * A browser fetches it without the headers of the API, so a ticket stands for the call that allowed it. A download that breaks off
- * lacks the signed end, which every verifier notices.
+ * The browser fetches it without the API's headers, so a ticket stands in for the call that authorised it. An
+ * interrupted download lacks the signed trailer, which every verifier detects.
  */
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -10,23 +10,23 @@ import type { FastifyInstance } from 'fastify';
 import { type ExportSource, exportChunks } from '#node/admin/audit/export-log.ts';
 
 const PATH = '/log-export/';
-const TICKET_MS = 60_000; // The page fetches it at once.
+const TICKET_MS = 60_000; // The UI fetches it immediately.
 const TICKET_BYTES = 32;
 
 export type LogExportService = ReturnType<typeof logExportService>;
 
 export function logExportService(ledger: ExportSource, nowMs: () => number) {
-  /** Until when each counts. */
+  /** Expiry time by ticket. */
   const tickets = new Map<string, number>();
   return {
-    /** Where the file can be fetched from this gateway: once, within a minute. */
+    /** Returns a download path on this gateway that is valid once, for one minute. */
     async begin(): Promise<{ readonly path: string }> {
       for (const [old, untilMs] of tickets) if (untilMs < nowMs()) tickets.delete(old);
       const ticket = randomBytes(TICKET_BYTES).toString('base64url');
       tickets.set(ticket, nowMs() + TICKET_MS);
       return { path: PATH + ticket };
     },
-    /** The file in pieces; null when the ticket is not known, used or too old. */
+    /** Returns the file in chunks, or null if the ticket is unknown, used or expired. */
     take(ticket: string): AsyncIterable<string> | null {
       const untilMs = tickets.get(ticket) ?? 0;
       tickets.delete(ticket);

@@ -1,4 +1,4 @@
-/** The export of the log for the page: a procedure allows and records it, and the file comes as a download of its own. */
+/** Event log export for the admin UI. A procedure authorises and records it; the file is a separate download. */
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { optionalReason, read, router } from '#node/admin/server/api/trpc.ts';

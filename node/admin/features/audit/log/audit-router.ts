@@ -1,4 +1,4 @@
-/** Procedures about the event log as an auditor reads it. */
+/** Procedures for reading the audit log. */
 
 import { z } from 'zod';
 import { organisationName, read, router } from '#node/admin/server/api/trpc.ts';
@@ -9,7 +9,7 @@ const kind = z.string().trim().max(80);
 const moment = z.string().trim().min(1).max(60);
 
 export const auditRouter = router({
-  /** Prepares a past moment, and says which procedures answer for it. Whoever may call this may look at the past. */
+  /** Loads a past view and lists the procedures that support it. Access to this procedure grants access to past views. */
   moment: read({ access: 'log', scope: 'organisation', past: 'ignored', discloses: 'nothing' })
     .input(z.strictObject({ at: moment }))
     .query(async ({ ctx, input }) => {

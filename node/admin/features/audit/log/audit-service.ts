@@ -1,8 +1,8 @@
 /**
- * The event log for an auditor: newest first, filtered, a page at a time, read from the ledger as it stands.
+ * The audit log: events newest first, filtered and paginated, read directly from the ledger.
  *
- * There is no index: a request looks at SCAN_EVENTS_MAX events and gives a cursor to go on with, so a search through
- * years of changes shows its progress instead of waiting.
+ * There is no index. A request scans up to SCAN_EVENTS_MAX events and returns a cursor, so a search through years of
+ * changes shows progress instead of blocking.
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -15,13 +15,13 @@ import { historyOf } from './entity-history.ts';
 
 const CHUNK_EVENTS = 500n;
 const SCAN_EVENTS_MAX = 10_000n; // About 100 ms of reading.
-const REQUEST_EVENTS_MAX = 200; // The longest page.
-const VALUE_CHARS_MAX = 160; // A certificate as base64 has 2,000; the auditor wants to see that it is one.
+const REQUEST_EVENTS_MAX = 200; // The largest page size.
+const VALUE_CHARS_MAX = 160; // A base64 certificate has about 2,000; the start is enough to recognise it.
 const PAYLOAD_CHARS_MAX = 100_000;
 
 /**
- * Long text in a payload is binary: shown by its beginning and its length. What passwords can be tried on is not shown at all: their
- * hashes, and keys that they lock.
+ * Long strings in a payload are binary data and are shown as prefix and length. Values that allow offline password
+ * guessing (hashes and password-locked keys) are hidden.
  */
 function shortened(key: string, value: unknown): unknown {
   if (['passwordHash', 'lock', 'digests'].includes(key)) return '…';
@@ -34,7 +34,7 @@ function payloadText(payload: Uint8Array): string {
   try {
     return JSON.stringify(JSON.parse(text, shortened), null, 2).slice(0, PAYLOAD_CHARS_MAX);
   } catch {
-    return String(shortened('', text)); // Written by a newer version perhaps; still the auditor's to see.
+    return String(shortened('', text)); // Possibly written by a newer version; show it anyway.
   }
 }
 
@@ -54,7 +54,7 @@ function rowOf(event: StoredEvent, name: string): AuditRow {
   };
 }
 
-/** The first events of a request, for the `requestId` of a line in the operators' log. */
+/** IDs of a request's first events, so that the `requestId` from a log line can be searched for. */
 function eventIdsOf(search: string): Set<string> {
   const length = /^[0-9a-f-]{36}$/.test(search) ? REQUEST_EVENTS_MAX : 0;
   return new Set(Array.from({ length }, (_, index) => eventId(search, index)));
@@ -63,7 +63,7 @@ function eventIdsOf(search: string): Set<string> {
 export function auditService(
   ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
   models: ReadModels,
-  /** What the reader may see. */
+  /** Selects the events that the reader may see. */
   isOpen: (event: StoredEvent) => boolean = () => true,
 ) {
   const nameOf = (stream: string): string => streamDisplayName(models, stream);
@@ -71,17 +71,16 @@ export function auditService(
     /** Oldest first. */
     async history(thing: Entity): Promise<readonly HistoryRow[]> {
       const open = (await historyOf(ledger, models, thing)).filter(({ event }) => isOpen(event));
-      // A whole rule book says little about one rule.
+      // Omit the payload for a rule change: the whole rule set says little about one rule.
       return open.map(({ event, rule }) => ({
         ...rowOf(rule ? { ...event, payload: new Uint8Array() } : event, nameOf(event.stream)),
         rule,
       }));
     },
     /**
-     * Newest first, before position `before` (null = from the head). `search` is looked for in stream, name, kind, actor
-     * and reason; an event of one of `orKinds` fits it, too.
-     * `kind`, unless empty, is the only one that is wanted; `from`/`to` bound the time.
-     * `next` continues the search, null at the log's beginning.
+     * Returns events newest first, before position `before` (null starts at the head). `search` matches stream, name,
+     * kind, actor and reason; events of one of `orKinds` match too. A non-empty `kind` restricts the kind, and `fromMs`
+     * and `toMs` the time. `next` is the cursor to continue with, or null at the start of the log.
      */
     async events(request: {
       before: string | null;
@@ -127,7 +126,7 @@ export function auditService(
   };
 }
 
-/** Empty where the stream says it itself, or nobody knows. */
+/** Empty if the stream name is self-explanatory or its subject is unknown. */
 export function streamDisplayName(models: ReadModels, stream: string): string {
   const id = stream.slice(stream.indexOf('/') + 1);
   switch (stream.slice(0, stream.indexOf('/'))) {

@@ -1,9 +1,9 @@
-/** The log as an auditor reads it. */
+/** An event as shown in the audit log. */
 
 export interface AuditRow {
   readonly position: string;
   readonly stream: string;
-  /** Whom or what the stream is about, where it has only an id; else empty. */
+  /** Display name of the stream's subject if the stream name is only an ID; otherwise empty. */
   readonly name: string;
   readonly version: number;
   readonly kind: string;
@@ -12,7 +12,7 @@ export interface AuditRow {
   readonly reason: string;
   readonly node: string;
   readonly hash: string;
-  /** The payload as indented JSON; long binary values are shortened. Secrets in it are ciphertext already. */
+  /** The payload as indented JSON, with long binary values shortened. Any secrets in it are already encrypted. */
   readonly payload: string;
 }
 
@@ -20,18 +20,18 @@ export const ENTITY_KINDS = ['certificate', 'key', 'person', 'rule', 'operator']
 
 export interface Entity {
   readonly of: (typeof ENTITY_KINDS)[number];
-  /** Of a certificate or key as the lists give it; the address of a person; the name of a rule or an operator. */
+  /** A certificate or key ID as listed, a user's address, or the name of a rule or operator. */
   readonly id: string;
-  /** Of a rule: whose book it is in; absent: the common one. */
+  /** For a rule: the organisation that owns the rule set. Absent for the shared rule set. */
   readonly organisation?: string | undefined;
 }
 
-/** What one published book did to one rule. */
+/** How one publication of the rule set changed one rule. */
 export interface RuleChange {
   readonly kind: 'added' | 'changed' | 'moved' | 'removed';
-  /** From 1; 0 when it was removed. */
+  /** 1-based position; 0 if the rule was removed. */
   readonly place: number;
-  /** As YAML; empty where it is not there. */
+  /** The rule as YAML; empty if it did not exist. */
   readonly before: string;
   readonly after: string;
 }

@@ -1,4 +1,4 @@
-/** The history of one certificate, key, person, rule or operator: the events that are about it. */
+/** Collects the events that concern one certificate, key, user, rule or operator. */
 
 import { stringify } from 'yaml';
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -24,7 +24,7 @@ interface Happened {
   readonly rule: RuleChange | null;
 }
 
-/** Oldest first; none of what the log has never known. */
+/** Oldest first; empty for an unknown entity. */
 export async function historyOf(
   ledger: Pick<LedgerPort, 'readStream'>,
   models: ReadModels,
@@ -61,7 +61,7 @@ function streamsOf(models: ReadModels, { of, id, organisation }: Entity): string
 
 const ofPrivateKey = (keyId: string): string[] => [keyStream(keyId), exportStream(keyId)];
 
-/** `id`: `smime/<SHA-256>`, `openpgp/<fingerprint>`, or that of a private key. A certificate and its key have one history. */
+/** `id` is `smime/<SHA-256>`, `openpgp/<fingerprint>` or a private key ID. A certificate and its key share one history. */
 function keyStreams(models: ReadModels, id: string): string[] {
   const bare = id.slice(id.indexOf('/') + 1);
   const own = models.ownKeys.get(bare)?.facts;
@@ -82,7 +82,7 @@ function keyStreams(models: ReadModels, id: string): string[] {
   ];
 }
 
-/** The published books in which the rule of this name came, changed, moved or went. */
+/** The publications that added, changed, moved or removed the named rule. */
 function ruleChanges(events: readonly StoredEvent[], name: string): Happened[] {
   const changes: Happened[] = [];
   let last = { text: '', place: 0 };

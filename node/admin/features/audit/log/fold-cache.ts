@@ -1,26 +1,24 @@
-/**
- * Folds of the log that take long and much memory: one runs at a time, and few are kept, each for as long as somebody looks at it.
- */
+/** Cache for slow, memory-hungry folds of the event log. One fold runs at a time, and a few results are kept while in use. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 
-const WAITING_MAX = 8; // More people than that do not audit at once.
-const UNUSED_MS = 5 * 60_000; // Whoever reads a page asks again within that time.
-const ABANDONED_MS = 15_000; // The page asks for the progress every second.
+const WAITING_MAX = 8; // More than the number of concurrent auditors.
+const UNUSED_MS = 5 * 60_000; // Someone reading a page makes another request within this time.
+const ABANDONED_MS = 15_000; // The UI polls for progress every second.
 
 export interface Progress {
-  /** Events folded so far, and how many there are at most; both 0 while it waits for its turn. */
+  /** Events folded so far; `total` is an upper bound. Both are 0 while the fold is queued. */
   readonly done: number;
   readonly total: number;
 }
 
 export interface Folded<T> {
   readonly value: T;
-  /** Gives back what it holds; never rejects. */
+  /** Releases its resources. Never rejects. */
   drop(): Promise<void>;
 }
 
-/** `tell` throws when nobody waits for the fold any more. */
+/** `onProgress` throws once nobody is waiting for the fold. */
 export type Folding<T> = (tell: (progress: Progress) => void) => Promise<Folded<T>>;
 
 interface Entry<T> {
@@ -39,12 +37,12 @@ export class FoldCache<T> {
   #onRelease = (): void => {};
   #isStopped = false;
 
-  /** `keptMax`: in memory at once, with the one that is being folded. */
+  /** `keptMax` is the number of folds in memory at once, including the running one. */
   constructor(keptMax: number) {
     this.#keptMax = keptMax;
   }
 
-  /** Waits for the fold, and keeps it until `use` has ended. */
+  /** Waits for the fold and keeps it cached until `use` has finished. */
   use<R>(key: string, fold: Folding<T>, use: (value: T) => Promise<R>): Promise<R> {
     return this.#holding(key, fold, async ({ ready }) => use((await ready).value));
   }
@@ -100,7 +98,7 @@ export class FoldCache<T> {
     return entry;
   }
 
-  /** The one that was not used for the longest time goes; those in use are waited for. */
+  /** Evicts the least recently used entry, waiting if all are in use. */
   async #makeRoom(): Promise<void> {
     while (!this.#isStopped) {
       const kept = [...this.#entries].filter(([, { folded }]) => folded);

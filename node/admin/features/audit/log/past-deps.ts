@@ -1,6 +1,6 @@
 /**
- * What the services of a past moment are made of: its read models, its clock, and the log up to it. Everything else that the services of
- * the present have is closed, so a read of the past cannot write, fetch, or ask another process, whatever its service tries.
+ * Dependencies for the services of a past view: its read models, its clock and the event log up to that point. All
+ * other dependencies throw, so a past view cannot write, fetch or call another process, whatever its service attempts.
  */
 import { join } from 'node:path';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -10,7 +10,7 @@ import { layoutOf } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** Never made: services that look at files or sockets of today find none. */
+/** Never created, so services that look for current files or sockets find none. */
 const NO_FOLDER = 'past';
 
 export function pastDeps<Sources extends ServiceDeps>(
@@ -30,7 +30,7 @@ export function pastDeps<Sources extends ServiceDeps>(
   return { ...closed, ...open, nowMs: () => atMs, validate: NOBODY_ASKED } as unknown as Sources;
 }
 
-/** Stands for any client: every call but those in `open` throws. */
+/** A stand-in for any client: every call except those in `allowed` throws. */
 function closedBut<T>(open: object): T {
   const refuse = (): never => {
     throw new AdminRefusal(
@@ -56,7 +56,7 @@ function logUntil(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read' | 'r
   };
 }
 
-/** What other authorities said at that time is not in the log. Rows of certificates that depend on it say so. */
+/** Past revocation responses of other CAs are not in the event log. Certificate rows that depend on them say so. */
 const NOBODY_ASKED: Omit<ValidateClient, 'close'> = {
   revision: 0,
   statusOf: async ({ path }) =>

@@ -1,4 +1,7 @@
-/** Time travel: the services of the admin server, built a second time over the log as it was (docs/development/adr/0017-time-travel.md). */
+/**
+ * Time travel: a second set of admin services, built over a past state of the event log
+ * (docs/development/adr/0017-time-travel.md).
+ */
 
 import { stringify } from 'yaml';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
@@ -13,10 +16,10 @@ import type { StateRow } from '#projections/state-row.ts';
 import { FoldCache, type Folded, type Folding } from './fold-cache.ts';
 import type { Difference, PastMoment, PastService, PastView } from './past-types.ts';
 
-const ROWS_MAX = 1000; // Of one section. More is a mass import, which nobody reads on a page; the command line has all.
-const EVENTS_MAX = 10; // Of one row: the newest.
+const ROWS_MAX = 1000; // Per section. More means a bulk import; the command line shows all rows.
+const EVENTS_MAX = 10; // The newest events per row.
 
-/** The difference of two moments as the page shows it: each row as text before and after, with who changed it and why. */
+/** The difference between two points in time for the UI: each row as text before and after, with who changed it and why. */
 function differenceView({ from, to, differences, streams }: Changes): Difference {
   const sections = [...Map.groupBy(differences, ({ section }) => section)];
   const rowsOf = (state: Changes['from'], section: StateSection) =>
@@ -42,7 +45,7 @@ function differenceView({ from, to, differences, streams }: Changes): Difference
   };
 }
 
-/** Whose it is, where the id is a fingerprint or a random one. */
+/** The row's owner or subject, for rows whose ID is a fingerprint or random. */
 const nameOf = (row: StateRow | undefined): string =>
   String(row?.addresses ?? '') || String(row?.owner ?? row?.subject ?? row?.act ?? '');
 
@@ -56,9 +59,9 @@ function textOf(row: StateRow | undefined): string {
   return stringify(Object.fromEntries(fields), { aliasDuplicateObjects: false });
 }
 
-const MOMENTS_MAX = 3; // Each takes as much memory as the read models of the present.
-const DIFFERENCES_MAX = 3; // Only the answer is kept: some megabytes at most.
-const WAIT_MS = 1000; // Then the page shows how far the fold is.
+const MOMENTS_MAX = 3; // Each uses as much memory as the current read models.
+const DIFFERENCES_MAX = 3; // Only the result is cached, a few megabytes at most.
+const WAIT_MS = 1000; // After this, the UI shows the fold's progress.
 
 interface BuiltPorts extends PastView {
   within(organisation: string): PastView;
@@ -75,7 +78,7 @@ export function pastService(
 ): PastService & { stop(): Promise<void> } {
   const moments = new FoldCache<Visited>(MOMENTS_MAX);
   const differences = new FoldCache<Difference>(DIFFERENCES_MAX);
-  /** What is not over could still change. */
+  /** Only a point in the past is immutable and can be cached. */
   const isOver = (moment: Moment): moment is NonNullable<Moment> =>
     moment !== null && (moment.atMs ?? 0) < deps.nowMs();
 
@@ -131,7 +134,7 @@ export function pastService(
   };
 }
 
-/** With a new fold, whose certificates lie in a file without a name until `dropTexts`. */
+/** Runs `use` with a new fold, whose certificates are kept in an unlinked file until `dropTexts` is called. */
 function folding<T>(
   { ledger, layout }: PastDeps,
   use: (fold: LogFold, dropTexts: () => void) => Promise<Folded<T>>,

@@ -1,4 +1,4 @@
-/** Procedures that help to connect a mail server in the cloud. */
+/** Procedures for the guide to connecting a cloud mail server. */
 import { z } from 'zod';
 import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
@@ -17,7 +17,7 @@ export const cloudGuideRouter = router({
     .input(z.strictObject({ kind: z.enum(CLOUD_KINDS), domain: line(253) }))
     .query(({ ctx, input }) => ctx.services.cloudGuide.usualHosts(input)),
 
-  // They change nothing, but what they answer is secret and belongs into no cache.
+  // These change nothing, but are mutations because their responses are secret and must not be cached.
   script: change({
     access: 'mail-flow',
     scope: 'gateway',

@@ -1,4 +1,4 @@
-/** The guide to a mail server in the cloud, from what the log says of it and from the traces of all gateways. */
+/** The setup guide for a cloud mail server, built from the event log and the traces of all gateways. */
 
 import type { CloudKind, KnownCloudServer, WordUse } from '#domain/mail/cloud/cloud-server.ts';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
@@ -15,17 +15,17 @@ import { findingOf, type TestFinding, type TestMail } from './test-message.ts';
 
 export interface CloudGuide {
   readonly kind: CloudKind;
-  /** Under which name the cloud reaches the gateway. */
+  /** The host name at which the cloud service reaches the gateway. */
   readonly gatewayHost: string;
-  /** In the certificate that the gateway shows the cloud; null: it has none yet. */
+  /** The name in the certificate that the gateway presents to the cloud service; null if there is none yet. */
   readonly certificateName: string | null;
-  /** In the subject of mail that takes the new way before all other mail does. */
+  /** A subject keyword that sends a message over the new route before all other mail is switched to it. */
   readonly testWord: string;
-  /** Exchange Online: the text that asks Microsoft to enable the connector; null: not yet, or not needed. */
+  /** For Exchange Online, the text that asks Microsoft to enable the connector. Null if not yet available or not needed. */
   readonly supportRequest: string | null;
 }
 
-/** `connect` sets everything up in the cloud, `undo` takes it away. */
+/** `connect` configures the cloud service; `undo` reverts that. */
 export const CLOUD_SCRIPTS = ['connect', 'undo'] as const;
 
 export interface CloudScript {
@@ -33,7 +33,7 @@ export interface CloudScript {
   readonly text: string;
 }
 
-const TEST_MAILS_SEEN = 10; // The newest are what somebody looks for who has just sent one.
+const TEST_MAILS_SEEN = 10; // The user has just sent the message, so the newest few are enough.
 
 type Words = Readonly<Record<WordUse, string>>;
 
@@ -41,7 +41,7 @@ const NO_WORDS: Words = { proof: '', outgoing: '', incoming: '' };
 
 interface GuideDeps extends Pick<ServiceDeps, 'models' | 'settings'> {
   readonly traces: ClusterTraces;
-  /** In clear; the newest ones. */
+  /** The current secret words, in plaintext. */
   wordsOf(name: string): Promise<Words>;
 }
 
@@ -94,7 +94,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
         supportRequest: isReady ? supportRequest(exchangeSetup(name, NO_WORDS)) : null,
       };
     },
-    /** Where a cloud takes mail for this domain, as a rule. */
+    /** The hosts at which a cloud service normally accepts mail for this domain. */
     async usualHosts({
       kind,
       domain,
@@ -109,7 +109,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
         `Microsoft's host for ${domain} cannot be derived. Enter the MX value from admin.microsoft.com, Settings, Domains (--host).`,
       );
     },
-    /** For Exchange Online. Has secret words in it. */
+    /** For Exchange Online. Contains the secret words. */
     async script({
       name,
       what,
@@ -121,7 +121,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
       const text = what === 'connect' ? exchangeScript(setup) : exchangeUndoScript(setup);
       return { fileName: `sealgate-${name}-${what}.ps1`, text };
     },
-    /** For Google Workspace. Has secret words in it. */
+    /** For Google Workspace. Contains the secret words. */
     async googleSteps({ name }: { name: string }): Promise<readonly GoogleStep[]> {
       const server = known(name);
       const { kind, setup, wayOut } = server.settings;
@@ -137,7 +137,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
         relays: wayOut === 'tenant',
       });
     },
-    /** `address`: who wrote it (`out`), or to whom it was written (`in`). */
+    /** `address` is the sender for `out` and the recipient for `in`. */
     async find({
       name,
       test,
@@ -156,7 +156,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
       const { rows } = await traces.search({ ...query, ...filter });
       const stories = await Promise.all(rows.map(({ spoolId }) => traces.get(spoolId)));
       const mails = stories.flatMap(({ mail }) => mail ?? []);
-      // What another server of the inside brought says nothing of this way.
+      // A message from another internal server says nothing about this route.
       const isOnThisWay = ({ session }: MailTrace): boolean =>
         test === 'in' || session?.zone !== 'inside' || session.cloud === name;
       return findingOf(test, mails.filter(isOnThisWay));
@@ -164,7 +164,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
   };
 }
 
-/** `d=` of our ARC seals on mail for these domains. */
+/** The `d=` values of our ARC seals on mail for these domains. */
 function arcDomainsFor({ dkim }: ServiceDeps['models'], domains: readonly string[]): readonly string[] {
   const { listeners, seals, sealer } = dkim.checks;
   if (!seals || listeners.length === 0) return [];

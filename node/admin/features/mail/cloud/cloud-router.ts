@@ -1,4 +1,4 @@
-/** Procedures about mail servers in clouds. */
+/** Procedures for cloud mail servers. */
 import { z } from 'zod';
 import { WORD_USES } from '#domain/mail/cloud/cloud-server.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
@@ -51,7 +51,7 @@ export const cloudRouter = router({
     .input(z.strictObject({ name, on: z.boolean(), reason }))
     .mutation(forwardTo((services) => services.cloud.switchReturn)),
 
-  // It changes nothing, but what it answers is secret and belongs into no cache.
+  // Changes nothing, but is a mutation because its response is secret and must not be cached.
   words: change({ access: 'mail-flow', scope: 'gateway', discloses: secret('name'), dangerous: true })
     .input(z.strictObject({ name }))
     .mutation(({ ctx, input }) => ctx.services.cloud.words(input)),

@@ -1,4 +1,4 @@
-/** Mail servers in clouds for the admin server: from the read model; changes by their decider, secrets by way of `keys`. */
+/** Reads cloud mail servers from the read model and changes them through their decider. Secrets are encrypted by `keys`. */
 import { createHash, createPrivateKey, randomInt, X509Certificate } from 'node:crypto';
 import {
   type CloudServerCommand,
@@ -20,14 +20,14 @@ import type { BounceAnswer, BounceTestRequest, CloudTests } from './cloud-tests.
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 export interface TlsIdentityFile {
-  /** PEM, the gateway's own first. */
+  /** PEM chain, starting with the gateway's certificate. */
   readonly certificate: string;
   readonly key: string;
   readonly names: readonly string[];
   readonly notAfterMs: number;
 }
 
-/** What a file with a certificate and its private key holds, for TLS connections in which the gateway shows who it is. */
+/** Parses a PEM file with the certificate and private key that the gateway uses to authenticate in TLS. */
 function readIdentity(pem: string): TlsIdentityFile {
   const found = pem.match(CERTIFICATE) ?? [];
   try {
@@ -50,27 +50,27 @@ function readIdentity(pem: string): TlsIdentityFile {
   }
 }
 
-/** DNS names; a certificate of today has them nowhere else (RFC 9525 §2). */
+/** DNS names from subjectAltName, the only place where current certificates carry them (RFC 9525 §2). */
 const namesOf = ({ subjectAltName = '' }: X509Certificate): string[] =>
   [...subjectAltName.matchAll(/(?:^|, )DNS:([^,"]+)/g)].map(([, name]) => (name as string).toLowerCase());
 
 export interface CloudServerRow {
   readonly name: string;
-  /** The password of `user` is left out. */
+  /** The password of `user` is omitted. */
   readonly settings: CloudSettings;
-  /** What the gateway shows this cloud; null: nothing yet. */
+  /** The certificate that the gateway presents to this cloud service; null if there is none yet. */
   readonly certificate: { readonly names: readonly string[]; readonly notAfterMs: number } | null;
-  /** When each test was passed last. */
+  /** When each test last passed. */
   readonly passed: Readonly<Partial<Record<CloudTest, number>>>;
-  /** Mail is given back to it. */
+  /** Whether processed mail is returned to this cloud service. */
   readonly returns: boolean;
-  /** Why it could not be now; null: it could. */
+  /** Why returning mail cannot be enabled now; null if it can. */
   readonly whyNoReturn: 'no-certificate' | 'not-tested' | null;
-  /** Secret words of which the one before still counts. */
+  /** Secret words whose previous value is still accepted. */
   readonly oldWords: readonly WordUse[];
 }
 
-/** Of one kind of letter, and without signs: Exchange Online compares whole words, whatever their case. */
+/** Lower-case letters and digits only, because Exchange Online matches whole words and ignores case. */
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
 const WORD_CHARS = 32; // 165 bits.
 
@@ -96,7 +96,7 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
     return { digest: createHash('sha256').update(word).digest('base64url'), sealed: await sealed(word) };
   }
 
-  /** A password is never sent to another server than the one that it was typed for. */
+  /** A stored password is never sent to a server other than the one it was entered for. */
   async function withPassword(settings: CloudSettings, before: CloudSettings | null): Promise<CloudSettings> {
     const { user, relayHost } = settings;
     if (user === null) return settings;
@@ -112,15 +112,15 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
   };
 
   return {
-    /** Whether a mail has come that was proven to be from this customer; recorded when it has. */
+    /** Whether a message authenticated as coming from this tenant has arrived. */
     checkArrival: tests.checkArrival,
-    /** Sends a report without a sender over the way back; recorded when the cloud takes it. */
+    /** Sends a message with a null sender over the return route, and records a pass if the cloud service accepts it. */
     async sendBounce(request: BounceTestRequest, by: Actor): Promise<BounceAnswer> {
       const result = await tests.sendBounce(request, by);
       return result.taken ? result : { ...result, hint: hintOf(result.answer) };
     },
     list: async (): Promise<readonly CloudServerRow[]> => models.cloudServers.all().map(rowOf),
-    /** The password of `user` in clear; with `change`, an empty one leaves it as it is. */
+    /** The password of `user` is in plaintext. In `change`, an empty password keeps the current one. */
     async add({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
       const entries = WORD_USES.map(async (use) => [use, await newWord()] as const);
       const words = Object.fromEntries(await Promise.all(entries)) as Record<WordUse, CloudWord>;
@@ -133,7 +133,7 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
     },
     remove: ({ name }: { name: string }, by: Actor) =>
       send(name, { type: 'RemoveCloudServer', at: by.atMs }, by),
-    /** The word before counts until it is dropped, so that the rules in the cloud can follow. */
+    /** The previous word stays valid until it is dropped, which leaves time to update the rules in the cloud service. */
     changeWord: async ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
       send(name, { type: 'ChangeCloudWord', use, word: await newWord(), at: by.atMs }, by),
     dropOldWord: ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
@@ -146,7 +146,7 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
     },
     switchReturn: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
       send(name, { type: 'SwitchCloudReturn', on, at: by.atMs }, by),
-    /** In clear; the newest of each. */
+    /** The current secret words, in plaintext. */
     async words({ name }: { name: string }): Promise<Readonly<Record<WordUse, string>>> {
       const { words } = known(name);
       const entries = WORD_USES.map(async (use) => {

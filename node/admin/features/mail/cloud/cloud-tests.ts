@@ -1,6 +1,6 @@
 /**
- * Tries the way back to a mail server in the cloud with a real mail that has no sender, as the reports of mail systems have none:
- * they pass by the gateway's certificate alone. What the cloud answers is read from the trace.
+ * Tests the return route to a cloud mail server with a real message that has a null sender, like a bounce. Such
+ * messages are accepted on the gateway's certificate alone. The server's reply is read from the trace.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -17,9 +17,9 @@ import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 
-const RESPONSE_TIMEOUT_MS = 60_000; // As long as somebody looks at a page that works.
+const RESPONSE_TIMEOUT_MS = 60_000; // About as long as a user will wait.
 const POLL_MS = 250;
-const SEND_POLL_MS = 1000; // Four looks of node/mail/send/cloud-routes.ts; too few make the test fail, not pass.
+const SEND_POLL_MS = 1000; // Four polls of node/mail/send/cloud-routes.ts. Too short a wait can only fail the test.
 const ANSWERED = ['delivered', 'deferred', 'bounced', 'held'];
 
 export interface BounceTestRequest {
@@ -28,12 +28,12 @@ export interface BounceTestRequest {
   readonly address: string;
 }
 
-/** What the cloud said to a report that was sent to try the way back. */
+/** The cloud service's reply to a test bounce sent over the return route. */
 export interface BounceAnswer {
   readonly taken: boolean;
   readonly host: string;
   readonly answer: string;
-  /** What a refusal means, where that is known. */
+  /** What a rejection means, if known. */
   readonly hint?: ReplyHint;
 }
 
@@ -48,7 +48,7 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
     return server;
   }
 
-  /** The address, when the test is about such ones. */
+  /** Returns the address if it suits the test. */
   function checked({ name, test, address: written }: BounceTestRequest): string {
     const { domains } = known(name).settings;
     const address = addressOf(written);
@@ -60,7 +60,7 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
     );
   }
 
-  /** What was changed a moment ago is known to `send` before it is tried. */
+  /** Waits until `send` has picked up recent changes to the route. */
   async function published(way: string): Promise<void> {
     const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
     const isThere = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(way) ?? false;
@@ -126,7 +126,7 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
   }
 
   return {
-    /** Sends a report without a sender over the way back; recorded when the cloud takes it. */
+    /** Sends a message with a null sender over the return route, and records a pass if the cloud service accepts it. */
     async sendBounce(request: BounceTestRequest, by: Actor): Promise<BounceAnswer> {
       const { name, test } = request;
       const header = await queued(name, checked(request));

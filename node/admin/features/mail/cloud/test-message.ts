@@ -1,16 +1,17 @@
-/**
- * Derives from its trace the outcome of a test message between a cloud service and the gateway. Pure.
- */
+/** Derives the outcome of a test message between a cloud service and the gateway from its trace. Pure. */
 import { hintOf, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 
-/** `out`: written by somebody whose mailbox is in the cloud. `in`: written to one. */
+/** `out`: sent from a mailbox in the cloud service. `in`: sent to one. */
 export const TEST_MAILS = ['out', 'in'] as const;
 export type TestMail = (typeof TEST_MAILS)[number];
 
 /**
- * `nothing`: none has arrived. `sent-back`: by the gateway's own rules, as where the recipient has no key. `not-proven`: it did, but not as one from this customer. `again`: it came back to the gateway.
- * `on-its-way`, `waits`: to be looked at once more; with `waits`, a server has put it off.
+ * - `nothing`: no message has arrived.
+ * - `not-proven`: it arrived, but was not authenticated as coming from this tenant.
+ * - `on-its-way`, `waits`: in progress, so check again; `waits` means that a server deferred it.
+ * - `sent-back`: bounced by the gateway's own rules, for example because the recipient has no key.
+ * - `again`: it looped back to the gateway.
  */
 export type TestState =
   | 'nothing'
@@ -25,10 +26,10 @@ export type TestState =
 
 export interface TestFinding {
   readonly state: TestState;
-  /** Of the mail that was found. */
+  /** The ID of the message that was found. */
   readonly spoolId: string | null;
   readonly atMs: number | null;
-  /** The server that was asked last, its answer, and what that means. */
+  /** The last server contacted. `answer` is its reply and `hint` explains it. */
   readonly host: string;
   readonly answer: string;
   readonly hint: ReplyHint | null;
@@ -43,7 +44,7 @@ const NOTHING: TestFinding = {
   hint: null,
 };
 
-/** `mails`: all that fit the test, the newest first. */
+/** `messages` are all that match the test, newest first. */
 export function findingOf(test: TestMail, mails: readonly MailTrace[]): TestFinding {
   const [newest] = mails;
   if (!newest) return NOTHING;

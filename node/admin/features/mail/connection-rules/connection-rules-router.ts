@@ -1,4 +1,4 @@
-/** Procedures about who may connect and what they may say. */
+/** Procedures for connection rules and receive limits. */
 import { z } from 'zod';
 import { receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';

@@ -32,31 +32,31 @@ export type LimitName = keyof ReceiveLimits;
 
 export interface LimitRow {
   readonly name: LimitName;
-  /** That counts. */
+  /** The effective value. */
   readonly value: number | string | ReceiveLimits['dns'] | null;
   readonly from: 'log' | 'settings';
-  /** Of `sealgate.yaml`, or the default where nothing stands there. */
+  /** The value from `sealgate.yaml`, or the default if it is not set there. */
   readonly inSettings: number | string | null;
 }
 
 export interface ConnectionRulesState {
   readonly rules: readonly ConnectionRule[];
-  /** The same as YAML. */
+  /** The rules as YAML. */
   readonly source: string;
-  /** Of the rules; given back with a change. */
+  /** The version of the rules; pass it back with a change. */
   readonly version: number;
   readonly limits: readonly LimitRow[];
   readonly listeners: readonly { readonly name: string; readonly zone: 'inside' | 'outside' }[];
 }
 
 export interface ConnectionRuleProblem {
-  /** 1-based; null: of the whole. */
+  /** 1-based; null if the problem concerns the whole document. */
   readonly line: number | null;
   readonly path: string;
   readonly message: string;
 }
 
-/** Mails of the last days that came in, and would not have with other rules. */
+/** Recently accepted messages that the proposed rules would have rejected. */
 export interface MissedMails {
   readonly peer: string;
   readonly listener: string;
@@ -70,11 +70,11 @@ export interface MissedMails {
 export interface ConnectionRulesChange {
   /** YAML. */
   readonly source: string;
-  /** Absent: whatever is there is replaced. */
+  /** If absent, the current rules are replaced unconditionally. */
   readonly version?: number | undefined;
-  /** Nothing is changed. */
+  /** Validate only. */
   readonly dryRun?: boolean | undefined;
-  /** Also when mail of the last days would have been refused. */
+  /** Save even if recently accepted messages would have been rejected. */
   readonly anyway?: boolean | undefined;
 }
 
@@ -86,22 +86,22 @@ export interface ConnectionRulesChangeResult {
 
 export interface ConnectionQuery {
   readonly peer: string;
-  /** Absent: each. */
+  /** If absent, all listeners. */
   readonly listener?: string | undefined;
   readonly localAddress?: string | undefined;
   readonly localPort?: number | undefined;
-  /** Empty: a report. */
+  /** Empty for the null sender. */
   readonly sender?: string | undefined;
   readonly recipient?: string | undefined;
   readonly isSecure?: boolean | undefined;
-  /** Rules that are not in force. */
+  /** Rules to evaluate instead of the saved ones. */
   readonly source?: string | undefined;
 }
 
 export interface ConnectionVerdict extends ExplainedConnection {
   readonly listener: string;
   readonly zone: 'inside' | 'outside';
-  /** Null: none fits. */
+  /** Null if no rule matches. */
   readonly rule: ConnectionRule | null;
 }
 
@@ -109,15 +109,15 @@ export interface RefusedRow {
   readonly atMs: number;
   readonly peer: string;
   readonly listener: string;
-  /** Empty: not said yet, or a report. */
+  /** Empty if not given yet, or for the null sender. */
   readonly sender: string;
   readonly recipient: string;
   readonly reply: string;
-  /** Null: no rule had a part in it. */
+  /** Null if no rule was involved. */
   readonly rule: string | null;
 }
 
-/** What `receive` wrote down of the last days: mails that came in, and whatever was refused. */
+/** A record in the `receive` journal: an accepted message or a rejection. */
 const record = z.object({
   atMs: z.number(),
   listener: z.string(),
@@ -136,11 +136,11 @@ function read(line: string): z.infer<typeof record> | null {
   try {
     return record.safeParse(JSON.parse(line)).data ?? null;
   } catch {
-    return null; // Torn by a crash.
+    return null; // Truncated by a crash.
   }
 }
 
-/** Newest first; of the last megabyte. */
+/** Reads the last megabyte of the journal. Newest first. */
 export function recentRejections(folder: string): RefusedRow[] {
   const lines = tailOf(join(folder, 'receive.jsonl')).split('\n');
   const refused = lines.filter((line) => line.includes('"event":"refused"')).slice(-REFUSED_MAX);
@@ -157,7 +157,7 @@ function tailOf(path: string): string {
   try {
     fd = openSync(path, 'r');
   } catch {
-    return ''; // Nothing was received yet.
+    return ''; // Nothing has been received yet.
   }
   try {
     const { size } = fstatSync(fd);
@@ -168,7 +168,7 @@ function tailOf(path: string): string {
   }
 }
 
-/** Which mails since `sinceMs` the rules would have refused. `portOf`: of a listener. */
+/** Finds the messages since `sinceMs` that the rules would have rejected. `local` gives a listener's address and port. */
 async function affectedMessages(
   folder: string,
   ruleFor: FindRule,
@@ -177,7 +177,7 @@ async function affectedMessages(
 ): Promise<MissedMails[]> {
   const missed = new Map<string, MissedMails>();
   for (const { lines } of newLines(folder, 'receive', null)) {
-    await nextTurn(); // A quarter of a gigabyte at most: others get their turn meanwhile.
+    await nextTurn(); // The journal can reach 256 MB, so yield to the event loop.
     for (const line of lines) {
       const mail = line.includes('"event":"received"') ? read(line) : null;
       const at = mail && mail.atMs >= sinceMs ? local(mail.listener) : null;
@@ -201,7 +201,7 @@ async function affectedMessages(
   return [...missed.values()].sort((a, b) => b.mails - a.mails);
 }
 
-const LOOKBACK_MS = 7 * 86_400_000; // A server that sends once a week is seen.
+const LOOKBACK_MS = 7 * 86_400_000; // Long enough to include a server that sends weekly.
 const PROBLEMS_MAX = 50;
 
 const LIMIT_NAMES = Object.keys(receiveLimitsSchema.shape) as readonly LimitName[];
@@ -222,7 +222,7 @@ function readSource(source: string): ReadSource {
   return { problems };
 }
 
-/** Which value counts, and whose it is. */
+/** The effective value of each limit and where it comes from. */
 export function limitRows(limits: ReceiveLimits, { receive }: Settings): LimitRow[] {
   return LIMIT_NAMES.map((name) => {
     const written = name === 'sessionLog' ? 'none' : name === 'dns' ? null : receive[name];
@@ -231,7 +231,7 @@ export function limitRows(limits: ReceiveLimits, { receive }: Settings): LimitRo
   });
 }
 
-/** As `receive` has it; what is no address is asked about as it stands. */
+/** Normalises an address as `receive` does. An invalid one is passed through unchanged. */
 function canonical(written: string): string {
   const parsed = parseMailbox(written);
   return parsed.ok ? parsed.address.text : written;
@@ -287,7 +287,7 @@ export function connectionRulesService(deps: ServiceDeps) {
       await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, by);
       return { done: true, problems, missed };
     },
-    /** Null takes a limit back to `sealgate.yaml`; what is absent stays. */
+    /** Null resets a limit to the value in `sealgate.yaml`; omitted limits are unchanged. */
     async setLimits(change: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined }, by: Actor) {
       const all = { ...models.connectionPolicy.limits, ...change };
       const kept = Object.entries(all).filter(([, value]) => value !== null && value !== undefined);
@@ -338,7 +338,7 @@ export function connectionRulesService(deps: ServiceDeps) {
         return { listener: name, zone, rule: found?.rule ?? null, ...explanation };
       });
     },
-    /** Of this gateway, newest first. */
+    /** This gateway's rejections, newest first. */
     refused: async () => recentRejections(layout.trace),
   };
 }

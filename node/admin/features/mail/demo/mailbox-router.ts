@@ -1,4 +1,4 @@
-/** Procedures about the try-out's mailbox; outside the try-out there is none. */
+/** Procedures for the mailbox that exists only in demo mode. */
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import type { AdminContext } from '#node/admin/server/api/context.ts';

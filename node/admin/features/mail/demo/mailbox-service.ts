@@ -1,4 +1,4 @@
-/** The try-out's mailbox: what left the gateway, and a sample mail to begin with. */
+/** The demo mailbox: shows what left the gateway, and sends sample messages. */
 import { randomUUID } from 'node:crypto';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
@@ -29,38 +29,37 @@ export interface MailboxRow {
 }
 
 export interface MailboxMail extends MailboxRow {
-  /** The mail as it arrived, at most MAILBOX_SOURCE_CHARS_MAX characters of it (latin1, one octet each). */
+  /** The raw message, decoded as Latin-1 and possibly truncated. */
   readonly source: string;
   readonly truncated: boolean;
-  /** The gateway's status header when it has one, as a reader's mail program would show it. */
+  /** The gateway's status header field, if present, as a mail client would show it. */
   readonly statusHeader: string;
-  /** True when the demonstration partner can answer this one encrypted. */
+  /** Whether the demo recipient can send an encrypted reply. */
   readonly answerable: boolean;
   readonly reading: MailboxReading;
 }
 
-/** The mail as its recipient's mail program shows it; only the demonstration partner has keys to open it with. */
+/** The message as the recipient's mail client would show it. Only the demo recipient has keys to decrypt it. */
 interface MailboxReading {
   readonly subject: string;
-  /** Its plain text; empty when there is none, or when it could not be opened. */
+  /** The plain text; empty if there is none or it could not be decrypted. */
   readonly text: string;
-  /** Of the outermost protection; null without one. */
+  /** The technology of the outermost layer; null if the message is unprotected. */
   readonly technology: 'smime' | 'openpgp' | null;
   readonly encryption: 'opened' | 'not-opened' | 'none';
   readonly signature: 'valid' | 'gateway' | 'not-verified' | 'none';
-  /** Why the signature does not count, as a word of domain/mail/verdict.ts. */
+  /** Why the signature is not valid, as a code from domain/mail/verdict.ts. */
   readonly problem: string | null;
   readonly signerAddress: string;
   readonly signerIssuer: string;
   readonly algorithms: readonly string[];
 }
 
-// ── Audit and mails: the management's own, over the ledger and the trace journals ──────────────────────────────────
 
 const PARTNERS = [DEMO_PARTNER, DEMO_PARTNER_PGP];
-const SOURCE_CHARS_MAX = 200_000;
+const SOURCE_CHARS_MAX = 200_000; // More than anyone reads in the UI.
 
-export type MailboxService = ReturnType<typeof mailboxService>; // More is not read on a page.
+export type MailboxService = ReturnType<typeof mailboxService>;
 
 export function mailboxService(deps: ServiceDeps) {
   const ipc = ipcClient(deps.layout.mailboxSocket, tokenFileOf(deps.layout.mailboxSocket));
@@ -82,9 +81,9 @@ export function mailboxService(deps: ServiceDeps) {
       const { raw } = await call<{ raw: Uint8Array }>('get', { id });
       return mailOf(mail, raw, await call<PartnerReading>('open', { id, known: knownOf(deps, mail) }));
     },
-    /** Sends a mail from a demonstration user to the demonstration partner through the gateway. */
+    /** Sends a message from the demo user to the demo recipient through the gateway. */
     sendSample: ({ technology }: { technology: 'smime' | 'openpgp' }) => sendSample(deps, technology),
-    /** The demonstration partner answers the mail `id`, encrypted (and signed) back into the gateway. */
+    /** Has the demo recipient send an encrypted, signed reply to message `id` through the gateway. */
     async answerEncrypted({ id }: { id: string }) {
       const mail = await find(id);
       if (!mail) throw new AdminRefusal('unknown', 'This message no longer exists.');
@@ -94,14 +93,13 @@ export function mailboxService(deps: ServiceDeps) {
       });
       await submit(portOf(deps, 'outside'), from, to, Buffer.from(raw));
     },
-    /** Removes what is in the mailbox. */
     async clear() {
       await call('clear', {});
     },
   };
 }
 
-/** What our people have given to the partner: our authority's certificate, and the sender's OpenPGP key. */
+/** What the demo recipient knows about us: our CA certificate and the sender's OpenPGP key. */
 function knownOf({ models }: ServiceDeps, { sender }: StoredMessage): KnownToPartner {
   const keys = sender === null ? [] : models.ownKeys.ofAddress(sender);
   return {
@@ -146,7 +144,7 @@ function portOf({ settings }: ServiceDeps, zone: 'inside' | 'outside'): number {
 
 async function sendSample(deps: ServiceDeps, technology: 'smime' | 'openpgp'): Promise<void> {
   const to = technology === 'smime' ? DEMO_PARTNER : DEMO_PARTNER_PGP;
-  const { default: MailComposer } = await import('nodemailer/lib/mail-composer/index.js'); // In the try-out only.
+  const { default: MailComposer } = await import('nodemailer/lib/mail-composer/index.js'); // Loaded only in demo mode.
   const mail = new MailComposer({
     from: { name: 'Alice Example', address: DEMO_USER },
     to: { name: DEMO_PARTNER_NAME, address: to },

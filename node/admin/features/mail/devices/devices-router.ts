@@ -1,4 +1,4 @@
-/** Procedures about devices and relays. */
+/** Procedures for devices and relays. */
 import { z } from 'zod';
 import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
 import {

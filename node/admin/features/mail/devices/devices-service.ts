@@ -1,4 +1,4 @@
-/** Devices and relays of the admin server: from the read model, changed by their decider. */
+/** Reads devices and relays from the read model and changes them through their decider. */
 
 import { X509Certificate } from 'node:crypto';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -23,18 +23,18 @@ export interface DeviceRow {
   readonly name: string;
   readonly settings: DeviceSettings;
   readonly isOn: boolean;
-  /** The newest first. `untilMs`: null = until another one takes its place. */
+  /** Newest first. `untilMs` is null for a password that is valid until replaced. */
   readonly passwords: readonly { readonly setAtMs: number; readonly untilMs: number | null }[];
   readonly certificates: readonly DeviceCertificate[];
-  /** The last mail on this gateway. */
+  /** The device's most recent message on this gateway. */
   readonly last: { readonly atMs: number; readonly peer: string; readonly by: string } | null;
 }
 
 export interface DevicesState {
   readonly devices: readonly DeviceRow[];
-  /** On this gateway, the newest first. */
+  /** Rejections on this gateway, newest first. */
   readonly refused: DeviceActivity['refused'];
-  /** Where devices sign in; null: nowhere, `receive.submission` is not set. */
+  /** The submission endpoint for devices; null if `receive.submission` is not set. */
   readonly door /* legacy name */: {
     readonly host: string;
     readonly port: number | null;
@@ -86,7 +86,7 @@ export function devicesService(deps: ServiceDeps) {
       send(name, { type: 'AddDevice', name, settings: withRanges(wanted), at: by.atMs }, by),
     change: async ({ name, settings: wanted }: { name: string; settings: DeviceSettings }, by: Actor) =>
       send(name, { type: 'ChangeDevice', settings: withRanges(wanted), at: by.atMs }, by),
-    /** The present one counts so many hours beside the new one; 0: it ends now. */
+    /** The current password stays valid for `oldForHours`; 0 revokes it immediately. */
     async newPassword(
       { name, oldForHours }: { name: string; oldForHours: number },
       by: Actor,
@@ -100,7 +100,7 @@ export function devicesService(deps: ServiceDeps) {
     },
     dropPasswords: ({ name }: { name: string }, by: Actor) =>
       send(name, { type: 'DropDevicePasswords', at: by.atMs }, by),
-    /** Issued by our own authority; those that were trusted before go on. */
+    /** Issues a certificate from our own CA. Previously trusted certificates stay valid. */
     async issueCertificate({ name }: { name: string }, by: Actor): Promise<NewIdentity> {
       const host = `${known(name)
         .name.replace(/[^a-z0-9]+/g, '-')
@@ -113,12 +113,12 @@ export function devicesService(deps: ServiceDeps) {
       await send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, trust);
       return identity;
     },
-    /** `certificate`: PEM, or a fingerprint (SHA-256) of the certificate or of its key. */
+    /** `certificate` is PEM, or the SHA-256 fingerprint of the certificate or its key. */
     trustCertificate: ({ name, certificate: given }: { name: string; certificate: string }, by: Actor) => {
       const certificate = { by: 'fingerprint', sha256: fingerprintOf(given) } as const;
       return send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, by);
     },
-    /** Any certificate with this host name; `authority`: PEM, null = a public one. */
+    /** Trusts any certificate for this host name. `authority` is the CA in PEM format, or null for any public CA. */
     trustName: (
       { name, host, authority }: { name: string; host: string; authority: string | null },
       by: Actor,
@@ -141,7 +141,7 @@ function withRanges(settings: DeviceSettings): DeviceSettings {
   throw new AdminRefusal('malformed', `${wrong} is not an IP address or a range such as 192.0.2.0/24.`);
 }
 
-/** Also of a file with several: the first is the device's own. */
+/** In a file with several certificates, the first is the device's. */
 const fingerprintOf = (given: string): string =>
   given.includes('-----BEGIN') ? certificateIn(given).fingerprint256 : given;
 

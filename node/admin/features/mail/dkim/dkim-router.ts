@@ -1,4 +1,4 @@
-/** Procedures about DKIM keys of mail domains, and about the checks of mail from outside. */
+/** Procedures for DKIM keys and for authenticating incoming mail. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 

@@ -1,8 +1,8 @@
-/** One mail's story, as operators read it, out of all that the journals say of it; and its place in time. Pure. */
+/** Builds a message's trace and its sort key from the journal records. Pure. */
 import { type DeliveryAttempt, type MailboxMark, type MailTrace, stateOf } from './trace-model.ts';
 import type { MailParts, Sent } from './trace-records.ts';
 
-/** By what the domain itself proves its server; the same words in all languages. */
+/** How the recipient domain authenticates its server. Not translated. */
 const PROOFS: Readonly<Record<string, string>> = { dane: ' (DANE)', 'mta-sts': ' (MTA-STS)' };
 
 const ATTEMPT_OUTCOMES: Partial<Record<Sent['event'], DeliveryAttempt['outcome']>> = {
@@ -14,7 +14,7 @@ const ATTEMPT_OUTCOMES: Partial<Record<Sent['event'], DeliveryAttempt['outcome']
   removed: 'deleted',
 };
 
-/** Undefined: the record changes nothing for its recipients. */
+/** Returns undefined if the record changes nothing for its recipients. */
 export const outcomeOf = ({ event, by }: Sent): DeliveryAttempt['outcome'] | undefined =>
   by === 'cluster' ? undefined : ATTEMPT_OUTCOMES[event];
 
@@ -38,7 +38,7 @@ function attemptsOf(sent: readonly Sent[]): DeliveryAttempt[] {
   });
 }
 
-/** What left because of the mail and is no copy of it. */
+/** Records of messages that this one triggered but that are not copies of it. */
 function othersSent({ decided, sent }: MailParts): Sent[] {
   const copies = new Set(decided?.recipients.flatMap((r) => r.copies.map((copy) => copy.queueId)));
   return decided ? sent.filter((record) => !copies.has(record.queueId)) : [];
@@ -55,7 +55,7 @@ function reportsOf(others: readonly Sent[]): MailTrace['reports'] {
 
 type DecidedRecipient = NonNullable<MailParts['decided']>['recipients'][number];
 
-/** Finds the records that have one of some names, in their order. */
+/** Returns a function that finds the records with any of the given names, in their original order. */
 function finder<T>(
   records: readonly T[],
   namesOf: (record: T) => readonly string[],
@@ -74,13 +74,13 @@ function finder<T>(
       .map((place) => records[place] as T);
 }
 
-/** Of a mail that went to webmail for a recipient; nothing where it did not. */
+/** Returns a function that gives a recipient's webmail events, or nothing if the message did not go to webmail. */
 function mailboxFinder(
   { mailbox = [] }: MailParts,
   others: readonly Sent[],
 ): (recipient: DecidedRecipient) => { mailbox?: MailboxMark[] } {
   const marksOf = finder(mailbox, ({ recipient }) => [recipient]);
-  // The word to her that a letter is there is a mail of its own.
+  // The notification to the recipient is a separate message.
   const wordsTo = finder(others, ({ event, recipients }) => (event === 'delivered' ? recipients : []));
   return ({ recipient, copies }) => {
     const readers = copies.flatMap((copy) => (copy.protection === 'webmail' ? [copy.deliverTo] : []));
@@ -95,7 +95,7 @@ function mailboxFinder(
   };
 }
 
-/** When the mail came, as far as is known yet. */
+/** When the message arrived, as far as is known. */
 function timeOf({ received, decided, sent }: MailParts): number {
   return received?.atMs ?? decided?.atMs ?? sent[0]?.atMs ?? 0;
 }
@@ -103,7 +103,7 @@ function timeOf({ received, decided, sent }: MailParts): number {
 const TIME_HEX_CHARS = 12; // Milliseconds until the year 10889.
 
 export const formatTimeKey = (atMs: number): string => atMs.toString(16).padStart(TIME_HEX_CHARS, '0');
-/** `<hex ms>!<id>`: sorts by time, the same on every gateway; also the cursor of a search. */
+/** `<hex ms>!<id>`, which sorts by time identically on every gateway. Also serves as the search cursor. */
 export const momentOf = (parts: MailParts, spoolId: string): string =>
   `${formatTimeKey(timeOf(parts))}!${spoolId}`;
 export const idOf = (moment: string): string => moment.slice(TIME_HEX_CHARS + 1);
@@ -113,7 +113,7 @@ export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
   const others = othersSent(parts);
   const mailboxOf = mailboxFinder(parts, others);
   const actsOn = finder(parts.acts ?? [], ({ recipients }) => recipients);
-  // A record without recipients is of all who get the copy.
+  // A record without recipients applies to all recipients of the copy.
   const sentOf = finder(parts.sent, ({ queueId, recipients }) =>
     recipients.length === 0 ? [queueId] : recipients.map((address) => `${queueId} ${address}`),
   );

@@ -1,10 +1,10 @@
 /**
- * One search in the traces of all gateways: rows merged by time, each with the gateways it was on, and which gateways gave
- * no answer.
+ * Searches the traces of all gateways. Rows are merged by time and list the gateways that handled the message;
+ * unreachable gateways are reported.
  *
- * A mail that was taken over is in the journals of two gateways, so its rows are made of what all know of it: each
- * gateway first names the mails that fit, then all are asked what they know of those. A page ends where the first
- * gateway's page ends; a mail has its place at the earliest moment at which a gateway finds it, so that one page shows it.
+ * A message that was taken over appears in two gateways' journals, so the search has two phases: each gateway names its
+ * matching messages, then all are asked for their records of those. A page ends where the shortest gateway page ends. A
+ * message is placed at the earliest moment at which any gateway finds it, so it appears on exactly one page.
  */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -20,22 +20,22 @@ import { type MailParts, NO_PARTS } from './trace-records.ts';
 import { foundByTerms, isInTime, type TraceSearch } from './trace-search.ts';
 import { termsOf } from './trace-terms.ts';
 
-/** A gateway that a mail was on. */
+/** A gateway that handled a message. */
 export interface TraceOrigin {
   readonly name: string;
-  /** It gave no answer: this is from the copy on another one. */
+  /** The gateway was unreachable, and the data comes from a replica on another one. */
   readonly isCopy: boolean;
 }
 
-/** A gateway that gave no answer. */
+/** A gateway that did not respond. */
 export interface SilentGateway {
   readonly name: string;
-  /** Its mails are found all the same, as far as they were copied. */
+  /** Its messages can still be found, as far as they were replicated. */
   readonly hasCopy: boolean;
 }
 
 interface Origins {
-  /** Empty on a gateway on its own. */
+  /** Empty on a standalone gateway. */
   readonly gateways: readonly TraceOrigin[];
 }
 
@@ -47,7 +47,7 @@ export interface MailPage {
 
 interface Explained {
   readonly timeline: readonly TimelineEntry[];
-  /** Why it left as it did: of each recipient of the decision, in its order. */
+  /** The explanation of the outcome for each recipient, in the order of the decision. */
   readonly answers: readonly PlainAnswer[];
 }
 
@@ -59,7 +59,7 @@ export interface MailStory {
 export interface MailFlow {
   readonly stepMs: number;
   readonly rows: readonly FlowRow[];
-  /** The gateways whose mails are missing in it. */
+  /** The gateways whose messages are missing from the counts. */
   readonly silent: readonly string[];
 }
 
@@ -69,7 +69,7 @@ export interface ClusterTraces {
   flow(query: FlowQuery): Promise<MailFlow>;
 }
 
-/** What one gateway answered; null: nothing, in the time it had. */
+/** One gateway's response. `sources` is null if it did not respond in time. */
 export interface GatewayResponse {
   readonly node: string;
   readonly name: string;
@@ -77,8 +77,8 @@ export interface GatewayResponse {
 }
 
 /**
- * Asks this gateway and all others, within a bounded time: `withinMs` for what takes longer than a look into an index. One
- * answer alone: a gateway on its own.
+ * Queries this gateway and all others, with a timeout. Pass `withinMs` for queries that take longer than an index
+ * lookup. A standalone gateway yields a single response.
  */
 export type QueryGateways = (query: TraceQuery, withinMs?: number) => Promise<readonly GatewayResponse[]>;
 
@@ -87,16 +87,16 @@ interface Source {
   readonly answer: TraceResponseSource;
 }
 
-/** For a reader who does not see everything. */
+/** Restricts what a reader sees. */
 export interface TraceView {
-  /** What he sees of a mail; null: nothing. */
+  /** The visible part of a message, or null if there is none. */
   of(mail: MailParts): MailParts | null;
   isFoundBy(request: TraceSearch, spoolId: string, seen: MailParts): boolean;
 }
 
 const WHOLE: TraceView = { of: (mail) => mail, isFoundBy: () => true };
 
-/** Of all mails: it knows no organisations. */
+/** Counts all messages, regardless of organisation. */
 async function flowOf(ask: QueryGateways, query: FlowQuery): Promise<MailFlow> {
   const answers = (await ask(query)).map(({ name, sources }) => ({ name, steps: sources?.[0]?.flow }));
   return {
@@ -133,12 +133,12 @@ async function searchAll(ask: QueryGateways, view: TraceView, request: TraceSear
     return isHere(moment) && matches ? [{ moment, row: { ...row, gateways } }] : [];
   });
   rows.sort((a, b) => compare(a.moment, b.moment));
-  // A gateway of an earlier version may understand the second question only.
+  // A gateway running an earlier version may understand only the second query.
   const silent = mergeUnreachable([...known.silent, ...found.silent]);
   return { rows: rows.map(({ row }) => row), next: end, silent };
 }
 
-/** The moments at which the search finds a mail, by what each gateway knows of it. */
+/** The moments at which the search finds a message, according to each gateway's records. */
 function foundAt(request: TraceSearch, spoolId: string, each: readonly MailParts[]): string[] {
   return each
     .filter((parts) => foundByTerms(request, spoolId, termsOf(parts)))
@@ -146,7 +146,7 @@ function foundAt(request: TraceSearch, spoolId: string, each: readonly MailParts
     .filter((moment) => isInTime(request, moment));
 }
 
-/** Of several answers each gateway once; it has a copy when it had one each time. */
+/** Lists each gateway once. It counts as replicated only if it was in every response. */
 export const mergeUnreachable = (all: readonly SilentGateway[]): SilentGateway[] =>
   [...Map.groupBy(all, ({ name }) => name)].map(([name, same]) => ({
     name,
@@ -175,7 +175,7 @@ interface Chosen {
   readonly isAlone: boolean;
 }
 
-/** Of each gateway its own answer; of one that gave none, the copies that others have. */
+/** Selects each gateway's own response or, if it was unreachable, the replicas that others hold. */
 function chosen(answers: readonly GatewayResponse[]): Chosen {
   const sources: Source[] = [];
   const copied = new Set<string>();
@@ -186,7 +186,7 @@ function chosen(answers: readonly GatewayResponse[]): Chosen {
       const of = answer.of ?? node;
       if (answer.of !== null && present.has(of)) continue;
       if (answer.of !== null) copied.add(of);
-      // A gateway that was removed has no name any more.
+      // A removed gateway no longer has a name.
       const origin = { name: answer.of === null ? name : (names.get(of) ?? of), isCopy: answer.of !== null };
       sources.push({ origin, answer });
     }

@@ -1,6 +1,6 @@
 /**
- * Why a recipient got the mail as it left, or did not get it: the one thing that decided, from the reasons that the line
- * recorded. Pure. The page and the command line make a sentence of it.
+ * Picks the decisive reason for a recipient's outcome from those that the pipeline recorded. Pure. The UI and the
+ * command line turn it into a sentence.
  */
 
 import type { Message } from '#domain/kernel/text/message.ts';
@@ -8,21 +8,21 @@ import { methodName, reason } from '#domain/policy/reasons.ts';
 import { causeOf, type RecipientTrace } from './trace-model.ts';
 import { leftAs } from './trace-terms.ts';
 
-/** `method`: smime, openpgp or pdf. `rule` empty: none. */
+/** `method` is smime, openpgp or pdf. `rule` is empty if no rule applied. */
 export type PlainAnswer =
   | { readonly kind: 'encrypted'; readonly method: string; readonly rule: string }
-  /** Into the recipient's mailbox in webmail. */
+  /** Delivered to the recipient's webmail mailbox. */
   | { readonly kind: 'mailbox'; readonly rule: string }
-  /** By its sender. */
+  /** Already encrypted by the sender. */
   | { readonly kind: 'encrypted-before'; readonly rule: string }
-  /** Nothing of what the rule wants was possible, and it says: send it all the same. */
+  /** None of the rule's methods was available, and the rule allows sending anyway. */
   | { readonly kind: 'not-possible'; readonly missing: readonly string[]; readonly rule: string }
   | { readonly kind: 'not-asked'; readonly rule: string }
-  /** The setting for meeting requests says so. */
+  /** Decided by the setting for meeting requests. */
   | { readonly kind: 'meeting'; readonly rule: string }
-  /** To one of ours: it stays inside. */
+  /** Addressed to an internal user. */
   | { readonly kind: 'inside'; readonly rule: string }
-  /** `why`: the code or text of the trace. */
+  /** `why` is the code or text from the trace. */
   | { readonly kind: 'held' | 'returned'; readonly why: string; readonly rule: string }
   | { readonly kind: 'deleted'; readonly rule: string };
 
@@ -55,7 +55,7 @@ export function explainOutcome(decided: Decided): PlainAnswer {
   const ways = copies.map(({ protection }) => leftAs(protection));
   const steps = stepsOf(decided);
   const has = (prefix: string): boolean => steps.some(({ code }) => code.startsWith(prefix));
-  // Of several copies the one that says least for the mail: nobody is to read of a green copy beside an open one.
+  // With several copies, report the least protected one, so that an encrypted copy never hides an unencrypted one.
   const method = ways.find((way) => way === 'smime' || way === 'openpgp' || way === 'pdf');
   const isOpen = ways.some((way) => way === 'signed' || way === 'clear' || way === 'untouched');
   if (method && !isOpen) return { kind: 'encrypted', method, rule };

@@ -1,7 +1,7 @@
 /**
- * What one line of a trace journal adds to the counts of the mail flow, and what it says in the operators' log. Pure.
+ * Maps one trace journal line to mail flow counters and a log entry. Pure.
  *
- * Every word is of a fixed list: no address gets into a count, or into such a line of the log.
+ * All labels come from fixed lists, so no address ends up in a counter or in these log entries.
  */
 import type { Verdict } from '#domain/mail/verdict.ts';
 import { directionOf } from '#domain/policy/facts.ts';
@@ -14,15 +14,15 @@ export const COUNTED_JOURNALS = ['receive', 'protect', 'send'] as const;
 export type CountedJournal = (typeof COUNTED_JOURNALS)[number];
 
 /**
- * By their keys: `received <zone>`, `refused`, `decided <direction> <protection> <outcome>` for each recipient, `sent <outcome>` for
- * each attempt.
+ * Keys: `received <zone>`, `refused`, `decided <direction> <protection> <outcome>` per recipient, and `sent <outcome>`
+ * per attempt.
  */
 export type FlowCounts = Record<string, number>;
 
 export interface CountedLine {
   readonly atMs: number;
   readonly keys: readonly string[];
-  /** Of a delivery: since the mail began to arrive. */
+  /** For a delivery, the time since the message began to arrive. */
   readonly transitMs: number | null;
   readonly logEntry: { readonly message: string; readonly facts: object } | null;
 }
@@ -44,10 +44,10 @@ const OUTCOMES: Readonly<Record<RecipientReport['end'], string>> = {
   deleted: 'deleted',
 };
 
-/** Null: it counts for nothing, or is torn by a crash. */
+/** Returns null if the line is not counted or was truncated by a crash. */
 export function countedLine(journal: CountedJournal, line: string, isOurs: IsOurs): CountedLine | null {
   try {
-    // Without a schema, which would cost more than all the rest: the gateway has written it itself.
+    // The gateway wrote this line itself, and schema validation would cost more than everything else here.
     const record = JSON.parse(line);
     if (typeof record.atMs !== 'number') return null;
     const counted =
@@ -80,7 +80,7 @@ function decided(report: MailReport & { readonly event: string }, isOurs: IsOurs
   return { keys: results.map((result) => `decided ${result}`), logEntry: { message: 'mail decided', facts } };
 }
 
-/** What protected it on its way here. A signature counts only when it holds. */
+/** How the message was protected on arrival. Only a valid signature counts. */
 function cameAs({ layers, writtenIn, signature }: Verdict, left: LeftAs | 'none'): LeftAs | 'none' {
   if (writtenIn) return writtenIn.place === 'portal' ? 'pdf' : 'webmail';
   const encrypted = layers.find((layer) => layer.kind === 'encrypted');
@@ -92,7 +92,7 @@ function cameAs({ layers, writtenIn, signature }: Verdict, left: LeftAs | 'none'
 function sent({ event, atMs, traceId, queueId, reply, tls, attempts }: SendTraceRecord): Counted {
   if (event !== 'delivered' && event !== 'deferred' && event !== 'bounced') return null;
   const beganMs = event === 'delivered' ? spooledAtMs(traceId) : null;
-  // The text of an answer may name the recipient.
+  // Keep only the codes, because the reply text may name the recipient.
   const code = /^[2-5]\d\d(?=[ -]|$)(?:[ -]\d\.\d{1,3}\.\d{1,3})?/.exec(reply)?.[0].replace('-', ' ');
   return {
     keys: [`sent ${event}`],

@@ -1,4 +1,4 @@
-/** The mail flow over time, as gateways tell it each other and as the plots show it. Pure. */
+/** Mail flow over time, as exchanged between gateways and shown in charts. Pure. */
 import { z } from 'zod';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { FlowCounts } from './flow-counts.ts';
@@ -18,36 +18,36 @@ const STEPS: Readonly<Record<FlowRange, { readonly stepHours: number; readonly s
 
 export const flowQuerySchema = z.strictObject({
   ask: z.literal('flow'),
-  /** Since 1970. */
+  /** Hours since the Unix epoch. */
   firstHour: z.number().int(),
   stepHours: z.number().int().min(1).max(24),
   steps: z.number().int().min(1).max(STEPS_MAX),
 });
 export type FlowQuery = z.infer<typeof flowQuerySchema>;
 
-/** `queueAgeMs`: the most that the oldest mail of the queue was seen to have; null: nobody looked. */
+/** `queueAgeMs` is the highest observed age of the oldest queued message; null if it was not sampled. */
 const stepSchema = z.object({ counts: z.record(z.string(), z.number()), queueAgeMs: z.number().nullable() });
 export type FlowStep = z.infer<typeof stepSchema>;
 export const flowStepsSchema = z.array(stepSchema).max(STEPS_MAX);
 
 export interface FlowRow {
   readonly fromMs: number;
-  /** Mails that were accepted, by the side that they came from. */
+  /** Accepted messages, by origin. */
   readonly fromInside: number;
   readonly fromOutside: number;
   /** Connections, commands and messages rejected during the SMTP session. */
   readonly refused: number;
-  /** Attempts to hand a mail to the next server. */
+  /** Delivery attempts, by outcome. */
   readonly delivered: number;
   readonly deferred: number;
   readonly bounced: number;
-  /** Recipients outside, by how their mail left; recipients inside, by how their mail came. */
+  /** External recipients by protection on departure; `incoming` counts internal recipients by protection on arrival. */
   readonly outgoing: Readonly<Record<LeftAs, number>>;
   readonly incoming: Readonly<Record<LeftAs, number>>;
   readonly queueAgeMs: number | null;
 }
 
-/** The last step is the one under way. Steps begin at full hours, and days at the reader's midnight or the full hour next to it. */
+/** The last step is the current one. Steps start on the hour, and days at the full hour nearest the reader's midnight. */
 export function flowQuery(range: FlowRange, nowMs: number, aheadOfUtcMinutes: number): FlowQuery {
   const { stepHours, steps } = STEPS[range];
   const ahead = Math.round(aheadOfUtcMinutes / 60);
@@ -55,7 +55,7 @@ export function flowQuery(range: FlowRange, nowMs: number, aheadOfUtcMinutes: nu
   return { ask: 'flow', firstHour: last - (steps - 1) * stepHours, stepHours, steps };
 }
 
-/** Of several hours, or of several gateways. */
+/** Merges the counts of several hours or gateways. */
 export function mergeStep(parts: readonly (FlowStep | undefined)[]): FlowStep {
   const counts: FlowCounts = {};
   let queueAgeMs: number | null = null;

@@ -1,9 +1,9 @@
 /**
- * Counts the mail flow of this gateway from its trace journals, so that the mail line has no work with it: totals for the metrics,
- * hours for the plots. A question costs the same however many mails there were.
+ * Counts this gateway's mail flow from its trace journals, which keeps the work out of the pipeline: totals for
+ * metrics, and hourly counts for charts. The cost of a query does not depend on the number of messages.
  *
- * Counts and the places in the journals up to which they reach are saved together, so a crash counts nothing twice. Without that file
- * the journals are counted from their beginning.
+ * Counts and journal offsets are saved together, so a crash never counts anything twice. If the file is missing, the
+ * journals are counted from the start.
  */
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -25,18 +25,18 @@ import {
 } from './flow-counts.ts';
 import { type FlowQuery, type FlowStep, mergeStep } from './flow-steps.ts';
 
-const FOLLOW_MS = 2_000; // So late a mail stands in the operators' log.
-const SAVE_MS = 60_000; // A crash costs reading a minute's lines again.
-const HOURS_KEPT = 32 * 24; // The longest plot, in any time zone.
+const FOLLOW_MS = 2_000; // Also the maximum delay before a message appears in the log.
+const SAVE_MS = 60_000; // After a crash, up to a minute of lines is read again.
+const HOURS_KEPT = 32 * 24; // Covers the longest chart in any time zone.
 
-/** From a mail that passes at once to one that waits for days. */
+/** Histogram buckets, from immediate delivery to a day's delay. */
 export const TRANSIT_BOUNDS_SECONDS = [0.1, 0.25, 0.5, 1, 2.5, 5, 15, 60, 300, 1800, 3600, 21_600, 86_400];
 
 const counts = z.record(z.string(), z.number());
 const tallySchema = z.object({
   tails: z.record(z.string(), z.object({ inode: z.number(), offset: z.number(), newestMs: z.number() })),
   totals: counts,
-  /** `within`: by bound in seconds, how many deliveries took no longer. */
+  /** `within` maps each bound in seconds to the number of deliveries that took no longer. */
   transit: z.object({ within: counts, count: z.number(), sumMs: z.number() }),
   hours: z.record(z.string(), z.object({ counts, queueAgeMs: z.number().nullable() })),
 });
@@ -47,7 +47,7 @@ export type FlowTotals = Readonly<Pick<Tally, 'totals' | 'transit'>>;
 export interface FlowTally {
   totals(): Promise<FlowTotals>;
   steps(query: FlowQuery): Promise<FlowStep[]>;
-  /** Of the oldest mail in the queue, now; the journals do not tell it. */
+  /** Records the current age of the oldest queued message, which the journals do not contain. */
   noteQueueAge(atMs: number, ageMs: number): void;
   close(): Promise<void>;
 }
@@ -56,7 +56,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
   const path = join(layout.web, 'flow.json');
   const saved = readSaved(path, tallySchema);
   const tally = saved ?? { tails: {}, totals: {}, transit: { within: {}, count: 0, sumMs: 0 }, hours: {} };
-  const tellsFromMs = saved ? 0 : performance.timeOrigin; // The log is no place for the last 90 days.
+  const tellsFromMs = saved ? 0 : performance.timeOrigin; // Do not log 90 days of history on a recount.
   let savedAtMs = performance.now();
   let isChanged = false;
   let hasIdleHours = false;
@@ -67,7 +67,8 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
     let countedUntilMs: number | undefined;
     let newestMs = from?.newestMs ?? 0;
     for (const { lines, checkpoint } of newLines(layout.trace, journal, from)) {
-      // Another file may be a copy of the one that was counted, as after a move of the data folder.
+      // A file with another inode may be a copy of the one already counted, for example after the data folder was
+      // moved.
       countedUntilMs ??= checkpoint.inode === from?.inode ? 0 : newestMs;
       for (const line of lines) {
         const counted = countedLine(journal, line, isOurs);
@@ -113,7 +114,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
       const hour = hourOf(tally, atMs);
       if (hour.queueAgeMs !== null && hour.queueAgeMs >= ageMs) return;
       hour.queueAgeMs = ageMs;
-      // That the queue was empty for one more hour is saved with the next mail, or at the end: an idle gateway writes nothing.
+      // An hour with an empty queue is saved with the next message or on close, so that an idle gateway writes nothing.
       if (ageMs > 0) isChanged = true;
       else hasIdleHours = true;
     },

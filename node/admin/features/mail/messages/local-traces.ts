@@ -1,6 +1,6 @@
 /**
- * The traces that lie on this gateway: its own, and the copies of other gateways' that it keeps for them. Answers the
- * questions of trace-query.ts from an index each.
+ * The traces stored on this gateway: its own and replicas of other gateways'. Each has an index that serves the queries
+ * of trace-query.ts.
  */
 
 import { existsSync, readdirSync, rmSync } from 'node:fs';
@@ -17,7 +17,7 @@ import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-que
 const OWNER = /^[a-z0-9-]{1,80}$/;
 
 export interface LocalTraces {
-  /** Of this gateway's own mails. */
+  /** Counts only this gateway's own messages. */
   readonly flow: FlowTally;
   answer(query: TraceQuery): Promise<TraceResponse>;
   close(): Promise<void>;
@@ -36,7 +36,7 @@ export async function localTraces(
   const copies = new Map<string, Promise<TraceIndex>>();
   const indexOf = (owner: string): string => join(layout.web, 'trace-copies', owner);
 
-  /** Copies come and go while this process runs; an index goes with its journals. */
+  /** Replicas appear and disappear at run time. An index is deleted along with its journals. */
   async function copied(): Promise<[string, TraceIndex][]> {
     const owners = namesIn(layout.traceCopies).filter((name) => OWNER.test(name));
     for (const owner of owners) {

@@ -1,4 +1,4 @@
-/** Procedures about mails that passed, on all gateways: never their content, only their trace. */
+/** Procedures for message tracking across all gateways. They return traces, never message content. */
 
 import { z } from 'zod';
 import { orderInput } from '#node/admin/server/api/page-input.ts';
@@ -13,18 +13,19 @@ import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from './trace-query.ts';
 import type { TraceSearch } from './trace-search.ts';
 
 const LIST_ROWS_MAX = 10 * ROWS_MAX;
-const GATHER_MS_MAX = 4_000; // Each search may wait for a silent gateway; then the answer is shorter, and has `next`.
+const GATHER_MS_MAX = 4_000; // Each search may wait for an unreachable gateway. After this, return a short page with `next`.
 
 export interface ListRequest extends Omit<TraceSearch, 'isOldestFirst'> {
-  /** A field of the row, with `-` before it for downwards; absent: `-atMs`. */
+  /** A row field, prefixed with `-` for descending order. Defaults to `-atMs`. */
   readonly order?: string | undefined;
 }
 
 /**
- * The list of mails in the order and length that an operator asks for.
+ * Lists messages in the requested order and quantity.
  *
- * The index knows one order, that of time, in both directions. Any other is made of one answer: the newest mails that fit are
- * sorted, and `next` leads to older ones. So no question costs more than ten searches, however many traces there are.
+ * The index is ordered only by time, in either direction. Any other order applies within one response: the newest
+ * matches are sorted, and `next` leads to older ones. A request therefore costs at most ten searches, however many
+ * traces exist.
  */
 export async function listMessages(
   traces: Pick<ClusterTraces, 'search'>,
@@ -70,10 +71,10 @@ export const messagesRouter = router({
         search: z.string().trim().max(TEXT_CHARS_MAX).default(''),
         ...traceFilters,
         state: z.enum(MAIL_STATES).nullable().default(null),
-        /** `next` of the page before; null = the first page. */
+        /** `next` from the previous page; null for the first page. */
         before: z.string().max(200).nullable().default(null),
         limit: z.number().int().min(1).max(LIST_ROWS_MAX).default(25),
-        /** `atMs`: oldest first. Other fields sort the rows of one answer, which are the newest that fit. */
+        /** `atMs` means oldest first. Other fields sort only within one response, which holds the newest matches. */
         order: orderInput('atMs', 'sender', 'recipients', 'state'),
       }),
     )
@@ -90,7 +91,7 @@ export const messagesRouter = router({
     .input(
       z.strictObject({
         range: z.enum(FLOW_RANGES).default('24h'),
-        /** Of the reader's clock, so that days begin at midnight there. */
+        /** The reader's UTC offset, so that days start at local midnight. */
         aheadOfUtcMinutes: z.number().int().min(-720).max(840).default(0),
       }),
     )
@@ -104,7 +105,7 @@ export const messagesRouter = router({
     past: false,
     discloses: 'nothing',
   })
-    // Also the beginning of an id, or the id of what was made of the mail.
+    // Also accepts an ID prefix, or an ID derived from the message's.
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .query(async ({ ctx, input }) => {
       const entered = spoolIdIn(input.spoolId) ?? input.spoolId;

@@ -1,4 +1,4 @@
-/** Asks the admin server of every gateway of the cluster about traces: its own here, the others through `peer`. */
+/** Sends a trace query to every gateway in the cluster: directly to this one, and through `peer` to the others. */
 
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
@@ -26,7 +26,7 @@ export function gatewayQuerier(
   };
 }
 
-/** null: an answer of another version, which is none. */
+/** Returns null for an incompatible response from another version. */
 function sourcesIn(answer: string): GatewayResponse['sources'] {
   try {
     return traceResponseSchema.parse(JSON.parse(answer)).sources;

@@ -1,4 +1,4 @@
-/** Answers what other gateways ask about the mails here: traces, and what waits; their questions come through `peer`. */
+/** Serves other gateways' queries about local traces and waiting messages, which arrive through `peer`. */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';

@@ -1,4 +1,4 @@
-/** The story of one mail as a list of moments, oldest first, with how long each took since the one before. Pure. */
+/** A message's trace as a timeline, oldest first, with the delay between entries. Pure. */
 
 import { outcomeOf } from './build-trace.ts';
 import {
@@ -12,11 +12,12 @@ import type { MailParts } from './trace-records.ts';
 
 export interface TimelineEntry {
   readonly atMs: number;
-  /** Since the entry before; 0 for the first. */
+  /** Time since the previous entry; 0 for the first. */
   readonly afterMs: number;
   /**
-   * `received`; how the line ended for these recipients (`queued`: ready to leave); what a server answered, or an operator did in
-   * the queue; what an operator did while it was held; what became of it in the recipient's mailbox.
+   * `received`; the pipeline's result for these recipients (`queued` means ready for delivery); a server reply or
+   * operator action in the queue (`attempt-`); an operator action in quarantine (`act-`); or a webmail event
+   * (`mailbox-`).
    */
   readonly what:
     | 'received'
@@ -26,11 +27,11 @@ export interface TimelineEntry {
     | `act-${HeldAct['act']}`
     | `mailbox-${Exclude<MailboxMark['act'], 'announced'>}`;
   readonly recipients: readonly string[];
-  /** The next server. */
+  /** The next hop. */
   readonly host: string;
-  /** Its answer, or why the line ended so. */
+  /** The server's reply, or the reason for the pipeline's result. */
   readonly answer: string;
-  /** Who did it by hand, and why. */
+  /** The operator, for a manual action. */
   readonly by: string;
   readonly reason: string;
 }
@@ -86,7 +87,7 @@ export function timelineOf({
   return ordered.map((moment, i) => ({ ...moment, afterMs: moment.atMs - (ordered[i - 1] ?? moment).atMs }));
 }
 
-/** What happened to several recipients at once is one entry. */
+/** Merges simultaneous identical events for several recipients into one entry. */
 function together(moments: readonly Moment[]): Moment[] {
   const groups = Map.groupBy(moments, ({ recipients: _, ...same }) => JSON.stringify(same));
   return [...groups.values()].map((group) => ({

@@ -1,11 +1,11 @@
 /**
- * Finds mails in the trace journals by who, when, how and why (trace-search.ts).
+ * A searchable index of the trace journals (see trace-search.ts).
  *
- * The index is a LevelDB of its own that can be thrown away: it is made again from the journals, also when its FORMAT is another
- * one. New lines are taken in every FOLLOW_MS and before each question, so an answer is never older than the journals.
+ * The index is a separate, disposable LevelDB. It is rebuilt from the journals if it is missing or has another FORMAT.
+ * New lines are ingested every FOLLOW_MS and before each query, so results are never older than the journals.
  *
  * Keys: `mail!<id>` → parts; `time!<moment>`; `term!<field>!<value>` NUL `<moment>` for each term of trace-terms.ts;
- * `tail!<journal>` → checkpoint, written in one batch with what was read up to it.
+ * `tail!<journal>` → checkpoint, written in the same batch as the data it covers.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -23,9 +23,9 @@ import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord } from './tra
 import { searchTraces, type TraceMatches, type TraceSearch, termPrefix } from './trace-search.ts';
 import { termsOf } from './trace-terms.ts';
 
-const FORMAT = '2'; // Of the keys.
-const FOLLOW_MS = 2_000; // Only so that a question after a quiet night finds little left to read.
-const PRUNE_ROWS_MAX = 20_000; // Of one reading: while it lasts, LevelDB keeps what is deleted.
+const FORMAT = '2'; // Version of the key layout.
+const FOLLOW_MS = 2_000; // Only keeps the backlog small for the next query.
+const PRUNE_ROWS_MAX = 20_000; // Per iterator, because LevelDB retains deleted data while one is open.
 const PRUNE_EVERY_MS = 3_600_000;
 
 export interface KnownParts {
@@ -35,15 +35,13 @@ export interface KnownParts {
 
 export interface TraceIndex {
   find(request: TraceSearch): Promise<TraceMatches>;
-  /** Of these mails, what is known here; one of which nothing is known is left out. */
+  /** The local records of these messages. Unknown messages are omitted. */
   parts(spoolIds: readonly string[]): Promise<readonly KnownParts[]>;
   close(): Promise<void>;
 }
 
 export interface TraceFolders {
-  /** Of the journals. */
   readonly journals: string;
-  /** Of the index. */
   readonly index: string;
 }
 
@@ -68,7 +66,7 @@ export async function openTraceIndex(
   }
   let catching: Promise<void> | null = null;
 
-  /** One at a time; who asks meanwhile waits for a run that began after the question. */
+  /** Only one run at a time. A caller waits for a run that started after its call. */
   async function catchUp(): Promise<void> {
     if (catching) await catching.catch(() => {});
     catching ??= takeIn(store, folders.journals).finally(() => {
@@ -108,7 +106,7 @@ export async function openTraceIndex(
   };
 }
 
-/** Piece by piece of all journals side by side: what they tell of one mail becomes one write. */
+/** Reads all journals in step, chunk by chunk, so that the records of one message become one write. */
 async function takeIn(store: Store, folder: string): Promise<void> {
   const tails = await Promise.all(
     JOURNALS.map(async (journal) => {
@@ -136,7 +134,7 @@ async function takeIn(store: Store, folder: string): Promise<void> {
   }
 }
 
-/** All or none. Given as a list, each would be copied twice on its way. */
+/** Writes atomically. A chained batch avoids the two copies that the array form makes of each entry. */
 async function writeAll(store: Store, writes: readonly Write[]): Promise<void> {
   const batch = store.batch();
   for (const write of writes) {

@@ -1,26 +1,26 @@
 /**
- * What the journals of `receive`, `protect` and `send` say about one mail, folded into its story. Pure.
+ * The trace of one message, as recorded in the `receive`, `protect` and `send` journals. Pure.
  *
- * Addresses, rules, reasons and answers of servers; never a subject or a body.
+ * It contains addresses, rules, reasons and server replies, but never a subject or body.
  */
 
 import type { Verdict } from '#domain/mail/verdict.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { MailboxRecord } from './trace-records.ts';
 
-/** held, returned and sending win over sent: a row shows what is worth a look. */
+/** In order of precedence, so that a row shows the state that most needs attention. */
 export const MAIL_STATES = ['in-line', 'held', 'returned', 'sending', 'sent', 'deleted'] as const;
 export type MailState = (typeof MAIL_STATES)[number];
 
 export interface DeliveryAttempt {
   readonly atMs: number;
   readonly host: string;
-  /** The server's last answer, or why there was none. */
+  /** The server's last reply, or why there was none. */
   readonly answer: string;
-  /** The last three are what an operator did: nobody was asked to take it. */
+  /** The last three are operator actions, with no server involved. */
   readonly outcome: 'delivered' | 'deferred' | 'failed' | 'deleted' | 'stopped' | 'resumed';
   readonly tls: string;
-  /** `operator/<id>` or `cli`, and why; empty of a server's answer. */
+  /** `operator/<id>` or `cli`. Empty, like `reason`, for a server reply. */
   readonly by: string;
   readonly reason: string;
 }
@@ -28,12 +28,12 @@ export interface DeliveryAttempt {
 export interface CopyTrace {
   readonly queueId: string;
   readonly deliverTo: string;
-  /** `S/MIME, encrypted and signed`, as the line wrote it. */
+  /** As recorded by the pipeline, for example `S/MIME, encrypted and signed`. */
   readonly protection: string;
   readonly attempts: readonly DeliveryAttempt[];
 }
 
-/** What an operator did with the mail while it was held. */
+/** An operator's action on a quarantined message. */
 export interface HeldAct {
   readonly atMs: number;
   readonly act: 'released' | 'released-past-rule' | 'returned' | 'dropped';
@@ -41,7 +41,7 @@ export interface HeldAct {
   readonly reason: string;
 }
 
-/** What became of the mail in the recipient's mailbox in webmail; `announced`: the recipient was notified by email. */
+/** An event in the recipient's webmail mailbox. `announced`: the recipient was notified by email. */
 export interface MailboxMark {
   readonly atMs: number;
   readonly act: 'announced' | MailboxRecord['act'];
@@ -49,10 +49,10 @@ export interface MailboxMark {
 
 export interface RecipientTrace {
   readonly recipient: string;
-  /** When it was decided for this recipient. Absent: at the time of the whole decision. */
+  /** When this recipient was decided. If absent, the time of the overall decision. */
   readonly atMs?: number | undefined;
   readonly rule: string | null;
-  /** That decided: for which organisation, and the log position of its publication. Absent: of an older version, or none. */
+  /** The applied rule set: its organisation and the log position of its publication. Absent if none applied, or in older traces. */
   readonly ruleBook?: { readonly organisation: string; readonly position: string } | undefined;
   readonly reasons: readonly string[];
   /** The same reasons as codes. Absent in traces of earlier versions and where the rules did not decide. */
@@ -61,7 +61,7 @@ export interface RecipientTrace {
   readonly why: string;
   readonly copies: readonly CopyTrace[];
   readonly acts: readonly HeldAct[];
-  /** Oldest first; absent: it did not go to webmail. */
+  /** Webmail events, oldest first. Absent if the message did not go to webmail. */
   readonly mailbox?: readonly MailboxMark[];
 }
 
@@ -78,35 +78,35 @@ export interface MailTrace {
     readonly peerAddress: string;
     readonly helo: string;
     readonly tls: string;
-    /** The device that proved itself, and by what; null: none. */
+    /** The authenticated device and its authentication method; null if there was none. */
     readonly device: { readonly name: string; readonly provenBy: string } | null;
-    /** The mail server in the cloud that is proven to have sent it. */
+    /** The cloud mail server that was authenticated as the sender. */
     readonly cloud?: string;
   } | null;
-  /** What the line decided; null while the mail waits for it. */
+  /** The pipeline's decision; null while it is pending. */
   readonly decision: {
     readonly atMs: number;
-    /** Log position of the facts and of the rule book that were used. */
+    /** Event log position of the facts used; `ruleBookPosition` is that of the rule set. */
     readonly position: string;
     readonly ruleBookPosition: string;
     readonly verdict: Verdict;
-    /** Results of the checks of mail from outside, in the words of the standard; null: nothing was checked. */
+    /** Authentication results for incoming mail, using the standard keywords; null if nothing was checked. */
     readonly checks: Readonly<Record<'spf' | 'dkim' | 'dmarc' | 'arc', string>> | null;
     readonly stages: readonly { readonly stage: string; readonly us: number }[];
     readonly recipients: readonly RecipientTrace[];
   } | null;
-  /** Reports about it to its sender (RFC 3464), and how they travelled. */
+  /** Delivery status notifications to the sender (RFC 3464), with their delivery attempts. */
   readonly reports: readonly {
     readonly queueId: string;
     readonly recipients: readonly string[];
     readonly attempts: readonly DeliveryAttempt[];
   }[];
-  /** Who had the decision replayed. */
+  /** Who replayed the decision, and when. */
   readonly looks: readonly { readonly atMs: number; readonly by: string }[];
   readonly state: MailState;
 }
 
-/** A line of the list. */
+/** A row in the message list. */
 export interface MailRow {
   readonly spoolId: string;
   readonly atMs: number;
@@ -115,11 +115,11 @@ export interface MailRow {
   readonly zone: 'inside' | 'outside' | null;
   readonly sizeBytes: number;
   readonly state: MailState;
-  /** The different protections its copies left with. */
+  /** The distinct protections applied to its copies. */
   readonly protections: readonly string[];
-  /** What protected it when it came in; null while the line has not looked. */
+  /** Its protection on arrival; null until the pipeline has examined it. */
   readonly verdict: ListedVerdict | null;
-  /** What became of it in each mailbox in webmail; absent: it went to none. */
+  /** The events in each webmail mailbox. Absent if the message did not go to webmail. */
   readonly mailboxes?: readonly (readonly MailboxMark[])[];
 }
 

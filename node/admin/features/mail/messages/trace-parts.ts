@@ -1,15 +1,15 @@
 /**
- * Joins the records of one mail to its parts, in one pass however many copies it has. Pure; the same record twice changes nothing.
+ * Merges a message's records into its parts, in one pass regardless of the number of copies. Pure and idempotent.
  *
- * What can happen again and again is bounded: the last records of the mail are kept, and beside them the last one of each recipient.
+ * Repeating events are bounded: the message's latest records are kept, plus the latest one for each recipient.
  */
 
 import { outcomeOf } from './build-trace.ts';
 import type { Decided, EarlierHold, MailboxRecord, MailParts, Sent, TraceRecord } from './trace-records.ts';
 
 const HOLDS_KEPT = 100;
-const LOOKS_KEPT = 40; // The last ones are shown.
-const ATTEMPTS_KEPT = 40; // Five days of hourly retries are 120; the page shows the last ones.
+const LOOKS_KEPT = 40; // The most recent are shown.
+const ATTEMPTS_KEPT = 40; // Five days of hourly retries make 120; the UI shows the most recent.
 
 type Lists = Omit<MailParts, 'received' | 'decided'>;
 
@@ -27,14 +27,14 @@ export function withRecords(parts: MailParts, records: readonly TraceRecord[]): 
   });
 }
 
-/** What two gateways know of one mail: the second one took it over from the first. */
+/** Merges two gateways' records of a message that one took over from the other. */
 export function mergeParts(a: MailParts, b: MailParts): MailParts {
   const [older, newer] = (a.decided?.atMs ?? 0) <= (b.decided?.atMs ?? 0) ? [a, b] : [b, a];
   const decided = newer.decided ? decidedAnew(older, newer.decided) : older;
   return withLists({ ...decided, received: older.received ?? newer.received }, newer);
 }
 
-/** A part that was held and released is decided again, for its own recipients only. */
+/** A part released from quarantine is decided again, for its own recipients only. */
 function decidedAnew(parts: MailParts, record: Decided): MailParts {
   const { decided } = parts;
   const earlier = (decided?.recipients ?? []).map((r) => ({ ...r, atMs: r.atMs ?? decided?.atMs ?? 0 }));
@@ -74,14 +74,14 @@ function withLists(parts: MailParts, more: Lists): MailParts {
   };
 }
 
-/** Transactions of one copy can end in the same millisecond: their recipients tell them apart. */
+/** Transactions of one copy can end in the same millisecond, so the recipients are part of the identity. */
 function keptAttempts(sent: readonly Sent[]): Sent[] {
   const all = inOrder(
     sent,
     (item) => `${item.atMs} ${item.queueId} ${item.event} ${item.recipients.join('\n')}`,
   );
   return lastOnes(all, ATTEMPTS_KEPT, (item) => {
-    const whom = item.recipients.length > 0 ? item.recipients : ['']; // None means all of the copy.
+    const whom = item.recipients.length > 0 ? item.recipients : ['']; // No recipients means all of the copy's.
     return outcomeOf(item) ? whom.map((address) => `${item.queueId} ${address}`) : [];
   });
 }
@@ -91,11 +91,11 @@ function keptHolds(holds: readonly EarlierHold[]): EarlierHold[] {
   return lastOnes(all, HOLDS_KEPT, ({ recipient }) => [recipient]);
 }
 
-/** Two servers may tell the same: what happened first counts. */
+/** Two servers may report the same event; the earliest counts. */
 const firstMarks = (marks: readonly MailboxRecord[]): MailboxRecord[] =>
   inOrder(marks, ({ act, recipient }) => `${act} ${recipient}`);
 
-/** Oldest first; of those with the same identity, the first. */
+/** Sorts oldest first and keeps the first record of each identity. */
 function inOrder<T extends { readonly atMs: number }>(
   records: readonly T[],
   identityOf: (record: T) => string,
@@ -109,7 +109,7 @@ function inOrder<T extends { readonly atMs: number }>(
   return [...first.values()];
 }
 
-/** The last `count`, and each that is the last to tell of somebody. */
+/** Keeps the last `count` records, plus the last record for each key. */
 function lastOnes<T>(records: T[], count: number, tellsOf: (record: T) => readonly string[]): T[] {
   if (records.length <= count) return records;
   const last = new Map<string, T>();

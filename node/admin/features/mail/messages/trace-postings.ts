@@ -1,24 +1,24 @@
 /**
- * Moments of mails (`<hex ms>!<id>`) one after the other in a direction of time, and what several such lists have in common.
+ * Posting lists of message moments (`<hex ms>!<id>`) in either time order, and their union and intersection.
  *
- * Each list is asked for its first moment beyond a bound, so that a rare one lets the others jump: what fits is found without
- * reading what does not.
+ * Each list is asked for its first moment beyond a bound, so a sparse list lets the others skip ahead and non-matching
+ * entries are never read.
  */
 import type { ClassicLevel } from 'classic-level';
 
 export type Store = ClassicLevel<string, string>;
 
 export interface Postings {
-  /** The first beyond `bound`; null: there is none. Bounds never go back. */
+  /** The first moment beyond `bound`, or null. Bounds must not move backwards. */
   beyond(bound: string): Promise<string | null>;
   close(): Promise<void>;
 }
 
-const AFTER_SEEK = 4; // Keys that are read at once: few where lists jump, more where one is read on.
+const AFTER_SEEK = 4; // Keys per read: few after a seek, more during a sequential scan.
 const READ_ON_MAX = 512;
 
 export interface Direction {
-  /** Below 0: `a` comes first. */
+  /** Negative if `a` comes first. */
   compare(a: string, b: string): number;
   /** A bound beyond which `moment` is the first. */
   justBefore(moment: string): string;
@@ -38,7 +38,7 @@ const OLDEST_FIRST: Direction = {
 export const directionOf = (request: { readonly isOldestFirst?: boolean | undefined }): Direction =>
   request.isOldestFirst ? OLDEST_FIRST : NEWEST_FIRST;
 
-/** Those that stand behind `prefix` in the store. */
+/** The moments stored under `prefix`. */
 export function storedPostings(store: Store, prefix: string, direction: Direction): Postings {
   const keys = store.keys({ gte: prefix, lt: `${prefix}\uffff`, reverse: direction === NEWEST_FIRST });
   let read: string[] = [];
@@ -60,7 +60,7 @@ export function storedPostings(store: Store, prefix: string, direction: Directio
       while (at < read.length && direction.compare(read[at] as string, bound) <= 0) at += 1;
       if (at < read.length) return read[at] as string;
       if (isOver) return null;
-      // Reading on is cheaper than jumping, where the next one is wanted.
+      // When the very next entry is wanted, reading on is cheaper than seeking.
       if (!isStarted || read.at(-1) !== bound) {
         keys.seek(prefix + bound);
         count = AFTER_SEEK;
@@ -77,7 +77,7 @@ export function storedPostings(store: Store, prefix: string, direction: Directio
   };
 }
 
-/** Of a list in memory, in any order. */
+/** A posting list from unsorted moments in memory. */
 export function listedPostings(moments: Iterable<string>, { compare }: Direction): Postings {
   const sorted = [...new Set(moments)].sort(compare);
   let at = 0;
@@ -90,7 +90,7 @@ export function listedPostings(moments: Iterable<string>, { compare }: Direction
   };
 }
 
-/** What is in any of them. */
+/** The union of the lists. */
 export function anyOf(all: readonly Postings[], { compare }: Direction): Postings {
   return {
     async beyond(bound) {
@@ -101,7 +101,7 @@ export function anyOf(all: readonly Postings[], { compare }: Direction): Posting
   };
 }
 
-/** What is in all of them; `steps` counts how often one was asked. */
+/** The intersection of the lists. Each lookup decrements `steps.left`. */
 export async function* inAll(
   all: readonly Postings[],
   start: string,

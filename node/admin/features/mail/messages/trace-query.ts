@@ -1,9 +1,10 @@
 /**
- * What one gateway's management asks another's about traces, through both `peer` processes: `GET trace?q=<question>`,
- * JSON both ways, checked on arrival.
+ * Trace queries between gateways' admin servers, sent through both `peer` processes as `GET trace?q=<query>`. Both
+ * directions use JSON and are validated on arrival.
  *
- * A gateway answers for itself and for those whose copies it has (node/cluster/trace-replication/trace-copies.ts); who asks uses a copy only
- * for a gateway that gave no answer. Roles are looked at where the operator is: a question between gateways has none.
+ * A gateway responds for itself and for the gateways it replicates (node/cluster/trace-replication/trace-copies.ts).
+ * The caller uses a replica only for an unreachable gateway. Roles are checked on the operator's gateway; queries carry
+ * none.
  */
 
 import { z } from 'zod';
@@ -15,13 +16,13 @@ import { mailPartsSchema } from './trace-records.ts';
 import { LEFT_WORDS } from './trace-terms.ts';
 
 export const ROWS_MAX = 100;
-export const TEXT_CHARS_MAX = 1000; // A message id of the longest kind.
+export const TEXT_CHARS_MAX = 1000; // Fits the longest Message-ID.
 export const MOMENTS_MAX = 100;
 
 const spoolId = z.string().min(1).max(100);
 const moment = z.string().regex(/^[0-9a-f]{12}!.{1,100}$/);
 
-/** Of a search; absent: any. A gateway of an earlier version understands a question that has none of them. */
+/** Optional search filters. Gateways running an earlier version understand only queries that use none of them. */
 export const traceFilters = {
   from: z.string().max(TEXT_CHARS_MAX).optional(),
   to: z.string().max(TEXT_CHARS_MAX).optional(),
@@ -39,21 +40,21 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
     search: z.string().max(TEXT_CHARS_MAX),
     state: z.enum(MAIL_STATES).nullable(),
     before: z.string().max(200).nullable(),
-    /** A gateway of an earlier version gives no answer to this, so that the copy of its traces is asked. */
+    /** Gateways running an earlier version do not respond to this, so their replicas are used instead. */
     isOldestFirst: z.literal(true).optional(),
     limit: z.number().int().min(1).max(ROWS_MAX),
   }),
   z.strictObject({ ask: z.literal('parts'), spoolIds: z.array(spoolId).max(ROWS_MAX) }),
   flowQuerySchema,
-  /** Those of signed mail that nobody has decided on. */
+  /** CAs seen in signed mail that are neither trusted nor distrusted yet. */
   z.strictObject({ ask: z.literal('authorities') }),
-  /** What decisions about a mail saw; `aroundMs`: when it may have been decided. */
+  /** The inputs of a message's decisions. `aroundMs` lists the approximate decision times. */
   z.strictObject({
     ask: z.literal('decisions'),
     spoolId,
     aroundMs: z.array(z.number()).max(MOMENTS_MAX),
   }),
-  /** What the draft of the rules would change for the newest mails; `version`: of the rules' stream. */
+  /** What the draft rules would change for the newest messages. `version` is that of the rule set's stream. */
   z.strictObject({
     ask: z.literal('try-draft'),
     version: z.number().int(),
@@ -63,24 +64,24 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
 ]);
 export type TraceQuery = z.infer<typeof traceQuerySchema>;
 
-/** From the journals of one gateway; `of` null: of the one that answers, else its copy of that node's. */
+/** Results from one gateway's journals. `of` is null for the responder's own, or names the node whose replica was read. */
 const sourceSchema = z.object({
   of: z.string().max(80).nullable(),
-  /** Of `find`. */
+  /** For `find`. */
   moments: z.array(moment).max(ROWS_MAX).default([]),
   next: z.string().max(200).nullable().default(null),
-  /** Of `parts`. */
+  /** For `parts`. */
   mails: z
     .array(z.object({ spoolId, parts: mailPartsSchema }))
     .max(ROWS_MAX)
     .default([]),
-  /** Of `authorities`. */
+  /** For `authorities`. */
   authorities: z.array(seenSchema).max(AUTHORITIES_MAX).optional(),
-  /** Of `flow`. */
+  /** For `flow`. */
   flow: flowStepsSchema.optional(),
-  /** Of `decisions`. */
+  /** For `decisions`. */
   records: z.array(z.string()).optional(),
-  /** Of `try-draft`; absent: that gateway does not know this draft yet. */
+  /** For `try-draft`. Absent if that gateway does not have the draft yet. */
   tried: z.custom<TriedMails>(isTried).optional(),
 });
 export type TraceResponseSource = z.infer<typeof sourceSchema>;
@@ -88,7 +89,7 @@ export type TraceResponseSource = z.infer<typeof sourceSchema>;
 export const traceResponseSchema = z.object({ sources: z.array(sourceSchema) });
 export type TraceResponse = z.infer<typeof traceResponseSchema>;
 
-/** Its parts are many, and only counted and shown. */
+/** A shallow check: the structure is large, and is only counted and displayed. */
 function isTried(value: unknown): boolean {
   const { mails, changes, changed, unknown } = (value ?? {}) as Record<string, unknown>;
   return [mails, changes, changed, unknown].every(Array.isArray);

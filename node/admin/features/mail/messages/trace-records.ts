@@ -1,6 +1,6 @@
 /**
- * The records of the trace journals, as `receive`, `protect` and `send` write them, and the parts of one mail that they make.
- * Pure. A line that is none of them (torn by a crash, of a newer version) gives null.
+ * The records that `receive`, `protect` and `send` write to the trace journals, and the message parts built from them.
+ * Pure. An unrecognised line (truncated by a crash, or from a newer version) parses to null.
  */
 
 import { z } from 'zod';
@@ -8,7 +8,7 @@ import type { Verdict } from '#domain/mail/verdict.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { JournalName } from '#node/storage/trace/journal.ts';
 
-/** Of `receive`: a mail that got its 250 (receive/transaction.ts). What was refused is no mail of ours. */
+/** From `receive`: a message accepted with 250 (receive/transaction.ts). Rejected messages have no trace. */
 const receivedSchema = z.looseObject({
   event: z.literal('received'),
   spoolId: z.string(),
@@ -21,14 +21,14 @@ const receivedSchema = z.looseObject({
   peer: z.string(),
   helo: z.string(),
   tls: z.string().nullable(),
-  /** The device that proved itself, and by what. */
+  /** The authenticated device and its authentication method. */
   device: z.string().nullish(),
   provenBy: z.string().optional(),
-  /** The mail server in the cloud that is proven to have sent it. */
+  /** The cloud mail server that was authenticated as the sender. */
   cloud: z.string().optional(),
 });
 
-/** Of `protect`: what the line decided (node/mail/protect/pipeline/contracts/report.ts). */
+/** From `protect`: the pipeline's decision (node/mail/protect/pipeline/contracts/report.ts). */
 const decidedSchema = z.looseObject({
   spoolId: z.string(),
   atMs: z.number(),
@@ -51,14 +51,14 @@ const decidedSchema = z.looseObject({
       end: z.enum(['delivered', 'deleted', 'hold', 'back-to-sender']),
       why: z.string(),
       copies: z.array(z.object({ queueId: z.string(), deliverTo: z.string(), protection: z.string() })),
-      /** Absent: when the mail was decided last. */
+      /** If absent, the time of the message's latest decision. */
       atMs: z.number().optional(),
     }),
   ),
   stages: z.array(z.object({ stage: z.string(), us: z.number() })),
 });
 
-/** Of `send`: one attempt, or what an operator did (node/mail/send/queue/send-trace.ts). */
+/** From `send`: a delivery attempt or an operator action (node/mail/send/queue/send-trace.ts). */
 const sentSchema = z.looseObject({
   traceId: z.string(),
   queueId: z.string(),
@@ -69,12 +69,12 @@ const sentSchema = z.looseObject({
   reply: z.string(),
   tls: z.string().nullable(),
   proof: z.string().optional(),
-  /** Who wanted it, when it was no server: `operator/<id>`, `cli`, or `cluster`: another gateway has the mail now. */
+  /** Who initiated it, unless a server did: `operator/<id>`, `cli`, or `cluster` if another gateway took the message over. */
   by: z.string().optional(),
   reason: z.string().optional(),
 });
 
-/** Of `web`: what an operator did with a part of the mail that was held. */
+/** From `web`: an operator's action on a quarantined part of the message. */
 const heldActSchema = z.looseObject({
   event: z.literal('acted'),
   act: z.enum(['released', 'released-past-rule', 'returned', 'dropped']),
@@ -87,7 +87,7 @@ const heldActSchema = z.looseObject({
 });
 export type HeldActRecord = z.infer<typeof heldActSchema>;
 
-/** Of `web`: somebody had the decision replayed, and so saw the subject and what else a rule may ask. */
+/** From `web`: someone replayed the decision, and so saw the subject and the other inputs of the rules. */
 const lookSchema = z.looseObject({
   event: z.literal('replayed'),
   atMs: z.number(),
@@ -96,7 +96,7 @@ const lookSchema = z.looseObject({
 });
 export type AccessRecord = z.infer<typeof lookSchema>;
 
-/** Of `protect`: what became of a letter in the recipient's mailbox (node/mail/protect/webmail/apply-notification.ts). */
+/** From `protect`: an event in the recipient's webmail mailbox (node/mail/protect/webmail/apply-notification.ts). */
 const mailboxSchema = z.looseObject({
   event: z.literal('mailbox'),
   act: z.enum(['read', 'answered', 'ended', 'taken-back', 'was-read', 'was-gone']),
@@ -110,26 +110,22 @@ type Received = z.infer<typeof receivedSchema>;
 export type Decided = z.infer<typeof decidedSchema>;
 export type Sent = z.infer<typeof sentSchema>;
 
-/** That a recipient's part was held before it was decided anew. */
+/** Notes that a recipient's part was quarantined before it was decided again. */
 const earlierHoldSchema = z.object({ atMs: z.number(), recipient: z.string(), why: z.string() });
 export type EarlierHold = z.infer<typeof earlierHoldSchema>;
 
-/** What is known of one mail; parts arrive in any order. */
+/** Everything known about one message. Parts arrive in any order. */
 export interface MailParts {
   readonly received: Received | null;
   readonly decided: Decided | null;
   readonly sent: readonly Sent[];
-  /** Absent: none. */
   readonly acts?: readonly HeldActRecord[] | undefined;
-  /** Absent: none. */
   readonly holds?: readonly EarlierHold[] | undefined;
-  /** Absent: none. */
   readonly looks?: readonly AccessRecord[] | undefined;
-  /** Absent: none. */
   readonly mailbox?: readonly MailboxRecord[] | undefined;
 }
 
-/** The same, from another gateway. */
+/** Validates MailParts received from another gateway. */
 export const mailPartsSchema = z.object({
   received: receivedSchema.nullable(),
   decided: decidedSchema.nullable(),
@@ -163,7 +159,7 @@ export function readTraceLine(journal: JournalName, line: string): TraceRecord |
       return data ? { of: journal, spoolId: data.spoolId, record: data } : null;
     }
     case 'protect': {
-      // A schema that refuses costs more than the rest of a line.
+      // Check the event first, because a failing schema costs more than the rest of the parsing.
       const letter = Object(value).event === 'mailbox' ? mailboxSchema.safeParse(value).data : null;
       if (letter) return { of: 'mailbox', spoolId: letter.spoolId, record: letter };
       const { data } = decidedSchema.safeParse(value);

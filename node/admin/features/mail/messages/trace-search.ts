@@ -1,9 +1,9 @@
 /**
- * Answers one search from the store of the trace index: each filter and each word is a list of moments (trace-postings.ts), and
- * a mail fits when it is in all of them.
+ * Runs one search against the trace index. Each filter and each word yields a posting list (trace-postings.ts), and a
+ * message matches if it is in all of them.
  *
- * A word is an id or the beginning of one, an address, a domain, a message id, a server, or the beginning of one of these. One
- * that begins very many things is no list: the mails that fit the rest are looked at one by one.
+ * A word is an ID, address, domain, Message-ID or server, or a prefix of one. A prefix with too many matches yields no
+ * list; the messages that pass the other filters are then scanned one by one.
  */
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { formatTimeKey, idOf, momentOf } from './build-trace.ts';
@@ -29,65 +29,64 @@ import {
   WORD_FIELDS,
 } from './trace-terms.ts';
 
-/** All that is given has to fit. */
+/** All given criteria must match. */
 export interface TraceSearch {
-  /** Words; empty = any mail. */
+  /** Search words; empty matches any message. */
   readonly search: string;
   readonly state: MailState | null;
-  /** `next` of the page before; null = the first page. */
+  /** `next` from the previous page; null for the first page. */
   readonly before: string | null;
-  /** Absent: newest first. */
+  /** The default is newest first. */
   readonly isOldestFirst?: true | undefined;
   readonly limit: number;
-  /** An address, its beginning, or `@domain`. */
+  /** An address, an address prefix or `@domain`. */
   readonly from?: string | undefined;
   readonly to?: string | undefined;
-  /** Its name, or how it begins. */
+  /** A rule name or prefix. */
   readonly rule?: string | undefined;
   readonly left?: LeftWord | undefined;
-  /** Of the next hop: its name or address, or how it begins. */
+  /** The next hop's name or address, or a prefix. */
   readonly server?: string | undefined;
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
 }
 
-/** Which mails fit, by their moments, in the order that was asked for; `next` goes on beyond them, null = there are no more. */
+/** The moments of the matching messages, in the requested order. `next` is the cursor, or null at the end. */
 export interface TraceMatches {
   readonly moments: readonly string[];
   readonly next: string | null;
 }
 
-const STEPS_MAX = 40_000; // Some 200 ms of jumps and looks; whoever asks gets a cursor to go on from.
+const STEPS_MAX = 40_000; // About 200 ms of work; the caller then gets a cursor to continue from.
 const SCAN_BATCH_SIZE = 64;
-const LOOK_STEPS = 8; // Reading a mail costs as much as so many jumps.
-const TERMS_MAX = 40; // Different ones that begin with a word and are read side by side.
-const BEGUN_MAX = 4_000; // Keys of more terms than that, which are put in order of time.
-const IDS_MAX = 2_000; // Of mails whose id begins so, which are read at once.
+const LOOK_STEPS = 8; // Reading one message costs as much as this many seeks.
+const TERMS_MAX = 40; // Distinct terms per prefix that are read in parallel.
+const BEGUN_MAX = 4_000; // For a prefix with more terms than that: keys that are sorted in memory.
+const IDS_MAX = 2_000; // Messages read at once for an ID prefix.
 const WORDS_MAX = 8;
-const NEWEST = 'g'; // Above every hex digit.
-/** The gateway, its epoch, and some of the mail's own part (node/storage/spool/spool-id.ts). */
+const NEWEST = 'g'; // Sorts after every hex digit.
+/** The gateway, its epoch and the start of the unique part (node/storage/spool/spool-id.ts). */
 const BEGINS_LIKE_AN_ID = /^[a-z0-9][a-z0-9-]*\.\d+\.[0-9A-Z]+$/;
 
 export const termPrefix = (term: string): string => `term!${term}\u0000`;
 
-/** `postings` null: too many begin with it, so that each mail is looked at. */
+/** `postings` is null if the prefix has too many matches, in which case each message is checked with `fits`. */
 interface Filter {
   readonly postings: Postings | null;
   readonly fits: (terms: ReadonlySet<string>, spoolId: string) => boolean;
 }
 
-/** The store, as one search goes through it. */
 interface Reading {
   readonly store: Store;
   readonly direction: Direction;
 }
 
-/** Whether a moment lies in the time that a search asks for. */
+/** Whether a moment is within the search's time range. */
 export const isInTime = ({ sinceMs, untilMs }: TraceSearch, moment: string): boolean =>
   (sinceMs === undefined || moment > formatTimeKey(sinceMs)) &&
   (untilMs === undefined || moment < formatTimeKey(untilMs + 1));
 
-/** Whether a search finds a mail by these terms, or by its id. */
+/** Whether a search matches a message with these terms and this ID. */
 export function foundByTerms(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
   const { state, from, to, rule, left, server, search } = request;
   const begins = (fields: readonly TermField[], text: string): boolean => {
@@ -122,7 +121,7 @@ export async function searchTraces(store: Store, request: TraceSearch): Promise<
   const start = before !== null && direction.compare(before, edge) > 0 ? before : edge;
   const moments: string[] = [];
   let batch: string[] = [];
-  /** Looks at those that are in all lists; the cursor when there is no room for more. */
+  /** Filters the current batch. Returns the cursor once the page is full. */
   const take = async (): Promise<string | null> => {
     const matching = looked.length === 0 ? batch : await fittingOf(store, batch, looked);
     steps.left -= looked.length === 0 ? 0 : batch.length * LOOK_STEPS;
@@ -137,7 +136,7 @@ export async function searchTraces(store: Store, request: TraceSearch): Promise<
       const isLast = steps.left <= 0;
       if (!isLast && batch.length < (looked.length === 0 ? limit : SCAN_BATCH_SIZE)) continue;
       const end = await take();
-      // What was not compared with all lists comes first the next time.
+      // A candidate not yet checked against all lists comes first on the next page.
       if (end !== null || steps.left <= 0)
         return { moments, next: end ?? (matches ? moment : direction.justBefore(moment)) };
     }
@@ -172,15 +171,15 @@ async function filtersOf(reading: Reading, request: TraceSearch): Promise<Filter
     ['server', server],
   ];
   for (const [field, text = ''] of given) {
-    if (text.trim() !== '') filters.push(await beginning(reading, [field], text.trim()));
+    if (text.trim() !== '') filters.push(await prefixFilter(reading, [field], text.trim()));
   }
   for (const word of wordsIn(request.search)) {
-    filters.push((await byId(reading, word)) ?? (await beginning(reading, WORD_FIELDS, word)));
+    filters.push((await byId(reading, word)) ?? (await prefixFilter(reading, WORD_FIELDS, word)));
   }
   return filters;
 }
 
-/** As people paste them: `Message-ID: <…>`, `Ann <ann@example.org>`. */
+/** Accepts pasted forms such as `Message-ID: <…>` and `Ann <ann@example.org>`. */
 function wordsIn(search: string): string[] {
   return search
     .replace(/\bmessage-id:/i, ' ')
@@ -200,8 +199,8 @@ function exactly({ store, direction }: Reading, terms: readonly string[]): Filte
   };
 }
 
-/** Whole terms go before those that only begin so: an address is not the beginning of another one. */
-async function beginning(reading: Reading, fields: readonly TermField[], text: string): Promise<Filter> {
+/** Exact terms take precedence, so that a complete address is not treated as a prefix of another. */
+async function prefixFilter(reading: Reading, fields: readonly TermField[], text: string): Promise<Filter> {
   const { store, direction } = reading;
   const texts = text.includes('@') ? [text] : [text, `@${text}`];
   const prefixes = fields.flatMap((field) => texts.map((item) => termOf(field, item)));
@@ -221,7 +220,7 @@ async function beginning(reading: Reading, fields: readonly TermField[], text: s
   return { postings: listedPostings(moments, direction), fits: matches };
 }
 
-/** The different terms that begin so, jumping from one to the next; null: they are too many to be read side by side. */
+/** The distinct terms with these prefixes, or null if there are too many to read in parallel. */
 async function termsBehind(store: Store, prefixes: readonly string[]): Promise<string[] | null> {
   const terms: string[] = [];
   for (const beginning of prefixes) {
@@ -246,7 +245,7 @@ async function isKnown(store: Store, term: string): Promise<boolean> {
   return first !== undefined;
 }
 
-/** Of the mail, of what was made of it, or the beginning of one; null: the word is none. */
+/** Matches a message ID, a derived ID or an ID prefix. Returns null if the word is none of these. */
 async function byId({ store, direction }: Reading, word: string): Promise<Filter | null> {
   const id = spoolIdIn(word) ?? word;
   const stored = await store.get(`mail!${id}`);

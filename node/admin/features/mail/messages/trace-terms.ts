@@ -1,14 +1,14 @@
-/** By what a mail can be found: terms of a field and a value, in lower case. Pure. */
+/** The search terms of a message: pairs of field and lower-case value. Pure. */
 
 import { buildTrace } from './build-trace.ts';
 import { stateOf } from './trace-model.ts';
 import type { MailParts } from './trace-records.ts';
 
-/** How a copy left. `untouched`: as it came, perhaps protected by its sender. */
+/** The protection with which a copy left. `untouched`: unchanged, and possibly protected by its sender. */
 export const LEFT_AS = ['smime', 'openpgp', 'pdf', 'webmail', 'signed', 'clear', 'untouched'] as const;
 export type LeftAs = (typeof LEFT_AS)[number];
 
-/** What a search can name: one way, or all in which this gateway encrypted nothing. */
+/** Search values: one protection, or `unencrypted` for all those where this gateway did not encrypt. */
 export const LEFT_WORDS = [...LEFT_AS, 'unencrypted'] as const;
 export type LeftWord = (typeof LEFT_WORDS)[number];
 
@@ -17,18 +17,18 @@ export const leftTerms = (word: LeftWord): string[] => {
   return ways.map((way) => termOf('left', way));
 };
 
-/** `from`, `to`: an address, or `@` and its domain. `server`: the next one's name or address. */
+/** `from`, `to`: an address or `@domain`. `server`: the next hop's name or address. */
 export type TermField = 'from' | 'to' | 'message' | 'server' | 'rule' | 'left' | 'state';
 
-/** Those that a word without a field may mean. */
+/** The fields that a bare search word is matched against. */
 export const WORD_FIELDS: readonly TermField[] = ['from', 'to', 'message', 'server'];
 
-const VALUE_CHARS_MAX = 320; // The longest address; a key of the store is no place for a novel.
+const VALUE_CHARS_MAX = 320; // The longest address; keeps index keys short.
 const SERVER = /^(?<name>[^[\]]*?)(?:\[(?<address>[^\]]+)\])?(?::\d+)?$/;
 
 export const termOf = (field: TermField, value: string): string => `${field}!${cleaned(value)}`;
 
-/** As people paste it: with angle brackets, or without. */
+/** Accepts a Message-ID with or without angle brackets. */
 export const bareMessageId = (text: string): string => text.trim().replace(/^<|>$/g, '');
 
 export function termsOf(parts: MailParts): Set<string> {
@@ -62,7 +62,7 @@ export function termsOf(parts: MailParts): Set<string> {
   return terms;
 }
 
-/** Of the word that the line wrote (node/mail/protect/pipeline/enqueue/enqueue.ts). */
+/** Classifies the protection string that the pipeline recorded (node/mail/protect/pipeline/enqueue/enqueue.ts). */
 export function leftAs(protection: string): LeftAs {
   if (protection.startsWith('pdf')) return 'pdf';
   if (protection === 'webmail') return 'webmail';

@@ -1,9 +1,9 @@
 /**
- * Waiting mails of all gateways: lists put together, and each act done where the mail is. A whole id that is known here is
- * this gateway's business alone.
+ * The queue and quarantine of all gateways. Lists are merged, and each action runs on the gateway that has the message.
+ * A full ID that is known locally is handled without contacting the others.
  *
- * Errors: AdminRefusal of whoever has the mail; `unavailable` when that gateway gave no answer in time: the act may have been
- * done all the same, and asked for again it is done once.
+ * Errors: the AdminRefusal of the gateway that has the message, or `unavailable` if it does not respond in time. The
+ * action may then have run anyway; repeating it does not run it twice.
  */
 
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
@@ -21,9 +21,9 @@ import type { ActEnd, Gaps, HeldList, QueuedList, QueueService } from './queue-t
 import { mergeQueueLists } from './queued-messages.ts';
 
 const EARLIER_ROWS_MAX = 500;
-const ACTION_CONCURRENCY = 25; // Each waits for its outcome, about half a second.
+const ACTION_CONCURRENCY = 25; // Each waits about half a second for its outcome.
 
-/** null: no answer. */
+/** Resolves to null if there is no response. */
 export type QueryQueue = (node: string, query: string, withinMs: number) => Promise<string | null>;
 
 type ListQuestion = Extract<QueueRequest, { ask: 'held' | 'queued' }>;
@@ -31,11 +31,11 @@ type ListQuestion = Extract<QueueRequest, { ask: 'held' | 'queued' }>;
 interface GatewayList {
   readonly name: string;
   readonly answer: QueueResponse | null;
-  /** False: its oldest mails, whatever page was asked for. */
+  /** False if the gateway returned its oldest messages regardless of the requested page. */
   readonly isPage: boolean;
 }
 
-/** `node` null: here. */
+/** `node` is null for this gateway. */
 interface Place extends LocalQueueList {
   readonly node: string | null;
   readonly gateway: string;
@@ -51,7 +51,7 @@ export function clusterQueue(
     return responses.map(({ node, name, answer }) => ({ node, name, answer: readAnswer(answer) }));
   }
 
-  /** A gateway of an earlier version knows neither orders nor pages, and refuses them: it is asked for all that it gives. */
+  /** Gateways running an earlier version reject sorting and paging, so they are asked again for as many rows as they allow. */
   async function askLists(
     { ask, question: query }: ListQuestion,
     usualOrder: string,
@@ -103,7 +103,7 @@ export function clusterQueue(
     return resolveShortId(input, [...here, ...there], none + missing);
   }
 
-  /** There, by its whole id. */
+  /** Sends a request to the gateway that has the message. */
   async function askPlace({ node, gateway }: Place, query: QueueRequest): Promise<QueueResponse> {
     const answer = readAnswer(await askWaiting(node ?? '', JSON.stringify(query), PEER_ACTION_TIMEOUT_MS));
     if (answer === null)
@@ -166,11 +166,11 @@ export function clusterQueue(
     act,
     async actOnMany({ ids, ...request }, by) {
       const actOn = (id: string): Promise<ActEnd> => {
-        // Two parts of one mail are recorded in the same stream: each is a request of its own.
+        // Two parts of one message are recorded in the same stream, so each needs its own request ID.
         const step: Actor = { ...by, requestId: `${by.requestId}|${id}` };
         return act({ ...request, id }, step).then(
           (outcome) => ({ id, problem: null, ...(outcome && { outcome }) }),
-          // Also a fault: whoever asked has to learn what was done to the others.
+          // Catch unexpected errors too: the caller must still learn what happened to the other messages.
           (error: Error) => ({ id, problem: error.message }),
         );
       };
@@ -183,7 +183,7 @@ export function clusterQueue(
   };
 }
 
-/** null: none, or one of another version. */
+/** Returns null for a missing or incompatible response. */
 function readAnswer(text: string | null): QueueResponse | null {
   try {
     return text === null ? null : queueResponseSchema.parse(JSON.parse(text));
@@ -192,11 +192,14 @@ function readAnswer(text: string | null): QueueResponse | null {
   }
 }
 
-/** Held mails go on only with a second person's consent, where the company demands it. One approval covers the mails of one request. */
+/**
+ * Requires four-eyes approval for releases from quarantine, if the policy demands it. One approval covers all messages
+ * of a request.
+ */
 export function guardedRelease(queue: QueueService, deps: ServiceDeps): QueueService {
   function guarded<T>(act: string, given: readonly string[], by: Actor, run: () => Promise<T>): Promise<T> {
     const releases = act === 'release' || act === 'pastRule';
-    // Not asked of the log: mail is released also while the ledger is away.
+    // Use the read model only, so that messages can be released while the ledger is down.
     if (!releases || !deps.models.approvals.isDemandedFor('release-held-mail')) return run();
     const mails = [...new Set(given)].sort().join(', ');
     const about = { [act === 'pastRule' ? 'pastRule' : 'mails']: mails };

@@ -1,6 +1,7 @@
 /**
- * The waiting mails of this gateway: the outgoing queue, listed from its journal, with commands as files that `send` obeys;
- * and the mails that are spooled or held before it. A command is recorded before it is run, except one for a spooled message.
+ * This gateway's waiting messages: the outgoing queue, plus spooled and quarantined messages. The queue is listed from
+ * its journal, and commands are files that `send` picks up. A command is recorded before it runs, except one for a
+ * spooled message.
  */
 
 import { domainQueueStream, type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
@@ -57,17 +58,17 @@ export interface LocalQueueList {
   readonly recipients: readonly string[];
 }
 
-/** What waits on this gateway. `act` and `outline` want whole ids, or some that fit one mail here. */
+/** `act` and `outline` take a full ID, or a prefix that matches exactly one local message. */
 export interface LocalQueue {
   list(): Promise<QueuedRow[]>;
   queued(query: QueuedQuery): Promise<QueuedList>;
   explainRoute(address: string): RouteExplanation;
-  /** Only on the gateway where the command was given. */
+  /** Called only on the gateway where the command was issued. */
   recordForDomain(request: DomainActionRequest, by: Actor): Promise<void>;
-  /** Null: the command is on disk, but `send` has not reported its result. */
+  /** Resolves to null if the command is on disk but `send` has not reported its result. */
   obeyForDomain(request: DomainActionRequest, by: Actor): Promise<CommandResult | null>;
   held(): HeldRow[];
-  /** Those that a typed id may mean; a whole id means itself alone. */
+  /** The messages that an ID prefix matches. A full ID matches only itself. */
   candidates(where: 'queued' | 'held', input: string): LocalQueueList[];
   outline(holdId: string): Promise<MailOutline>;
   act(request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined>;
@@ -102,7 +103,7 @@ const EVENTS = {
   giveBack: 'QueuedMailReturned',
 } as const;
 
-/** The queue commands that stand for the quarantine's, for an undeliverable message. */
+/** For an undeliverable message, the queue commands that correspond to the quarantine actions. */
 const AS_QUEUED = { release: 'retry', sendBack: 'giveBack', drop: 'remove' } as const;
 
 const NO_RULE = 'This message was not quarantined by a rule, so there is no rule to bypass.';
@@ -163,7 +164,7 @@ export function localQueue(
     ];
   }
 
-  /** One by its whole id is found without reading all of them. */
+  /** A full ID is looked up directly, without reading the whole quarantine. */
   function heldParts(input: string): (HeldRow & { id: string; isInQueue?: true })[] {
     const whole = heldRow(layout, input);
     if (whole) return [{ ...whole, id: whole.holdId }];
@@ -173,13 +174,13 @@ export function localQueue(
     ];
   }
 
-  /** What destroys a message is refused while it could not be recorded. */
+  /** Destructive commands are rejected while they cannot be recorded. */
   async function needWritableLog(): Promise<void> {
     const { writable, reason } = await deps.ledger.status().catch(throwRefusal);
     if (!writable) throw new AdminRefusal('not-writable', `Changes cannot be saved at the moment: ${reason}`);
   }
 
-  /** For what has been done already and must be in the audit log. */
+  /** Records an action that has already run and must appear in the audit log. */
   async function recordedAfterwards(record: () => Promise<unknown>, id: string, by: Actor): Promise<void> {
     try {
       await record();
@@ -205,7 +206,7 @@ export function localQueue(
     await perform(deps, mailActsDecider, mailStream(spoolIdIn(id) ?? id), command, by);
   }
 
-  /** What does no harm is done also while the log takes no changes: the mail must go on. The trace shows it all the same. */
+  /** Harmless actions run even while the event log is not writable, because mail must keep flowing. The trace still shows them. */
   async function recordedIfPossible(...given: Parameters<typeof recorded>): Promise<void> {
     const [type, { id }, by] = given;
     await unlessClosed(() => recorded(...given), type, id, by);
@@ -336,7 +337,7 @@ export function localQueue(
     return act === 'drop' ? undefined : releaseOutcome(deps, part, askedAtMs);
   }
 
-  /** `protect` does it within a second. */
+  /** `protect` picks the request up within a second. */
   function ask({ holdId }: HeldRow, request: ReleaseRequest): void {
     if (!requestRelease(layout, holdId, request)) throw new AdminRefusal('unknown', NOT_HELD);
   }

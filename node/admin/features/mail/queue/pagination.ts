@@ -1,14 +1,15 @@
 /**
- * Pages of waiting mails. Each row has a place, a text that sorts the same way on every gateway, and a page begins behind the
- * place at which the one before ended. So no mail is left out when others leave meanwhile, and a gateway never sends more than a page.
+ * Cursor pagination for waiting messages. Each row has a cursor that sorts identically on every gateway, and a page
+ * starts after the previous page's last cursor. No message is skipped when others leave in the meantime, and a gateway
+ * never sends more than one page.
  */
 import type { CursorRequest, HeldRow, QueuedRow, WaitingPage } from './queue-types.ts';
 
-const TEXT_CHARS = 200; // Texts that differ later are sorted by time.
+const TEXT_CHARS = 200; // Texts that differ only after this are sorted by time.
 const TIME_DIGITS = 14;
-export const CURSOR_CHARS_MAX = 500; // Text, time and the longest id.
+export const CURSOR_CHARS_MAX = 500; // Text, time and the longest ID.
 
-/** `field`: of the row, as an order names it. */
+/** `field` is the row field to sort by. */
 export type CursorOf<Row> = (row: Row, field: string) => string;
 
 function place(text: string | undefined, atMs: number, id: string): string {
@@ -26,7 +27,7 @@ export const heldCursor: CursorOf<HeldRow> = (
   field,
 ) => place({ sender, recipients: recipients[0], reason: rule ?? reason }[field], heldAtMs, holdId);
 
-/** `hasMore`: behind these rows there are others, which were not given. */
+/** `hasMore` says that further rows exist beyond those in `all`. */
 export function pageAfterCursor<Row>(
   all: readonly Row[],
   placeOf: CursorOf<NoInfer<Row>>,
@@ -45,13 +46,13 @@ export function pageAfterCursor<Row>(
   return { rows: page.map(({ row }) => row), next };
 }
 
-/** What one gateway has; `name` is empty on a gateway on its own. */
+/** One gateway's list. `name` is empty on a standalone gateway. */
 export interface NamedList<List> {
   readonly name: string;
   readonly list: List;
 }
 
-/** The same page of several gateways as one. */
+/** Merges the same page from several gateways. */
 export function mergePages<Row>(
   lists: readonly NamedList<WaitingPage<Row>>[],
   placeOf: CursorOf<Row>,

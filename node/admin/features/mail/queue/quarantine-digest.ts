@@ -1,6 +1,6 @@
 /**
- * The daily mail about held mails: its settings, and the watch that sends it. Every gateway looks; the one that records the day
- * sends the mail. Nothing is sent when nothing is held.
+ * The daily quarantine digest: its settings and the job that sends it. Every gateway polls, and the one that records
+ * the day sends the email. Nothing is sent if the quarantine is empty.
  */
 import { existsSync } from 'node:fs';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -21,7 +21,7 @@ import { heldQuerySchema } from './queue-protocol.ts';
 import type { HeldEverywhere, QueueService } from './queue-types.ts';
 
 const LISTED_MAX = 500;
-const SHOWN_MAX = 20; // For each reason; the page has all.
+const SHOWN_MAX = 20; // Per reason; the admin UI shows all.
 
 export type DigestService = Pick<QueueService, 'digest' | 'setDigest'>;
 
@@ -30,7 +30,7 @@ export function digestService(deps: ServiceDeps): DigestService {
     digest: async () => (await stateOf(deps)).settings,
     async setDigest(settings, by) {
       const strangers = settings?.to.filter((address) => deps.models.people.domainOf(address) === null) ?? [];
-      // It names senders and recipients, and goes to the own mail server in clear.
+      // The digest names senders and recipients and is sent unencrypted, so it must stay internal.
       if (strangers.length > 0)
         throw new AdminRefusal('not-allowed', `Not in one of your mail domains: ${strangers.join(', ')}.`);
       const setAt = wallTime(by.atMs, settings?.zone ?? 'UTC');
@@ -43,11 +43,11 @@ export function digestService(deps: ServiceDeps): DigestService {
 const stateOf = async ({ ledger }: Pick<ServiceDeps, 'ledger'>) =>
   foldStream(heldDigestDecider, await ledger.readStream(HELD_DIGEST_STREAM));
 
-/** Refuses a zone that nobody knows. */
+/** Throws for an unknown time zone. */
 function wallTime(atMs: number, zone: string): WallTime {
   let format: Intl.DateTimeFormat;
   try {
-    // Swedish writes times as ISO 8601 does.
+    // The Swedish locale formats times like ISO 8601.
     format = new Intl.DateTimeFormat('sv-SE', { timeZone: zone, dateStyle: 'short', timeStyle: 'short' });
   } catch {
     throw new AdminRefusal('malformed', `${zone} is not a time zone. Use a name such as Europe/Berlin.`);
@@ -61,12 +61,12 @@ export interface DigestDeps extends ServiceDeps {
   readonly nowMs: () => number;
 }
 
-/** Sends the mail of the day when it is time. */
+/** Sends the day's digest when it is due. */
 export function digestJob(deps: DigestDeps): () => Promise<void> {
   const { layout, ledger, nowMs } = deps;
   let emptyDay = '';
   return async () => {
-    // At the first start `send` is still making the key of the queue.
+    // On first start, `send` may still be generating the queue key.
     if (!existsSync(layout.queuePublicKey) || !(await ledger.status()).writable) return;
     const state = await stateOf(deps);
     if (state.settings === null) return;
@@ -74,7 +74,7 @@ export function digestJob(deps: DigestDeps): () => Promise<void> {
     if (now.day === emptyDay || !isDigestDue(state, now)) return;
     const held = await deps.queue.heldEverywhere(heldQuerySchema.parse({ limit: LISTED_MAX }));
     if (held.total > 0) await tell(deps, state.settings, now.day, held);
-    // Who does not answer now may hold some: it is asked again.
+    // An unreachable gateway may have quarantined messages, so try again later.
     else if (held.silent.length === 0) emptyDay = now.day;
   };
 }
@@ -90,7 +90,7 @@ async function tell(
   const command = { type: 'TellHeld' as const, day, mails: held.total, at: atMs };
   const meta = { requestId: `held|${node}|${atMs}`, actor: `node/${node}`, reason: 'daily', atMs };
   const done = await execute(deps.ledger, heldDigestDecider, HELD_DIGEST_STREAM, command, meta);
-  if (done.kind === 'refused' || done.events.length === 0) return; // Another gateway tells it.
+  if (done.kind === 'refused' || done.events.length === 0) return; // Another gateway sends it.
   for (const to of settings.to) {
     const language = deps.models.people.domainOf(to)?.settings.language ?? 'en';
     const subject = noticeTexts(language)('quarantineDigest.subject', { count: held.total });
@@ -98,7 +98,7 @@ async function tell(
   }
 }
 
-/** Addresses, rule and time of each; never a subject. */
+/** Lists addresses, rule and time of each message, but never a subject. */
 function digestLines(held: HeldEverywhere, language: Language, zone: string): string[] {
   const t = noticeTexts(language);
   const lines: string[] = [];

@@ -1,6 +1,4 @@
-/**
- * Held mails as the admin server sees them: the list, and what of it fits a question.
- */
+/** Lists and filters quarantined messages for the admin server. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { HELD_KINDS, heldKindOf } from '#domain/mail/held-kind.ts';
@@ -23,7 +21,7 @@ export function heldRows(layout: Layout): HeldRow[] {
     .sort((a, b) => a.heldAtMs - b.heldAtMs);
 }
 
-/** Undeliverable messages that are quarantined instead of bounced. They lie in the outgoing queue, and keep their queue id. */
+/** Undeliverable messages that are quarantined instead of bounced. They stay in the outgoing queue and keep their queue ID. */
 export function undeliverableRows(layout: Layout): HeldRow[] {
   return listQueue(layout)
     .deferred.filter(isQuarantined)
@@ -42,7 +40,7 @@ export function undeliverableRows(layout: Layout): HeldRow[] {
     }));
 }
 
-/** By its whole id. */
+/** Looks a message up by its full ID. */
 export function heldRow(layout: Layout, holdId: string): HeldRow | null {
   const known = heldMail(layout, holdId);
   return known && rowOf(known);
@@ -96,7 +94,7 @@ export function filterHeldRows(all: readonly HeldRow[], query: HeldQuery): HeldL
   return { ...pageAfterCursor(matching, heldCursor, query), total: matching.length, kinds };
 }
 
-/** The lists of several gateways as one. */
+/** Merges the lists of several gateways. */
 export function mergeHeldLists(
   lists: readonly NamedList<HeldList>[],
   request: CursorRequest,

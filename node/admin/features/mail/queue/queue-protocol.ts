@@ -1,8 +1,8 @@
 /**
- * What one gateway's management asks another's about mails that wait there, through both `peer` processes: `POST waiting`,
- * JSON both ways, checked on arrival.
+ * Requests between gateways' admin servers about waiting messages, sent through both `peer` processes as `POST
+ * waiting`. Both directions use JSON and are validated on arrival.
  *
- * Roles are looked at where the operator is; the gateway that has the mail records who did it, and why.
+ * Roles are checked on the operator's gateway. The gateway that has the message records who acted, and why.
  */
 import { z } from 'zod';
 import { HELD_KINDS } from '#domain/mail/held-kind.ts';
@@ -20,14 +20,14 @@ import {
   type ReleaseOutcome,
 } from './queue-types.ts';
 
-const ID_CHARS_MAX = 200; // Of a gateway with a long name; file names are not longer.
+const ID_CHARS_MAX = 200; // Allows for a long gateway name; file names are no longer than this.
 const TEXT_CHARS_MAX = 500;
 
 export const waitingId = z.string().min(1).max(ID_CHARS_MAX);
 const text = z.string().max(TEXT_CHARS_MAX);
 
 const page = {
-  /** `next` of the page before. */
+  /** `next` from the previous page. */
   after: z.string().max(CURSOR_CHARS_MAX).nullish(),
   limit: z.number().int().min(1).max(PAGE_ROWS_MAX).default(100),
 };
@@ -41,9 +41,9 @@ export const heldQuerySchema = z.strictObject({
   beforeMs: z.number().int().nonnegative().nullable().default(null),
   ...page,
   order: orderInput('heldAtMs', 'sender', 'recipients', 'reason'),
-  /** Whose rules held it; absent: any. */
+  /** The organisation whose rules quarantined the message; any if absent. */
   organisation: text.optional(),
-  /** Only what the gateway that is asked holds itself. */
+  /** Restricts the list to the gateway that receives the request. */
   isHereOnly: z.boolean().optional(),
 });
 
@@ -74,7 +74,7 @@ export const queueRequestSchema = z.discriminatedUnion('ask', [
   z.strictObject({ ask: z.literal('held'), question: heldQuerySchema }),
   z.strictObject({ ask: z.literal('queued'), question: queuedQuerySchema }),
   z.strictObject({ ask: z.literal('domain-act'), request: domainActSchema, by }),
-  /** Which mails there a typed id may mean. */
+  /** Lists the messages that an ID prefix matches. */
   z.strictObject({ ask: z.literal('candidates'), where: z.enum(['queued', 'held']), typed: waitingId }),
   z.strictObject({ ask: z.literal('outline'), holdId: waitingId }),
   z.strictObject({
@@ -91,7 +91,7 @@ export type QueueRequest = z.infer<typeof queueRequestSchema>;
 
 const candidate = z.object({ id: waitingId, recipients: z.array(z.string()).readonly() });
 
-/** By the question; written by another gateway of this cluster, whose rows are shown as they are. */
+/** The shape depends on the request. Rows come from another gateway of this cluster and are not validated further. */
 export const queueResponseSchema = z.union([
   z.object({ refused: z.custom<RefusalCode>((word) => typeof word === 'string'), message: z.string() }),
   z.object({

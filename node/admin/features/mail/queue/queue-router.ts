@@ -1,4 +1,4 @@
-/** Procedures about mails that wait: for their next server, or held for a key or a person. */
+/** Procedures for queued and quarantined messages. */
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
@@ -15,12 +15,12 @@ import {
 import { heldQuerySchema, queuedQuerySchema, waitingId } from './queue-protocol.ts';
 import { DOMAIN_ACTIONS, HELD_ACTIONS, type QueuedAction } from './queue-types.ts';
 
-const MANY_MAX = 500; // What a page or a command line names at once; each is recorded for itself.
+const MANY_MAX = 500; // Messages per request; each is recorded separately.
 const TEXT_CHARS_MAX = 300; // A sentence for the sender.
 
 const mailAddress = line(320).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
 
-/** `example.org`, or `.example.org` with all below it. */
+/** `example.org`, or `.example.org` to include subdomains. */
 const queueDomain = line(255).transform((text, context) => {
   const domain = canonicalDomain(text.trim().replace(/^[.@]+/, ''));
   if (domain !== null) return `${/^\s*\./.test(text) ? '.' : ''}${domain}`;
@@ -115,7 +115,7 @@ export const queueRouter = router({
   setDigest: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: digestSettings.nullable(), reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.queue.setDigest(input.settings, actorOf(ctx, input.reason))),
-  /** Any act on held mails, several at once; answers how each ended. */
+  /** Applies an action to several quarantined messages and returns the result for each. */
   actOnHeld: change({
     access: 'queue',
     scope: 'organisation',

@@ -1,4 +1,4 @@
-/** What waits to leave, and what is held, for the admin server. */
+/** Queued and quarantined messages in the admin API. */
 import type { DigestSettings } from '#domain/mail/held-digest.ts';
 import type { HeldKind } from '#domain/mail/held-kind.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
@@ -14,78 +14,78 @@ export interface QueueRow {
   readonly queuedAtMs: number;
   readonly attempts: number;
   readonly nextAttemptMs: number | null;
-  /** The next hop's last answer, or why the message has not been processed; empty before the first attempt. */
+  /** The next hop's last reply, or why the message has not been processed; empty before the first attempt. */
   readonly lastAnswer: string;
   /** The rules have not been applied to it yet. */
   readonly isUnprocessed?: true;
 }
 
-/** A message in the queue of some gateway. */
+/** A message in a gateway's queue. */
 export interface QueuedRow extends QueueRow {
-  /** Those who have not got it yet. */
+  /** Recipients whose delivery is still pending. */
   readonly waiting: readonly string[];
 }
 
-/** Which part of a list. */
+/** Selects a page of a list. */
 export interface CursorRequest {
-  /** A field of the row, with `-` before it for downwards; absent: oldest first. */
+  /** A row field, prefixed with `-` for descending order. The default is oldest first. */
   readonly order?: string | undefined;
-  /** `next` of the page before, in the same order; absent or null: the first page. */
+  /** `next` from the previous page, with the same order. Absent or null for the first page. */
   readonly after?: string | null | undefined;
   readonly limit: number;
 }
 
 export interface WaitingPage<Row> {
   readonly rows: readonly Row[];
-  /** null: there are no more. */
+  /** The cursor for the next page; null on the last page. */
   readonly next: string | null;
 }
 
-/** Whose mails a list of all gateways lacks, by the names of the gateways. */
+/** Names of the gateways whose messages are missing from a cluster-wide list. */
 export interface Gaps {
-  /** They gave no answer: what they have is missing. */
+  /** Gateways that did not respond. */
   readonly silent: readonly string[];
-  /** They are of an earlier version, which lists its oldest 500 only, and have more. `total` counts all. */
+  /** Gateways running an earlier version, which list only their oldest 500 messages and have more. `total` counts all. */
   readonly partial: readonly string[];
 }
 
-/** All that are given have to fit; texts anywhere, without case; empty and null: any. */
+/** All filters must match. Text filters are case-insensitive substrings; empty or null matches anything. */
 export interface QueuedQuery extends CursorRequest {
-  /** Words, each in the id, an address or the last answer. */
+  /** Words, each of which must occur in the ID, an address or the last reply. */
   readonly search: string;
-  /** `example.org`, or `.example.org` with all below it: somebody there waits for the mail. */
+  /** The domain of a pending recipient: `example.org`, or `.example.org` to include subdomains. */
   readonly domain: string;
   readonly sender: string;
   readonly state: 'waiting' | 'stopped' | null;
-  /** Only what this gateway has itself; absent: all. */
+  /** Restricts the list to this gateway. */
   readonly isHereOnly?: boolean | undefined;
 }
 
-/** What waits for one domain. */
+/** The queued messages for one domain. */
 export interface DomainQueue {
   readonly domain: string;
   readonly mails: number;
   readonly stopped: number;
   readonly oldestMs: number;
-  /** Said to one of them last. */
+  /** The most recent server reply to one of these messages. */
   readonly lastAnswer: string;
 }
 
 export interface QueuedList<Row = QueuedRow> extends WaitingPage<Row> {
-  /** How many fit. */
+  /** Number of matching messages. */
   readonly total: number;
-  /** Of all that fit; those with most mails first. */
+  /** The domains of all matching messages, those with the most messages first. */
   readonly domains: readonly DomainQueue[];
-  /** There are more domains than these. */
+  /** Whether `domains` is truncated. */
   readonly hasMoreDomains: boolean;
   /** Regardless of the filters: messages that cannot be listed, because the sending process has not read them yet. */
   readonly fresh: number;
 }
 
-/** Of all gateways. */
+/** The queues of all gateways. */
 export interface QueuedEverywhere extends QueuedList<QueuedRow & { readonly gateway: string }>, Gaps {}
 
-/** A mail, or its copy for some recipients, that waits for a key or a person before it goes on. */
+/** A quarantined message, or its copy for some recipients, waiting for a key or an operator. */
 export interface HeldRow {
   readonly holdId: string;
   readonly spoolId: string;
@@ -94,65 +94,65 @@ export interface HeldRow {
   readonly sizeBytes: number;
   readonly reason: string;
   readonly heldAtMs: number;
-  /** The rule that held it, which it may be let past; null: it waits for something else. */
+  /** The rule that quarantined it, which can be bypassed on release. Null if it was quarantined for another reason. */
   readonly rule: string | null;
   readonly kind: HeldKind;
-  /** Whose rules decided; absent: nobody's. */
+  /** The organisation whose rules applied, if any. */
   readonly organisation?: string | undefined;
 }
 
-/** All that are given have to fit; texts anywhere, without case; empty and null: any. */
+/** All filters must match. Text filters are case-insensitive substrings; empty or null matches anything. */
 export interface HeldQuery extends CursorRequest {
-  /** Words, each in the id, an address, the rule or the reason. */
+  /** Words, each of which must occur in the ID, an address, the rule or the reason. */
   readonly search: string;
   readonly kind: HeldKind | null;
   readonly rule: string;
   readonly sender: string;
   readonly recipient: string;
-  /** Held since then, or longer. */
+  /** Only messages quarantined at or before this time. */
   readonly beforeMs: number | null;
-  /** Whose rules decided; absent: any. */
+  /** Only messages to which this organisation's rules applied. */
   readonly organisation?: string | undefined;
-  /** Only what this gateway holds itself; absent: all. */
+  /** Restricts the list to this gateway. */
   readonly isHereOnly?: boolean | undefined;
 }
 
 export interface HeldList<Row = HeldRow> extends WaitingPage<Row> {
-  /** How many fit. */
+  /** Number of matching messages. */
   readonly total: number;
-  /** Of all that are held, whatever was asked. */
+  /** Counts for the whole quarantine, regardless of the filters. */
   readonly kinds: readonly { readonly kind: HeldKind; readonly mails: number; readonly oldestMs: number }[];
 }
 
-/** Of all gateways. */
+/** The quarantine of all gateways. */
 export interface HeldEverywhere extends HeldList<HeldRow & { readonly gateway: string }>, Gaps {}
 
 /**
- * `release`: decided anew. `pastRule`: without the rule that held it. `sendBack`: its sender gets a report. `drop`: for good,
- * nobody is notified.
+ * `release` applies the rules again. `pastRule` does so without the rule that quarantined the message. `sendBack`
+ * bounces it. `drop` deletes it permanently without notifying anyone.
  */
 export const HELD_ACTIONS = ['release', 'pastRule', 'sendBack', 'drop'] as const;
 export type HeldAct = (typeof HELD_ACTIONS)[number];
-/** `giveBack`: its sender gets a report now. */
+/** `giveBack` bounces the message immediately. */
 export const QUEUED_ACTIONS = ['retry', 'stop', 'remove', 'giveBack'] as const;
 export type QueuedAction = (typeof QUEUED_ACTIONS)[number];
 
 export interface ActionRequest {
   readonly act: HeldAct | QueuedAction;
-  /** Of the held part, or of the copy in the queue. */
+  /** The ID of the quarantined part or the queued copy. */
   readonly id: string;
-  /** `sendBack`, `giveBack`: what the sender reads; empty: the gateway's own words. */
+  /** For `sendBack` and `giveBack`, the bounce text. If empty, the default text is used. */
   readonly text?: string;
 }
 
 export const DOMAIN_ACTIONS = ['retry', 'stop', 'resume', 'remove', 'giveBack'] as const;
 
-/** For everything that waits for somebody in a domain, on all gateways. Who is elsewhere is not concerned. */
+/** A command for all messages queued for a domain, on all gateways. Recipients in other domains are unaffected. */
 export interface DomainActionRequest {
   readonly act: (typeof DOMAIN_ACTIONS)[number];
-  /** `example.org`, or `.example.org` with all below it. */
+  /** `example.org`, or `.example.org` to include subdomains. */
   readonly domain: string;
-  /** `giveBack`: what the senders read; empty: the last answer. */
+  /** For `giveBack`, the bounce text. If empty, the last server reply is used. */
   readonly text?: string | undefined;
 }
 
@@ -178,20 +178,20 @@ export interface ReleaseOutcome {
 
 export interface ActEnd {
   readonly id: string;
-  /** Why it was not done; null: it was. */
+  /** Why the action failed; null on success. */
   readonly problem: string | null;
   /** Absent for `drop`, and when the message is on a gateway of an earlier version. */
   readonly outcome?: ReleaseOutcome | undefined;
 }
 
 /**
- * An id may be shortened to its beginning, or be the one of the mail; refused when several fit. Mails on other gateways are
- * acted on there; lists without `Everywhere` are of this one.
+ * An ID may be a prefix or the message's spool ID, and is rejected if it is ambiguous. Actions run on the gateway that
+ * has the message. Lists without `Everywhere` cover only this gateway.
  */
 export interface QueueService {
   list(): Promise<readonly QueuedRow[]>;
   queuedEverywhere(query: QueuedQuery): Promise<QueuedEverywhere>;
-  /** By the settings of this gateway. */
+  /** Uses this gateway's settings. */
   explainRoute(address: string): Promise<RouteExplanation>;
   actOnDomain(request: DomainActionRequest, by: Actor): Promise<DomainActResult>;
   held(): Promise<readonly HeldRow[]>;
@@ -199,10 +199,10 @@ export interface QueueService {
   outline(holdId: string): Promise<MailOutline>;
   /** Resolves when the change is on disk. A command for a queued message is rejected, with the reason, unless it took effect. */
   act(request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined>;
-  /** The daily mail about held mails; null: there is none. */
+  /** The settings of the daily quarantine digest; null if it is off. */
   digest(): Promise<DigestSettings | null>;
   setDigest(settings: DigestSettings | null, by: Actor): Promise<void>;
-  /** What is refused does not stop the others. */
+  /** A failure for one message does not stop the others. */
   actOnMany(
     request: Omit<ActionRequest, 'id'> & { readonly ids: readonly string[] },
     by: Actor,

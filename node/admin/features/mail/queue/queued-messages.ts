@@ -1,4 +1,4 @@
-/** Mails in the outgoing queue as the admin server sees them: rows, what of them fits a question, and counts by domain. */
+/** Lists, filters and counts by domain the messages in the outgoing queue. */
 
 import { matches } from '#node/admin/server/api/service-deps.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -15,12 +15,12 @@ import type {
   QueueRow,
 } from './queue-types.ts';
 
-const DOMAINS_MAX = 1_000; // Those with most mails; a search finds the others.
-const EARLIER_DOMAINS_MAX = 200; // A gateway of an earlier version names no more, and does not say so.
+const DOMAINS_MAX = 1_000; // Those with the most messages; a search finds the rest.
+const EARLIER_DOMAINS_MAX = 200; // Earlier versions truncate the list here without saying so.
 
 export const ANY_QUEUED: QueuedQuery = { search: '', domain: '', sender: '', state: null, limit: 1 };
 
-/** What a row is made of: an entry of the outgoing queue, or a message in the spool. */
+/** The source of a row: an outgoing queue entry or a spooled message. */
 export type ListedMessage = Pick<QueueRow, 'isUnprocessed'> &
   Pick<
     QueuedState,
@@ -73,7 +73,7 @@ export const waitingIn = (state: ListedMessage): string[] =>
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
-/** `example.org`, or `.example.org` with all below it. */
+/** `example.org`, or `.example.org` to include subdomains. */
 function inDomain(written: string): (domain: string) => boolean {
   const wanted = written.toLowerCase().replace(/^[.@]+/, '');
   const isTree = written.startsWith('.');
@@ -108,7 +108,7 @@ export function queuedList(
     for (const item of resolved) {
       const known = domains.get(item);
       if (known === undefined) {
-        const { queuedAtMs: oldestMs, held } = state; // The oldest come first.
+        const { queuedAtMs: oldestMs, held } = state; // Messages are sorted oldest first.
         domains.set(item, { domain: item, mails: 1, stopped: Number(held), oldestMs, lastAnswer });
         continue;
       }
@@ -132,7 +132,7 @@ const mostFirst = (domains: DomainQueue[]): Pick<QueuedList, 'domains' | 'hasMor
 
 type Named = QueuedRow & { readonly gateway: string };
 
-/** The lists of several gateways as one. */
+/** Merges the lists of several gateways. */
 export function mergeQueueLists(
   lists: readonly NamedList<QueuedList>[],
   request: CursorRequest,

@@ -7,7 +7,7 @@ import { isBeingReleased } from '#node/storage/spool/hold-folder.ts';
 import { heldRow, heldRows } from './quarantined-messages.ts';
 import type { HeldRow, ReleaseOutcome } from './queue-types.ts';
 
-const TIMEOUT_MS = 7000; // Below the time that another gateway waits for this one.
+const TIMEOUT_MS = 7000; // Shorter than another gateway's timeout for this request.
 const POLL_MS = 100;
 
 /** The pipeline's results for a recipient, least favourable first. */

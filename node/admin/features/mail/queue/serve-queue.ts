@@ -1,4 +1,4 @@
-/** Answers what other gateways ask about the mails that wait here (queue-protocol.ts); a refusal is an answer, too. */
+/** Serves other gateways' requests about local waiting messages (queue-protocol.ts). A refusal is returned as a response. */
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { LocalQueue } from './local-queue.ts';
 import { filterHeldRows } from './quarantined-messages.ts';
@@ -6,7 +6,7 @@ import { type QueueRequest, type QueueResponse, queueRequestSchema } from './que
 
 const CANDIDATES_MAX = 50;
 
-/** Rejects with the code `malformed` for what is no question. */
+/** Rejects with the code `malformed` for an invalid request. */
 export async function serveQueueRequest(own: LocalQueue, request: unknown): Promise<QueueResponse> {
   const query = queueRequestSchema.safeParse(request);
   if (!query.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });

@@ -16,9 +16,9 @@ import { isAddressIn, waitingIn } from './queued-messages.ts';
 import { releaseOutcome } from './release-outcome.ts';
 import type { SpooledMessage } from './spooled-messages.ts';
 
-const WORKER_WAIT_MS = 4000; // For an attempt that is running.
-const RESPONSE_MS = 8000; // Below the time that another gateway waits for this one.
-const DOMAIN_MS = 4000; // No batch begins later.
+const WORKER_WAIT_MS = 4000; // Wait for a running attempt.
+const RESPONSE_MS = 8000; // Shorter than another gateway's timeout for this request.
+const DOMAIN_MS = 4000; // No batch starts after this.
 const BATCH_SIZE = 50;
 
 export interface SpooledCommandPorts {

@@ -1,8 +1,8 @@
 /**
- * Messages that `protect` has not processed yet, as entries of the queue: those in the spool, and those that an operator has
- * stopped there, which lie in the quarantine.
+ * Presents messages that `protect` has not processed yet as queue entries: those in the spool, and those that an
+ * operator stopped there, which are kept in the quarantine.
  *
- * Only `protect` opens them. While it cannot, the envelope comes from the trace.
+ * Only `protect` can decrypt them. While it is unavailable, the envelope comes from the trace.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -13,7 +13,7 @@ import { heldMails, STOPPED } from '#node/storage/spool/hold-folder.ts';
 import { spooledAtMs, spooledFileOf, spoolIdOfFile, unprocessedIdOf } from '#node/storage/spool/spool-id.ts';
 import type { ListedMessage } from './queued-messages.ts';
 
-const RESPONSE_MS = 700; // The steps of a listing together stay below the time that another gateway waits for this one.
+const RESPONSE_MS = 700; // All steps of a listing together must be shorter than another gateway's timeout.
 const JUST_ARRIVED_MS = 5000;
 const POLL_MS = 50;
 const BATCH_SIZE = 100;
@@ -21,16 +21,16 @@ const UNKNOWN: SpooledEnvelope = { sender: '?', recipients: [], mayBounce: true 
 
 export interface SpooledMessage extends ListedMessage {
   readonly mayBounce: boolean;
-  /** Of a stopped message. */
+  /** Set for a stopped message. */
   readonly holdId?: string;
 }
 
 export interface SpooledMessages {
-  /** Without waiting: envelopes that have not been read yet are empty. */
+  /** Returns immediately; envelopes that have not been read yet are empty. */
   known(): SpooledMessage[];
-  /** Of a large backlog, each call reads the envelopes of some more messages, oldest first. */
+  /** With a large backlog, each call reads some more envelopes, oldest first. */
   list(): Promise<SpooledMessage[]>;
-  /** With its envelope, if that can be read. */
+  /** Adds the envelope, if it can be read. */
   described(mail: SpooledMessage): Promise<SpooledMessage>;
 }
 
@@ -41,7 +41,7 @@ interface SpoolPorts {
 }
 
 interface Cached {
-  /** A part of a message returns from the quarantine under the same id, as another file. */
+  /** The file's mtime: a part released from quarantine returns under the same ID as a new file. */
   readonly stamp: number;
   readonly envelope: SpooledEnvelope;
   readonly isFromTrace: boolean;
@@ -59,7 +59,7 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts): Spoole
       ? readdirSync(layout.spoolReady).flatMap((name) => spoolIdOfFile(name) ?? [])
       : [];
 
-  /** Recipients for whom a decision was final, or who are in the quarantine, are not in the spool. */
+  /** Omits recipients that are quarantined or have a final decision, since they are no longer in the spool. */
   async function traced(ids: string[]): Promise<Map<string, SpooledEnvelope>> {
     const envelopes = new Map<string, SpooledEnvelope>();
     if (ids.length === 0) return envelopes;
@@ -100,7 +100,7 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts): Spoole
     return [...ids.map((id) => entry(id, cache.get(id)?.envelope ?? UNKNOWN, reasonOf(id))), ...stopped];
   }
 
-  /** Most messages leave the spool within milliseconds, and are then listed as what they have become. */
+  /** Most messages leave the spool within milliseconds. Wait for that, so that they are listed in their next state. */
   async function withoutPassing(waits: ReadonlyMap<string, string>): Promise<string[]> {
     const isStillHere = (id: string): boolean => stampOf(id) !== undefined;
     const ids = spoolIds();

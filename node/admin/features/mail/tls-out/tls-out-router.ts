@@ -1,9 +1,9 @@
-/** Procedures about TLS on the way to other domains. */
+/** Procedures for outbound TLS. */
 import { z } from 'zod';
 import { line, read, router } from '#node/admin/server/api/trpc.ts';
 
 const REPORTED_DAYS_MAX = 366;
-const DAYS_MAX = 30; // As long as results are kept.
+const DAYS_MAX = 30; // The retention period of the results.
 
 export const tlsOutRouter = router({
   check: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })

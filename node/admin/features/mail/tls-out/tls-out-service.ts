@@ -1,4 +1,4 @@
-/** TLS on the way out: a look at a domain, and what `send` has counted on this gateway. */
+/** Outbound TLS: checks a domain's policies, and reports the statistics that `send` has collected on this gateway. */
 
 import { join } from 'node:path';
 import { domainToASCII } from 'node:url';
@@ -28,44 +28,44 @@ import {
 } from '#node/storage/queue/tls-results.ts';
 
 /**
- * `proven`: encrypted, and only to the right server. `named`: to a server with a valid certificate, whose name DNS gives
- * without a signature. `encrypted`: to whoever answers. `offered`: encrypted where the server offers it.
+ * `proven`: encrypted to an authenticated server. `named`: encrypted to a server with a valid certificate for a name
+ * from unsigned DNS. `encrypted`: encrypted without authentication. `offered`: encrypted if the server offers TLS.
  */
 export type WaySafety = 'proven' | 'named' | 'encrypted' | 'offered' | 'clear' | 'closed';
 
 export interface HostWay {
   readonly host: string;
   readonly safety: WaySafety;
-  /** By what; empty: by nothing of the domain's. */
+  /** The domain's authentication mechanism; empty if it has none. */
   readonly by: 'dane' | 'mta-sts' | '';
-  /** TLSA records, as zone files write them. */
+  /** TLSA records in zone file format. */
   readonly tlsa: readonly string[];
-  /** Why nothing can go there now; empty: it can. */
+  /** Why mail cannot be delivered to this host now; empty if it can. */
   readonly problem: string;
 }
 
 export interface WayCheck {
   readonly domain: string;
-  /** The worst of what mail may meet. */
+  /** The weakest level among the usable hosts. */
   readonly safety: WaySafety;
-  /** Why there is no server to go to; empty: there is one. */
+  /** Why there is no usable host; empty if there is one. */
   readonly problem: string;
-  /** The mailer table sends it there, whatever the domain says; null: DNS decides. */
+  /** The route that overrides the domain's MX records; null if DNS is used. */
   readonly route: { readonly host: string; readonly port: number; readonly level: string } | null;
   readonly hosts: readonly HostWay[];
   readonly mtaSts: { readonly mode: string; readonly mx: readonly string[]; readonly days: number } | null;
-  /** DNSSEC protects the way from the domain to its servers; null: no resolver validates here, so that DANE is off. */
+  /** Whether the MX lookup is DNSSEC-signed. Null if there is no validating resolver, in which case DANE is off. */
   readonly isSigned: boolean | null;
-  /** Where the domain wants reports on TLS. */
+  /** The domain's TLS reporting addresses. */
   readonly reports: readonly string[];
 }
 
-/** Of one domain, over the days asked for. */
+/** Results for one domain over the requested days. */
 export interface WayResults {
   readonly domain: string;
   readonly succeeded: number;
   readonly failed: number;
-  /** What protected it: `tlsa`, `sts`; none: nothing did. */
+  /** The policy types that applied: `tlsa`, `sts`. Empty if there was none. */
   readonly policies: readonly string[];
   readonly faults: readonly {
     readonly type: string;
@@ -79,24 +79,24 @@ export interface WayStatistics {
   readonly days: readonly string[];
   readonly succeeded: number;
   readonly failed: number;
-  /** Domains with failures first, then those with most connections. */
+  /** Domains with the most failures first, then those with the most connections. */
   readonly domains: readonly WayResults[];
-  /** There are more domains than these. */
+  /** Whether `domains` is truncated. */
   readonly isCut: boolean;
-  /** Reports go out to those who ask for them. */
+  /** Whether TLS reports are sent to domains that request them. */
   readonly reports: boolean;
 }
 
-/** What others say of TLS with the servers of one of our domains. */
+/** What other senders report about TLS connections to one of our domains. */
 export interface ReportedWay extends Omit<WayResults, 'policies'> {
-  /** Who has reported. */
+  /** The reporting organisations. */
   readonly by: readonly string[];
-  /** Some of the reports had no signature that was checked. */
+  /** Whether some reports lacked a verified signature. */
   readonly isUnproven: boolean;
 }
 
 const HOSTS_MAX = 30;
-const POLICY_LIMITS = { timeoutMs: 15_000, bytesMax: 64 * 1024 }; // Somebody waits for it.
+const POLICY_LIMITS = { timeoutMs: 15_000, bytesMax: 64 * 1024 }; // A user is waiting.
 const HTTP_OK = 200;
 const DAY_S = 86_400;
 const SAFETIES: readonly WaySafety[] = ['proven', 'named', 'encrypted', 'offered', 'clear', 'closed'];
@@ -109,7 +109,7 @@ const BY_LEVEL = {
 
 export type RouteDeps = Pick<ProcessContext, 'settings' | 'layout' | 'log'> & { readonly fetch: FetchPort };
 
-/** What would protect a mail to a domain on its way, found as `send` finds it. */
+/** Determines how mail to a domain would be protected in transit, using the same logic as `send`. */
 async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
   const { settings, fetch } = deps;
   const spec = createRouter(settings.send.routes)(`postmaster@${domain}`, false);
@@ -151,7 +151,7 @@ function routed(domain: string, { port, tls }: DestinationSpec, host: string): W
   return { domain, safety: BY_LEVEL[tls], route: { host, port, level: tls }, ...nothing };
 }
 
-/** By the process that may reach the network. */
+/** Resolves through `fetch`, the process that has network access. */
 function dnsBy(fetch: Pick<FetchPort, 'secureRecords'>): SecureDns {
   return async (name, type) => {
     const end = await fetch.secureRecords({ name, type });
@@ -165,7 +165,7 @@ const textsIn = ({ records }: { records: readonly unknown[] }): string[] =>
 
 const uriText = (uri: ReportUri): string => (uri.kind === 'mail' ? uri.address : uri.url);
 
-/** In the order in which they are tried; the domain itself where it names none (RFC 5321 §5.1). */
+/** MX hosts in order of preference, or the domain itself if it has no MX (RFC 5321 §5.1). */
 function hostsIn(records: readonly unknown[], domain: string): string[] {
   const found = [...(records as { exchange: string; priority: number }[])]
     .sort((a, b) => a.priority - b.priority)
@@ -173,7 +173,7 @@ function hostsIn(records: readonly unknown[], domain: string): string[] {
   return found.length === 0 ? [domain] : found.filter((host) => host !== '').slice(0, HOSTS_MAX);
 }
 
-/** What is announced now; else what `send` has kept of it. */
+/** The currently published policy, or else the one that `send` has cached. */
 async function policyOf(
   domain: string,
   dns: SecureDns,
@@ -223,7 +223,7 @@ const worst = (all: readonly WaySafety[]): WaySafety =>
     all[0] ?? 'closed',
   );
 
-const DOMAINS_SHOWN = 5_000; // The partners of a large company; half a megabyte.
+const DOMAINS_SHOWN = 5_000; // Enough for a large company's partners; half a megabyte.
 const FAULTS_SHOWN = 10;
 const REPORTERS_SHOWN = 20;
 const DOMAIN = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
@@ -232,14 +232,14 @@ export type TlsOutService = ReturnType<typeof tlsOutService>;
 
 export function tlsOutService(deps: RouteDeps) {
   return {
-    /** Asks DNS and the domain's web server; sends no mail, connects to no mail server. */
+    /** Queries DNS and the domain's web server, without connecting to a mail server. */
     async check({ domain: written }: { domain: string }): Promise<WayCheck> {
-      // Whoever pastes an address means its domain.
+      // Accept a pasted address and use its domain.
       const domain = domainToASCII(written.slice(written.lastIndexOf('@') + 1).trim()).toLowerCase();
       if (!DOMAIN.test(domain)) throw new AdminRefusal('malformed', 'This is not a domain name.');
       return checkRoute(domain, deps);
     },
-    /** From reports that came through this gateway. */
+    /** Based on the TLS reports that passed through this gateway. */
     async reported({ days }: { days: number }): Promise<readonly ReportedWay[]> {
       const reports = storedTlsReports(deps.layout, Date.now() - days * DAY_MS);
       const ways = Map.groupBy(
@@ -256,7 +256,7 @@ export function tlsOutService(deps: RouteDeps) {
       }));
       return all.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded).slice(0, DOMAINS_SHOWN);
     },
-    /** Of this gateway. */
+    /** Covers this gateway only. */
     async statistics({ days: wanted }: { days: number }): Promise<WayStatistics> {
       const days = daysWithResults(deps.layout).slice(-wanted);
       const found = new Map<string, PolicyResults[]>();

@@ -1,4 +1,4 @@
-/** Feeds the watch of alarms and the plot of the queue from the gateway's status, whether or not anybody has the page open. */
+/** Polls the gateway's status to feed the alert monitor and the queue chart, whether or not the admin UI is open. */
 
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
@@ -8,7 +8,7 @@ import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { AlertMonitor } from './alert-monitor.ts';
 
-const POLL_MS_MAX = 20_000; // So late an urgent alarm is sent; a look lists the queue and the held mails.
+const POLL_MS_MAX = 20_000; // The maximum delay of an urgent alert. Each poll lists the queue and the quarantine.
 const POLL_MS_MIN = 250;
 
 export function alertsJob(

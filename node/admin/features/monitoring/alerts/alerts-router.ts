@@ -1,9 +1,9 @@
-/** Procedures about the channels of alarms and the history of alarms; `status.overview` has those of the moment. */
+/** Procedures for alert channels and the alert history. Active alerts are in `status.overview`. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
-const SECRET_CHARS_MIN = 24; // With `whsec_` in front still 100 bits.
-const FILE_BASE64_MAX = 500_000; // Some certificates.
+const SECRET_CHARS_MIN = 24; // Still 100 bits after a `whsec_` prefix.
+const FILE_BASE64_MAX = 500_000; // A few certificates.
 
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, 'up to 40 lower-case letters, digits and hyphens');
 
@@ -33,7 +33,7 @@ export const alertsRouter = router({
     .input(z.strictObject({ name, reason }))
     .mutation(forwardTo((services) => services.alarms.removeChannel)),
 
-  // It records nothing, but somebody gets a message.
+  // Records nothing, but is a mutation because it sends a notification.
   test: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name }))
     .mutation(({ ctx, input }) => ctx.services.alarms.test(input)),

@@ -1,4 +1,7 @@
-/** Channels of alarms from the read models, changed by their decider; the address and secret of a webhook are sealed by `keys`. */
+/**
+ * Reads alert channels from the read models and changes them through their decider. Webhook URLs and secrets are
+ * encrypted by `keys`.
+ */
 import { X509Certificate } from 'node:crypto';
 import {
   ALARM_CHANNELS_STREAM,
@@ -19,11 +22,11 @@ export type ChannelRow = Omit<AlarmChannel, 'sealed'> & ChannelHealth;
 export type PastAlarm = AlertRecord['alarm'] & Pick<AlertRecord, 'sinceMs' | 'endedAtMs'>;
 
 export interface ChannelRequest extends Pick<AlarmChannel, 'name' | 'kind' | 'least'> {
-  /** Of a webhook its whole address. Absent: it stays, with its secret and its CAs. */
+  /** For a webhook, the full URL. If absent, the current target is kept with its secret and CAs. */
   readonly target?: string | undefined;
-  /** Signs the requests of a webhook. It is never carried over to another address. */
+  /** Signs webhook requests. It is never carried over to another URL. */
   readonly secret?: string | undefined;
-  /** Of a webhook: a file (PEM, DER or P7B) of the CAs that its certificate must be from. Null: the built-in ones. */
+  /** For a webhook, a file (PEM, DER or P7B) of the CAs to trust for its certificate. Null selects the built-in CAs. */
   readonly trusted?: { readonly base64: string } | null | undefined;
 }
 
@@ -33,7 +36,7 @@ export interface AlarmsDeps extends ServiceDeps {
 
 type Destination = Pick<AlarmChannel, 'target' | 'sealed'>;
 
-const TRUST_CHARS_MAX = 12_000; // Four large certificates; they are sealed with the address.
+const TRUST_CHARS_MAX = 12_000; // Four large certificates; they are sealed together with the URL.
 
 const malformed = (text: string): AdminRefusal => new AdminRefusal('malformed', text);
 
@@ -53,11 +56,11 @@ export function alertsService(deps: AlarmsDeps) {
     channels: async (): Promise<readonly ChannelRow[]> =>
       models.alarmChannels.all().map((channel) => {
         const { name, kind, target, least } = channel;
-        // What was sent, and what failed, is not in the log.
+        // Delivery results are not in the event log.
         const health = deps.past ? { sentAtMs: null, failure: null } : alarmWatch.health(channel);
         return { name, kind, target, least, ...health };
       }),
-    /** Adds it, or changes the one of this name. */
+    /** Adds the channel, or updates the one with this name. */
     async setChannel(request: ChannelRequest, by: Actor) {
       const { name, kind, least } = request;
       const destination = await destinationOf(deps, request).catch(throwRefusal);
@@ -74,7 +77,7 @@ export function alertsService(deps: AlarmsDeps) {
       const command = { type: 'RemoveAlarmChannel', name: named(request.name).name, at: by.atMs } as const;
       await perform(deps, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
     },
-    /** From this gateway. `problem` null: it was sent. */
+    /** Sends from this gateway. `problem` is null on success. */
     test: async ({ name }: { name: string }): Promise<{ readonly problem: string | null }> => ({
       problem: await alarmWatch.test(named(name)),
     }),
@@ -105,7 +108,7 @@ async function destinationOf(
   }
   if (kind === 'webhook') return sealedWebhook(deps, { url: target, secret: null, ...given }, known);
   if (kind === 'syslog') {
-    // A socket of the machine is for whoever may change its files.
+    // Unix sockets can be configured only by someone who can edit the host's files.
     if ((syslogAddress(target)?.way ?? 'unix') !== 'unix') return { target, sealed: null };
     throw malformed(
       'Enter the syslog server as udp://HOST, tcp://HOST or tls://HOST, optionally with a port.',
@@ -144,7 +147,7 @@ async function sealedWebhook(
   )
     throw malformed('The webhook URL must begin with https:// or http:// and must not contain a user name.');
   const text = JSON.stringify(webhook);
-  // Sealed again it would look like a change.
+  // Sealing the same value again would look like a change.
   const before = known?.sealed ? await openWebhook(deps, known.sealed).catch(() => null) : null;
   if (known && JSON.stringify(before) === text) return known;
   const sealed = await deps.keys.sealToken({ purpose: 'server-password', data: Buffer.from(text, 'utf8') });

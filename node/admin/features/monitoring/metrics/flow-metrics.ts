@@ -1,6 +1,6 @@
 /**
- * The counters of the mail flow in Prometheus' text format. Pure. They are counted from the traces, not in this process's memory, so
- * they are written here and not by the library, which cannot be given a histogram.
+ * Mail flow counters in the Prometheus text format. Pure. They are counted from the traces rather than in this
+ * process's memory, and are formatted here because the library cannot be given a precomputed histogram.
  */
 import { type FlowTotals, TRANSIT_BOUNDS_SECONDS } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { LEFT_AS } from '#node/admin/features/mail/messages/trace-terms.ts';
@@ -8,10 +8,10 @@ import { LEFT_AS } from '#node/admin/features/mail/messages/trace-terms.ts';
 interface Counter {
   readonly name: string;
   readonly help: string;
-  /** The first word of its keys in the totals; the others are the values of `labels`. */
+  /** The first word of its keys in the totals; the remaining words are the values of `labels`. */
   readonly word: string;
   readonly labels: readonly string[];
-  /** They are there from the start: Prometheus sees no increase in a series that begins at 1. */
+  /** Keys that are exported from the start, because Prometheus sees no increase in a series that begins at 1. */
   readonly usual: readonly string[];
 }
 

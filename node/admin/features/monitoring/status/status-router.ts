@@ -1,10 +1,10 @@
-/** Procedures about the gateway's health: what runs, what waits, what is wrong and what to do. */
+/** Procedures for the gateway's health: processes, queues and alerts. */
 
 import { read, router } from '#node/admin/server/api/trpc.ts';
 import { allAlerts } from './status-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
 
-/** Every operator sees the alarms, but not whose keys and certificates they are about. */
+/** Every operator sees the alerts, but not necessarily whose keys and certificates they concern. */
 function withoutOwners(status: GatewayStatus): GatewayStatus {
   const { undecidedKeys, ending } = status;
   const hidden = (name: string): string => (name.includes('@') ? '…' : name);

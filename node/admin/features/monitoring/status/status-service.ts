@@ -1,4 +1,4 @@
-/** Health of the gateway: who answers on its socket or port, what the log says, what waits on disk. */
+/** Collects the gateway's health: which processes respond, the state of the event log, and what is waiting on disk. */
 
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -55,7 +55,7 @@ export function statusService(
           return { name, state: detail === '' ? 'ready' : 'down', sinceMs: null, detail };
         }),
       );
-      // Its clients wait for one that starts again; whoever asks for the status wants to know that it is away.
+      // Ledger clients wait for a restarting ledger, but the status must report it as down without waiting.
       const hasLedger = processes.some(({ name, state }) => name === 'ledger' && state === 'ready');
       const disk = statfsSync(layout.root);
       const queue = listQueue(layout);
@@ -105,7 +105,7 @@ export function statusService(
           port,
           zone,
         })),
-        cluster: hasLedger ? await summary().catch(() => null) : null, // The process list tells it.
+        cluster: hasLedger ? await summary().catch(() => null) : null, // The process list shows the failure.
         topicAlarms: await collectAlerts(sources, Date.now()),
       };
     },
@@ -131,12 +131,12 @@ export function statusService(
         notice: status.notice,
       };
     } catch {
-      return null; // The process list tells it.
+      return null; // The process list shows the failure.
     }
   }
 }
 
-const ENDINGS_MS = 60_000; // They are days away; the page asks every five seconds.
+const ENDINGS_MS = 60_000; // Expiries are days away, and the UI polls every five seconds.
 
 function everySoOften<T>(look: () => T): () => T {
   let last: { readonly found: T; readonly atMs: number } | null = null;
@@ -148,7 +148,7 @@ function everySoOften<T>(look: () => T): () => T {
 }
 
 const PDF_WAITS: Readonly<Record<PdfWait['why'], (what: string) => string>> = {
-  registration: () => '', // The partner's turn: nothing is to be mended.
+  registration: () => '', // Waiting for the recipient; there is nothing to fix.
   quorum: (what) => `the password of ${what} has to be made first, and the log takes no changes now`,
   messenger: (what) => `the messenger has not taken the password of ${what} yet`,
 };
@@ -166,7 +166,7 @@ function withPdfWaits(line: PipelineState, held: ReturnType<typeof heldMails>): 
   return { ...line, waits: [...line.waits, ...waits] };
 }
 
-/** `receive` tells it by a file: there is no other way from there to here. */
+/** `receive` reports this through a file, its only channel to this process. */
 function spoolIsBroken(layout: Layout): boolean {
   try {
     const reported = JSON.parse(readFileSync(join(layout.trace, 'receive.state.json'), 'utf8')) as {
@@ -182,13 +182,16 @@ function countOf(folder: string, ending: string): number {
   return existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(ending)).length : 0;
 }
 
-/** Nothing waits for a second person where none is needed any more. */
+/** Counts only requests whose action still requires approval. */
 const approvalsWaiting = (approvals: ReadModels['approvals']): number =>
   approvals
     .open(Date.now())
     .filter(({ status, facts }) => status === 'asked' && approvals.isDemandedFor(facts.act)).length;
 
-/** The settings name an organisation, and only the log knows which there are: mail of such a listener is signed for nobody. */
+/**
+ * Finds listeners bound to an unknown organisation, whose mail is not signed. Only the event log knows which
+ * organisations exist.
+ */
 function unboundListeners({ settings, models }: ServiceDeps): GatewayStatus['ignoredSettings'] {
   const known = models.organisations.names();
   return settings.receive.listeners.flatMap(({ organisation, name }) =>

@@ -1,4 +1,4 @@
-/** What the admin server asks about the gateway itself and its processes. */
+/** The status of the gateway and its processes. */
 
 import type { Seats } from '#domain/users/seats.ts';
 import type { LimitRow } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
@@ -17,9 +17,9 @@ import type { WebmailHealth } from './webmail-health.ts';
 export interface ProcessStatus {
   readonly name: ProcessName;
   readonly state: 'ready' | 'starting' | 'down';
-  /** Since when in this state, if known. */
+  /** When it entered this state, if known. */
   readonly sinceMs: number | null;
-  /** One line for operators; empty when all is well. */
+  /** A one-line description of the problem; empty if there is none. */
   readonly detail: string;
 }
 
@@ -28,10 +28,10 @@ export interface GatewayStatus {
   readonly hostname: string;
   readonly version: string;
   readonly tryOut: boolean;
-  /** Entries of `sealgate.yaml` without an effect, as they were when the page was started. */
+  /** Entries in `sealgate.yaml` that have no effect, as of the admin server's start. */
   readonly ignoredSettings: readonly IgnoredSetting[];
   readonly processes: readonly ProcessStatus[];
-  /** Null: there is none, or its process does not answer, which the list of processes tells. */
+  /** Null if there is no HSM or its process does not respond; the process list shows which. */
   readonly hsm: HsmState | null;
   readonly log: {
     readonly mode: 'single' | 'voter' | 'client';
@@ -41,59 +41,59 @@ export interface GatewayStatus {
     readonly writable: boolean;
     readonly reason: string;
     readonly damagedAt: string | null;
-    /** What operators should look at although changes can be made; empty when nothing. */
+    /** A warning that does not prevent changes; empty if there is none. */
     readonly notice: string;
   } | null;
-  /** Mails accepted and not yet through the line; held ones wait for a key or a person. */
+  /** Accepted messages that have not completed the pipeline. `held` counts those in quarantine. */
   readonly spool: {
     readonly waiting: number;
     readonly held: number;
-    /** Of the held ones: files that cannot be read. */
+    /** Quarantined messages whose files cannot be read. */
     readonly damaged: number;
-    /** Of the held ones: for a person to decide, or until a key is here. */
+    /** Quarantined messages that wait for an operator's decision or for a key. */
     readonly undecided: number;
     readonly freeBytes: number;
-    /** With less, no mail is accepted. */
+    /** Below this, no mail is accepted. */
     readonly freeBytesMin: number;
   };
-  /** All mails of the queue; the deferred among them have been tried before. */
+  /** `waiting` counts all queued messages, and `deferred` those that have been attempted before. */
   readonly queue: { readonly waiting: number; readonly deferred: number; readonly oldestMs: number | null };
-  /** What waits, in the line or in hold, for something that is to be mended, by reason; and facts that wait for the log. */
+  /** Messages in the pipeline or quarantine that wait for a fault to be fixed, by reason, and facts that wait for the event log. */
   readonly line: PipelineState;
-  /** Certificates and keys that came with mail and wait for an operator; `address`: whose the first one is. */
+  /** Certificates and keys received by email that await an operator's decision. `address` is the owner of the first. */
   readonly undecidedKeys: { readonly count: number; readonly address: string };
-  /** What ends soon unless an operator does something: how many, and the first of them. */
+  /** Items that expire soon unless an operator acts: their number and the earliest one. */
   readonly ending: { readonly count: number; readonly name: string; readonly endsAtMs: number } | null;
-  /** When the first of each kind ends, or has ended; not of partners. */
+  /** The earliest expiry of each kind, past or future. Excludes external users' certificates and keys. */
   readonly firstEndsMs: Readonly<Partial<Record<ExpiryRow['what'], number>>>;
-  /** When this gateway began its newest backup that passed the restore test; null: there is none. */
+  /** When this gateway started its latest backup that passed the restore test; null if there is none. */
   readonly backupAtMs: number | null;
-  /** Without one, all mail from outside is refused. */
+  /** Without a mail domain, all incoming mail is rejected. */
   readonly hasMailDomain: boolean;
-  /** The last connection from the addresses of a cloud that did not prove to be from there; null: none in the last hour. */
+  /** The latest connection from a cloud service's addresses that failed authentication; null if none in the last hour. */
   readonly cloudDoubt: { readonly server: string; readonly problem: string } | null;
-  /** Null: there is no webmail server. */
+  /** Null if there is no webmail server. */
   readonly webmail: WebmailHealth | null;
-  /** Requests of operators that another one has to approve or decline. */
+  /** Number of requests awaiting four-eyes approval. */
   readonly approvalsWaiting: number;
-  /** People with a seat, and the number that operators want to be warned at. */
+  /** Number of users with a seat, and the warning threshold. */
   readonly seats: Seats;
-  /** Directories of the company, where somebody has to see to one. */
+  /** Directories that need attention. */
   readonly directories: readonly DirectoryConcern[];
-  /** Our own certification authorities, where somebody has to see to one. */
+  /** Our own CAs that need attention. */
   readonly authorities: readonly AuthorityConcern[];
-  /** Second copies of accepted mails on other gateways; null outside a cluster. */
+  /** Replication of accepted messages to other gateways; null outside a cluster. */
   readonly copies: ShadowCounts | null;
-  /** For all connections: those that the log sets, whatever `sealgate.yaml` says. */
+  /** Receive limits that are set in the event log and override `sealgate.yaml`. */
   readonly limits: readonly LimitRow[];
   readonly listeners: readonly { name: string; address: string; port: number; zone: 'inside' | 'outside' }[];
-  /** null on a gateway on its own, and while the ledger does not answer. */
+  /** Null on a standalone gateway, and while the ledger does not respond. */
   readonly cluster: ClusterGlance | null;
-  /** What the alarm sources of other topics say. */
+  /** Alerts reported by other features. */
   readonly topicAlarms: readonly Alert[];
 }
 
 export interface StatusService {
-  /** `quietly`: no connection is made to the gateway's own ports, where it would be counted and traced. */
+  /** With `quietly`, the gateway's own ports are not probed, since those connections would be counted and traced. */
   status(how?: { readonly quietly: boolean }): Promise<GatewayStatus>;
 }

@@ -1,17 +1,17 @@
-/** What the status says of webmail: how its servers are, and what waits for them. */
+/** Webmail's part of the status: the state of its servers and the messages waiting for them. */
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { QueueListing } from '#node/storage/queue/queue-listing.ts';
 import { readWebmailState, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 
 export interface WebmailHealth {
   readonly servers: readonly WebmailServerState[];
-  /** Mails that no server has taken yet. */
+  /** Messages that no server has accepted yet. */
   readonly mails: number;
-  /** What partners have written, and could not be taken into the mail line. */
+  /** Messages written by external users that the pipeline could not accept. */
   readonly refusedPosts: number;
 }
 
-/** Null: no gateway knows a webmail server. */
+/** Returns null if no webmail server is known. */
 export function webmailHealth(
   layout: Pick<Layout, 'webmailState'>,
   { deferred }: Pick<QueueListing, 'deferred'>,

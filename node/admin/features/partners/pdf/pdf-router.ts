@@ -1,4 +1,4 @@
-/** Procedures about PDF mail: passwords of pairs, policy, templates, figures. */
+/** Procedures for PDF encryption: passwords of sender and recipient pairs, policy, templates and statistics. */
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
@@ -35,7 +35,7 @@ export const pdfRouter = router({
     .input(pair)
     .query(({ ctx, input }) => ctx.services.pdf.pair(input)),
 
-  /** The password in clear: recorded with its reason, then shown. */
+  /** Reveals the password after recording the access and its reason. */
   show: change({
     access: 'partners',
     scope: 'organisation',

@@ -1,4 +1,7 @@
-/** PDF mail of the admin server: from the read models; changes by their deciders; a password only by way of `keys`. */
+/**
+ * PDF encryption for the admin server. Reads from the read models, changes through deciders, and gets passwords only
+ * from `keys`.
+ */
 
 import { addressKey, canonicalDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -34,31 +37,31 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import type { PreviewRequest, TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 
-/** `none`: voided, the next PDF makes a new one. `invited`: a mail waits for the partner's choice. */
+/** `none`: reset, so the next PDF creates a new password. `invited`: a message is waiting for the recipient to choose one. */
 export type PdfPasswordState = 'in-force' | 'expired' | 'none' | 'invited';
 
 export interface PdfPairRow {
-  /** `*` = the password of one recipient for all of our senders. */
+  /** `*` for a recipient's password that applies to all of our senders. */
   readonly sender: string;
   readonly recipient: string;
   readonly state: PdfPasswordState;
-  /** Of the newest password; null before the first. */
+  /** The origin of the newest password; null if there has been none. */
   readonly origin: PdfPasswordOrigin | null;
   readonly sinceMs: number | null;
-  /** null: never. */
+  /** Null if it never expires. */
   readonly expiresAtMs: number | null;
-  /** How many there have been. */
+  /** Number of passwords so far. */
   readonly passwords: number;
-  /** Of the partner's account, after wrong passwords; null = not locked. */
+  /** When the recipient's lockout after incorrect passwords ends; null if not locked. */
   readonly lockedUntilMs: number | null;
   readonly lastLoginMs: number | null;
-  /** When the invitation ends, while it is open. */
+  /** When the open invitation expires, if there is one. */
   readonly invitedUntilMs: number | null;
 }
 
 export interface PdfPairDetail extends PdfPairRow {
   readonly language: string | null;
-  /** Newest first; `number` is what `show` asks for. */
+  /** Newest first. Pass `number` to `show`. */
   readonly history: readonly {
     readonly number: number;
     readonly origin: PdfPasswordOrigin;
@@ -75,7 +78,7 @@ export interface PdfStatistics {
   readonly byOrigin: Readonly<Record<PdfPasswordOrigin, number>>;
   readonly lockedAccounts: number;
   readonly openInvitations: number;
-  /** Passwords that came to be, for each of the last 30 days, oldest first; days in UTC. */
+  /** New passwords on each of the last 30 days (UTC), oldest first. */
   readonly perDay: readonly { readonly dayMs: number; readonly passwords: number }[];
 }
 
@@ -110,7 +113,7 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       const pair = allPairs(deps).find((p) => p.sender === sender && p.recipient === recipient);
       return pair ? detailOf(deps, pair) : null;
     },
-    /** The password in clear; recorded with the reason before it is shown. */
+    /** Reveals the password after recording the access and its reason. */
     async show(
       { number, ...names }: PairAddresses & { number: number },
       by: Actor,
@@ -123,13 +126,13 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       const password = await ask.catch(throwRefusal);
       return { password };
     },
-    /** The next PDF makes a new one. */
+    /** The next PDF creates a new password. */
     async reset(names: PairAddresses, by: Actor) {
       const { sender, recipient } = known(names);
       const command = { type: 'VoidPdfPassword', by: 'operator', at: by.atMs } as const;
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
     },
-    /** Tells the sender the password once more. */
+    /** Sends the password to the sender again. */
     async resendNotice(names: PairAddresses, by: Actor) {
       const { sender, recipient } = known(names);
       const command = { type: 'AskPdfNotice', at: by.atMs } as const;
@@ -141,9 +144,9 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       await perform(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, by);
     },
     statistics: async () => statisticsOf(rows(), allPairs(deps), deps.nowMs()),
-    /** With the public key that orders to the messenger are signed with: Ed25519, raw, base64url. */
+    /** Includes the public key that verifies orders to the messenger (raw Ed25519, base64url). */
     async policy(): Promise<{ readonly policy: PdfPolicy; readonly messengerKey: string }> {
-      if (deps.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the log.
+      if (deps.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the event log.
       const { publicKey } = await deps.keys.signOrder({ data: new Uint8Array(0) }).catch(throwRefusal);
       return { policy: pdf.policy, messengerKey: Buffer.from(publicKey).toString('base64url') };
     },
@@ -152,7 +155,7 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       const command = { type: 'SetPdfPolicy', policy, hasWebmail, at: by.atMs } as const;
       await perform(deps, pdfPolicyDecider, PDF_POLICY_STREAM, command, by);
     },
-    /** By mail domain, `*` for all others. */
+    /** By mail domain; `*` is the default. */
     templates: async (): Promise<readonly { readonly domain: string; readonly template: TemplateRecord }[]> =>
       [...pdf.templates()].map(([domain, template]) => ({ domain, template })),
     async setTemplate({ domain: text, template }: { domain: string; template: TemplateRecord }, by: Actor) {
@@ -160,9 +163,9 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       const command = { type: 'SetPdfTemplate', domain, template, at: by.atMs } as const;
       await perform(deps, templateDecider, templateStream(domain), command, by);
     },
-    /** A template as it would look, saved or not. */
+    /** Renders a template, which need not be saved. */
     async preview(request: PreviewRequest): Promise<TemplatePreview> {
-      // Fonts and layout are loaded when somebody looks, not with every start of `web`.
+      // Load fonts and layout on demand, not at every start of `web`.
       const { templatePreview } = await import('#node/formats/pdf/preview/template-preview.ts');
       return templatePreview(request, deps.nowMs());
     },
@@ -180,7 +183,7 @@ function templateDomain({ models }: ServiceDeps, text: string): string {
   throw new AdminRefusal('unknown', `${text} is not one of your mail domains.`);
 }
 
-/** Also those that are only invited yet. */
+/** Includes pairs that have only an invitation so far. */
 function allPairs({ models }: ServiceDeps): PdfPair[] {
   const pairs = [...models.pdf.pairs()];
   const invited = [...models.pdf.openInvitations()].filter(

@@ -1,4 +1,4 @@
-/** Procedures about webmail. */
+/** Procedures for webmail. */
 
 import { z } from 'zod';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
@@ -55,7 +55,7 @@ export const webmailRouter = router({
   history: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ address }))
     .query(({ ctx, input }) => ctx.services.webmail.history(input)),
-  /** The new password in clear: recorded with its reason, then shown. */
+  /** Returns the new password after recording the reset and its reason. */
   resetPassword: change({
     access: 'partners',
     scope: 'gateway',

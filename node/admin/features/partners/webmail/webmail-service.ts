@@ -1,4 +1,4 @@
-/** Webmail for the admin server: from the read model; changes by the deciders. */
+/** Reads webmail state from the read model and changes it through its deciders. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -51,31 +51,31 @@ export interface WebmailServerRow {
   readonly host: string;
   readonly port: number;
   readonly sinceMs: number;
-  /** As this gateway finds it; null: it was just added. */
+  /** The server's health as seen by this gateway; null if it was just added. */
   readonly health: Omit<WebmailServerState, 'name'> | null;
 }
 
 export interface WebmailStatistics extends MessageStatistics {
   readonly byState: Readonly<Record<WebmailAccountState, number>>;
-  /** What lies in the mailboxes; null: no server has reported yet. */
+  /** Number of messages in the mailboxes; null if no server has reported yet. */
   readonly items: number | null;
   readonly itemsBytes: number | null;
-  /** What partners have written, and could not be taken into the mail line. */
+  /** Messages written by external users that the pipeline could not accept. */
   readonly refusedPosts: number;
 }
 
 const DAYS = 30;
 const ROWS = 100;
-const PAGES_MAX = 10; // A thousand mails say enough, and are read in a second.
+const PAGES_MAX = 10; // A thousand messages are a sufficient sample and take about a second to read.
 
 export interface MessageStatistics {
-  /** One for each recipient. */
+  /** Number of webmail messages, counted once per recipient. */
   readonly letters: number;
   readonly readWithinDay: number;
   readonly answered: number;
 }
 
-/** How soon letters in webmail are read, and how many are answered: of the newest ones, by their traces. */
+/** How quickly recent webmail messages were read, and how many got a reply, according to their traces. */
 export async function messageStatistics(
   traces: Pick<ClusterTraces, 'search'>,
   nowMs: number,
@@ -93,7 +93,7 @@ export async function messageStatistics(
     const { rows, next } = await traces.search({ ...request, before });
     for (const { atMs, mailboxes = [] } of rows) {
       for (const marks of mailboxes) {
-        // Who answers has read it, whether or not a server could say so.
+        // A reply implies that the message was read, even if no server reported that.
         const read = marks.find(({ act }) => act === 'read' || act === 'answered');
         figures.letters += 1;
         if (read && read.atMs - atMs <= DAY_MS) figures.readWithinDay += 1;
@@ -127,7 +127,7 @@ export function webmailService(deps: WebmailDeps) {
     await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
   };
   const { webmail, pdf } = deps.models;
-  /** By one of the two ways to a new password. */
+  /** Resets or reopens an account, and returns its new password. */
   async function withNewPassword(
     make: typeof resetAccount,
     address: string,
@@ -156,20 +156,20 @@ export function webmailService(deps: WebmailDeps) {
     /** Newest first. */
     history: async ({ address }: { address: string }): Promise<readonly WebmailAccountEventRow[]> =>
       (await accountHistory(deps, addressOf(address)).catch(throwRefusal)).reverse(),
-    /** No mail is lost with the password before it. */
+    /** Existing messages remain readable. */
     resetPassword: ({ address }: { address: string }, by: Actor) =>
       withNewPassword(resetAccount, address, by),
-    /** A closed account: what still lies in the mailbox can be read again. */
+    /** Reopens a closed account. Messages still in the mailbox become readable again. */
     reopen: ({ address }: { address: string }, by: Actor) => withNewPassword(reopenAccount, address, by),
     close: ({ address }: { address: string }, by: Actor) => changeAccount(closeAccount, address, by),
-    /** What the partner has set up behind the password; the password stays. */
+    /** Removes the external user's 2FA. The password is unchanged. */
     removeSecondStep: ({ address }: { address: string }, by: Actor) =>
       changeAccount(removeTwoFactor, address, by),
     async statistics(): Promise<WebmailStatistics> {
       const byState = { invited: 0, told: 0, chosen: 0, closed: 0 }; // legacy name
       for (const { state } of listAccounts(webmail.accounts())) byState[state] += 1;
       const { servers, refusedPosts } = readWebmailState(deps.layout);
-      // Each server has every mailbox: the fullest one is nearest to the truth.
+      // Every server holds every mailbox, so the highest count is the most accurate.
       const counts = servers.flatMap((server) => server.counts ?? []);
       const most = (values: readonly number[]): number | null =>
         values.length === 0 ? null : Math.max(...values);
@@ -206,7 +206,7 @@ export function webmailService(deps: WebmailDeps) {
         return { name, host, port, sinceMs: since, health: found.get(name) ?? null };
       });
     },
-    /** `token`: as the server has shown it. */
+    /** `token` is the pairing token that the server displayed. */
     async addServer({ name, token: text }: { name: string; token: string }, by: Actor) {
       const token = parsePairingToken(text);
       if (!token)

@@ -1,9 +1,9 @@
-/** Procedures about our own certification authorities. */
+/** Procedures for our own CAs. */
 import { z } from 'zod';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
 const FILE_BASE64_MAX = 1024 * 1024; // A key with its chain is below 20 KB.
-const KEY_PASSWORD_CHARS_MIN = 12; // It protects the root for many years.
+const KEY_PASSWORD_CHARS_MIN = 12; // It protects the root key for many years.
 
 const keyFile = z.strictObject({
   base64: z.base64().max(FILE_BASE64_MAX),

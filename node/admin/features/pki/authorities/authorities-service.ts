@@ -1,4 +1,4 @@
-/** Our own certification authorities, from the read models and the log. */
+/** Our own CAs, from the read models and the event log. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type AuthorityPurpose, crlEntries } from '#domain/pki/certificates/authority.ts';
@@ -39,31 +39,31 @@ export interface AuthorityRow {
   readonly certificate: string;
   /** Its common name. */
   readonly name: string;
-  /** Common name of who issued it; its own for a root. */
+  /** The issuer's common name; the CA's own for a root. */
   readonly issuer: string;
   readonly purpose: AuthorityPurpose | 'root';
-  /** What it issues now. */
+  /** The purposes for which it is the current issuing CA. */
   readonly issues: readonly AuthorityPurpose[];
   readonly notAfterMs: number;
   readonly revoked: boolean;
-  /** `away`: its private key lies in a safe. */
+  /** `away`: the private key is kept offline. */
   readonly key: 'here' | 'away';
-  /** Certificates by it that are good today. */
+  /** Number of currently valid certificates that it has issued. */
   readonly inUse: number;
   readonly listUrl: string;
   readonly list: { readonly number: number; readonly nextUpdateMs: number; readonly lines: number } | null;
 }
 
-/** It vouched for signed mail, and is neither trusted nor refused. */
+/** A CA seen in signed mail that is neither trusted nor distrusted. */
 export interface UndecidedAuthority {
   /** `smime/<sha256 hex>` of its certificate. */
   readonly id: string;
   readonly name: string;
-  /** Its own name for a root. */
+  /** The issuer's name; the CA's own for a root. */
   readonly issuer: string;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
-  /** Of some who signed with certificates by it, the latest first. */
+  /** Some addresses that signed with its certificates, most recent first. */
   readonly addresses: readonly string[];
   readonly mails: number;
   readonly firstAtMs: number;
@@ -83,16 +83,16 @@ export interface WaitingRequest {
 
 export interface AuthoritiesDeps extends ServiceDeps {
   readonly authority: CertificateAuthority;
-  /** What they have seen with mail. */
+  /** Queries all gateways for the CAs they have seen in mail. */
   readonly askGateways: QueryGateways;
 }
 
-/** Authorities that vouched for signed mail and that nobody has decided on, as all gateways have seen them. */
+/** Methods for the CAs that any gateway has seen in signed mail and that await a trust decision. */
 export function undecidedMethods(deps: AuthoritiesDeps) {
   return {
-    /** As this gateway has seen them with mail; the latest first. */
+    /** Most recently seen first. */
     undecided: async (): Promise<readonly UndecidedAuthority[]> => (await undecidedIn(deps)).map(rowOf),
-    /** `id` may be shortened. What is refused vouches for nobody, whoever stands above it. */
+    /** `id` may be a prefix. A distrusted CA stays distrusted even if a CA above it is trusted. */
     async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, by: Actor) {
       const all = await undecidedIn(deps);
       const candidates = all.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], item }));
@@ -107,7 +107,7 @@ export function undecidedMethods(deps: AuthoritiesDeps) {
   };
 }
 
-/** The latest first. */
+/** Most recently seen first. */
 async function undecidedIn({ askGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
   const isDecided = ({ sha256 }: SeenAuthority): boolean => {
     const known = models.certificates.get(sha256);
@@ -123,7 +123,7 @@ async function undecidedIn({ askGateways, models }: AuthoritiesDeps): Promise<Se
   return [...all.values()].filter((item) => !isDecided(item)).sort((a, b) => b.lastAtMs - a.lastAtMs);
 }
 
-/** By two gateways. */
+/** Merges what two gateways have seen of one CA. */
 const mergeSightings = (a: SeenAuthority, b: SeenAuthority): SeenAuthority => ({
   ...a,
   addresses: [...new Set([...a.addresses, ...b.addresses])],
@@ -175,11 +175,11 @@ export function authoritiesService(deps: AuthoritiesDeps) {
   const isAway = (): boolean => [...deps.models.authorities.authorities()].some(({ keyIsAway }) => keyIsAway);
 
   return {
-    /** The root first. */
+    /** The root comes first. */
     list: () => listAuthorities(deps),
     /**
-     * Makes the next authority below the root; it issues from now on, and the first time one for the other purpose comes
-     * along. Gives the ids. `conflict` when another gateway does so at the same time.
+     * Creates the next issuing CA under the root and makes it current. The first call also creates one for the other
+     * purpose. Returns the IDs. Rejects with `conflict` if another gateway does this at the same time.
      */
     async createIssuing({ purpose }: { purpose: AuthorityPurpose }, by: Actor): Promise<readonly string[]> {
       const made = await deps.authority.createIssuing(purpose, metaOf(by)).catch((error: Error) => {
@@ -188,7 +188,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       await awaitReadModels(deps);
       return made;
     },
-    /** The root's private key as a PKCS#12 file; it stays here. Two persons may have to agree. */
+    /** Exports the root's private key as PKCS#12 without removing it. May require four-eyes approval. */
     async saveKey({ password }: { password: string }, by: Actor): Promise<ExportedFile> {
       if (isAway()) throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS['key-is-away']);
       const action = { act: 'take-root-key', about: {} } as const;
@@ -197,18 +197,18 @@ export function authoritiesService(deps: AuthoritiesDeps) {
         return { fileName: 'root-key.p12', mediaType: 'application/x-pkcs12', bytes };
       });
     },
-    /** Destroys the root's private key on all gateways. The file has to hold it. */
+    /** Destroys the root's private key on all gateways. The given file must contain that key. */
     async removeKey(file: KeyFileRequest, by: Actor) {
       await done(rootKey.remove(file, metaOf(by)));
     },
-    /** The key is in the memory of this gateway until the time that is given. */
+    /** Loads the offline root key into this gateway's memory until the returned time. */
     async lendKey(file: KeyFileRequest, by: Actor): Promise<{ readonly untilMs: number }> {
       return { untilMs: await done(rootKey.lend(file, metaOf(by))) };
     },
-    /** Requests for authorities below somebody else's root that wait for an answer. */
+    /** Pending CSRs for issuing CAs under an external root. */
     requests: async (): Promise<readonly WaitingRequest[]> =>
       (await readIssuing({ ledger })).state.requests.map(waiting),
-    /** A request (PKCS#10, PEM) for a person's certificate by another authority; its answer is imported. */
+    /** Creates a CSR (PKCS#10, PEM) for a user's certificate from another CA. The issued certificate is imported afterwards. */
     async requestForPerson(request: { address: string }, by: Actor): Promise<{ readonly pem: string }> {
       const address = addressOf(request.address);
       const name = deps.models.people.person(address)?.name ?? '';
@@ -227,7 +227,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       const command = { type: 'DropAuthorityRequest' as const, authorityId, at: by.atMs };
       await perform(deps, issuingDecider, ISSUING_STREAM, command, by);
     },
-    /** The certificate that somebody else signed, with those above it: PEM, DER or P7B. */
+    /** Installs the externally signed certificate and its chain, from PEM, DER or P7B. */
     async installAuthority(
       { bytes }: { bytes: Uint8Array },
       by: Actor,

@@ -1,4 +1,4 @@
-/** Procedures about how people's certificates are issued. */
+/** Procedures for certificate profiles and bulk reissue. */
 import { z } from 'zod';
 import {
   PERSON_KEYS,

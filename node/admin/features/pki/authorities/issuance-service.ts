@@ -1,4 +1,4 @@
-/** Profiles and mass re-issue for the admin server. */
+/** Certificate profiles and bulk reissue for the admin server. */
 
 import { foldStream } from '#domain/kernel/decider.ts';
 import {
@@ -22,7 +22,7 @@ import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import { peopleToReissue } from '#projections/reissue-work.ts';
 
 export interface ProfileRow {
-  /** `*`: all domains without a profile of their own. */
+  /** `*` for all domains without their own profile. */
   readonly domain: string;
   readonly profile: CertificateProfile;
 }
@@ -34,10 +34,10 @@ export interface ReissueProgress {
   readonly done: number;
   readonly begunAtMs: number;
   readonly endedAtMs: number | null;
-  /** Paused after the first stage, to look at the result. */
+  /** Whether it is paused after the first stage for review. */
   readonly afterFirst: boolean;
   readonly cancelled: boolean;
-  /** Reported at the end. */
+  /** Filled in when the reissue ends. */
   readonly failed: readonly { readonly address: string; readonly why: string }[];
 }
 
@@ -80,14 +80,14 @@ export function issuanceService(deps: ServiceDeps) {
       const command = { type: 'RemoveCertificateProfile' as const, at: by.atMs };
       await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
     },
-    /** The one under way, or the last one; null: there was none. */
+    /** The running or most recent reissue; null if there has been none. */
     async reissue(): Promise<ReissueProgress | null> {
       const state = await stateNow();
       return state.status === 'none' ? null : progressOf(state, left);
     },
-    /** How many people it would be for. */
+    /** Number of users that a reissue would affect. */
     countReissue: async ({ scope }: Pick<ReissuePlan, 'scope'>) => left(scope, Number.POSITIVE_INFINITY),
-    /** Two persons may have to agree. */
+    /** May require four-eyes approval. */
     async beginReissue(plan: ReissuePlan, by: Actor) {
       const { scope } = plan;
       const { people: issues } = (await readIssuing({ ledger })).state;
@@ -110,7 +110,7 @@ export function issuanceService(deps: ServiceDeps) {
     async resumeReissue({ perMinute }: { perMinute: number | null }, by: Actor) {
       await tell({ type: 'ResumeReissue', perMinute, at: by.atMs }, by);
     },
-    /** What was issued stays; nothing more is revoked. */
+    /** Certificates already issued are kept; nothing further is revoked. */
     async cancelReissue(by: Actor) {
       const state = await stateNow();
       const done = state.status === 'none' ? 0 : progressOf(state, left).done;

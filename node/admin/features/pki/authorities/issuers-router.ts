@@ -1,4 +1,4 @@
-/** Procedures about authorities of others that issue our people's certificates by themselves. */
+/** Procedures for external CAs that issue our users' certificates automatically. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 

@@ -1,4 +1,4 @@
-/** Authorities of others that issue, for the admin server: from the read models; changes by their decider, passwords by way of `keys`. */
+/** Reads external CAs from the read models and changes them through their decider. Passwords are encrypted by `keys`. */
 
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
@@ -30,28 +30,27 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 
 export interface IssuerRow extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {
   readonly user: string | null;
-  /** With ACME: the mail address that the authority has of the gateway. */
+  /** For ACME, the contact address registered with the CA. */
   readonly contact: string | null;
-  /** With EST: when the certificate ends that the gateway shows in TLS; null: it shows none. */
+  /** For EST, when the gateway's TLS client certificate expires; null if it has none. */
   readonly identityUntilMs: number | null;
-  /** People with a certificate by it that is good today. */
+  /** Number of users with a currently valid certificate from this CA. */
   readonly issued: number;
-  /** People who wait for one. */
+  /** Number of users waiting for a certificate. */
   readonly waiting: number;
-  /** Whom it refused, and what keeps it from answering; some of them. */
+  /** Users whose requests were rejected or are stalled, with the reason. May be truncated. */
   readonly problems: readonly { readonly address: string; readonly why: string }[];
-  /** How many `problems` does not name; absent: none. */
+  /** Number of problems omitted from `problems`, if any. */
   readonly moreProblems?: number;
 }
 
 export interface IssuerChange extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {
-  /** Null: none. */
   readonly user: string | null;
-  /** Absent: the one that this user has at this server already. */
+  /** If absent, this user's stored password for this server is kept. */
   readonly password?: string | undefined;
-  /** With ACME only. Null: none. */
+  /** ACME only. */
   readonly contact: string | null;
-  /** With EST only: certificate and private key (PEM) to show in TLS. Absent: what this server has been shown already. */
+  /** EST only: the TLS client certificate and private key (PEM). If absent, the one stored for this server is kept. */
   readonly identity?: string | null | undefined;
 }
 
@@ -77,7 +76,7 @@ export function issuersService(deps: Deps) {
   ): Promise<ExternalIssuer['user']> {
     if (user === null) return null;
     if (password === undefined) {
-      // Only for the server that it was given for: another one would get to know it.
+      // Reuse a password only for the server it was entered for, so that it never leaks to another.
       const known = issuerAt(domain, url);
       if (known?.user?.name === user) return known.user;
       throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
@@ -91,7 +90,7 @@ export function issuersService(deps: Deps) {
   const sealedSecret = (secret: string): Promise<string> =>
     keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
 
-  /** The key stays: orders that are open belong to it. */
+  /** Keeps the account key, because pending orders belong to it. */
   async function accountOf({ domain, contact }: IssuerChange, url: string): Promise<AcmeAccount> {
     const known = issuerAt(domain, url)?.account;
     if (known) return { ...known, contact };
@@ -143,7 +142,7 @@ export function issuersService(deps: Deps) {
       const command = { type: 'RemoveExternalIssuer', domain, at: by.atMs } as const;
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
-    /** Asks for a person's certificate now, and puts it to use. */
+    /** Requests a user's certificate now and activates it. */
     async request(request: { address: string }, by: Actor): Promise<IssuerOutcome> {
       const address = addressOf(request.address);
       const issuer = issuerOfAddress(externalIssuing.issuers, address);
@@ -196,7 +195,7 @@ function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
   };
 }
 
-/** Empty: nothing stands in the way. */
+/** Empty if there is no problem. */
 function whyNot(request: ExternalRequest): string {
   if (!('why' in request)) return '';
   if (request.why !== '' || request.status !== 'waiting') return request.why;

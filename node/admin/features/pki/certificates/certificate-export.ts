@@ -1,4 +1,4 @@
-/** Certificates and public keys as files. */
+/** Exports certificates and public keys as files. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
@@ -14,18 +14,18 @@ import { findCertificate } from './known-certificates.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 import { type NamedFile, zipOf } from './zip-file.ts';
 
-const FINGERPRINT_CHARS = 16; // Tells them apart where there is no address.
+const FINGERPRINT_CHARS = 16; // Enough to tell files apart when there is no address.
 
-/** What a file is called that goes out: whose it is, in letters that every system takes. */
+/** The base name of an exported file: its owner, in characters that every file system accepts. */
 export function exportName(addresses: readonly string[], fingerprint: string): string {
   return (addresses[0] ?? fingerprint.slice(0, FINGERPRINT_CHARS)).replace(/[^A-Za-z0-9@._-]/g, '_');
 }
 
-const KEYS_MAX = 5_000; // Some 10 MB; an answer to the page is no larger.
+const KEYS_MAX = 5_000; // About 10 MB, the limit for a response.
 
 /**
- * Public certificates and keys of a selection in one file: a ZIP with a P7B and a key ring, which every program takes, or
- * one of these alone. What is revoked, distrusted or has ended is left out, and what only a directory's entry says.
+ * Exports the matching certificates and public keys as a ZIP with a P7B file, a keyring or both. Omits those that are
+ * revoked, distrusted, expired or known only from a directory entry.
  */
 export async function exportMany(
   { models }: ServiceDeps,

@@ -1,8 +1,8 @@
 /**
- * Imports whatever an operator brings: PEM, DER, P7B, PKCS#12, OpenPGP, several of them in one file; found out by its
- * content, reported per entry.
+ * Imports a file of any supported format (PEM, DER, P7B, PKCS#12, OpenPGP, or a mix), detected by content, and reports
+ * on each entry.
  *
- * Private keys are opened before anything is recorded: a file that needs another password has changed nothing.
+ * Private keys are decrypted before anything is recorded, so a wrong password changes nothing.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -68,7 +68,7 @@ export async function importFile(
   }
 }
 
-/** What `importFile` would find; nothing is recorded. */
+/** Reports what `importFile` would find, without recording anything. */
 export async function previewFile(
   deps: ServiceDeps,
   request: ImportRequest,
@@ -112,11 +112,11 @@ interface Opened {
   readonly ownOpenPgp: OpenedOpenPgpKey[];
   readonly partnerKeys: (Uint8Array | StandaloneRevocation)[];
   readonly certificates: Uint8Array[];
-  /** What is no use, with its reason. */
+  /** Unusable entries, each with its reason. */
   readonly entries: ImportEntry[];
 }
 
-/** Rejects with `wrong-password` when the password opens none of the private keys. */
+/** Rejects with `wrong-password` if the password decrypts none of the private keys. */
 async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): Promise<Opened> {
   const opened: Opened = { smime: [], ownOpenPgp: [], partnerKeys: [], certificates: [], entries: [] };
   let closed: unknown = null;
@@ -241,7 +241,7 @@ const unreadable = (name: string, note: string): ImportEntry => ({
   id: null,
 });
 
-/** The read models have to show the import already. */
+/** The read models must already reflect the import. */
 async function assignBestKeys(
   deps: ServiceDeps,
   address: string,
@@ -261,7 +261,7 @@ function bestSmime({ models }: ServiceDeps, address: string, { atMs }: Actor): P
   return smime && { type: 'EquipWithSmime', smime, at: atMs };
 }
 
-/** One that partners can answer to goes first, then one that an operator imported, then the one that lasts longest. */
+/** Prefers a key that can receive encrypted replies, then an imported key, then the one that expires last. */
 async function bestOpenPgp(
   { models }: ServiceDeps,
   address: string,

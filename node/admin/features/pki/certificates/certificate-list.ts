@@ -1,6 +1,6 @@
 /**
- * One page of all certificates and keys. What is asked for is found in the read models' own facts; only the rows that are
- * shown are judged, so a page costs nearly the same with a hundred certificates and with a hundred thousand.
+ * Lists certificates and keys. Filtering uses only the read models, and only the displayed rows are validated, so a
+ * page costs about the same with a hundred certificates as with a hundred thousand.
  */
 
 import type { Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
@@ -13,7 +13,7 @@ import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowDeps } from '
 import type { CertificateRow, Conflict } from './certificates-types.ts';
 import { ownAuthorities } from './known-certificates.ts';
 
-/** With what it can be sorted by. */
+/** A list entry with its sort fields. */
 type Entry = { readonly address: string; readonly notAfterMs: number | null } & (
   | { readonly certificate: KnownCertificate }
   | { readonly partnerKey: KnownPartnerKey }
@@ -55,7 +55,7 @@ export async function listCertificates(
       const { fingerprint = '', owner } = ownKey.facts;
       const address = owner.kind === 'person' ? owner.address : '';
       const person = models.people.person(address);
-      // Of a key that is no longer in use the end is known only when it is read.
+      // The expiry of a key that is no longer in use is known only after parsing it.
       const notAfterMs = person?.openPgp?.fingerprint === fingerprint ? person.openPgp.notAfter : null;
       if (finds(person?.name ?? '', [address], fingerprint)) found.push({ ownKey, address, notAfterMs });
     }
@@ -64,7 +64,7 @@ export async function listCertificates(
   return { rows: await Promise.all(rows.map((entry) => rowOf(entry, deps))), total: found.total };
 }
 
-/** The page shows the newest: of a hundred thousand that are found, no others are kept. */
+/** Keeps only the newest matches, as many as the requested page needs. */
 class LastFound {
   readonly #most: number;
   #last: Entry[] = [];
@@ -92,7 +92,7 @@ function rowOf(entry: Entry, deps: RowDeps): Promise<CertificateRow> {
 
 type Finds = (name: string, addresses: readonly string[], fingerprint: string, issuer?: string) => boolean;
 
-/** Each letter that somebody types looks through all names: no copy of any is made, and an issuer is looked at once. */
+/** Every keystroke searches all names, so this copies no strings and tests each issuer only once. */
 function finder(search: string): Finds {
   if (search === '') return () => true;
   const wanted = new RegExp(search.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
@@ -108,7 +108,7 @@ function finder(search: string): Finds {
   };
 }
 
-/** OpenPGP keys; one that serves several people has a record for each of them, and one each time it is renewed. */
+/** Deduplicates OpenPGP keys: a key has one record per user and per renewal. */
 function eachOnce(keys: Iterable<OwnKey>): Iterable<OwnKey> {
   const shown = new Map<string, OwnKey>();
   for (const key of keys) {
@@ -121,7 +121,7 @@ function eachOnce(keys: Iterable<OwnKey>): Iterable<OwnKey> {
   return shown.values();
 }
 
-/** What waits for an operator's word, beside what is in use meanwhile. */
+/** Certificates and keys awaiting an operator's decision, each with the one in use meanwhile. */
 export async function listConflicts(
   deps: ServiceDeps,
   request: PageRequest,
@@ -130,7 +130,7 @@ export async function listConflicts(
   const all = undecidedKeys(deps.models, rows.nowMs).filter(({ address }) =>
     matches(request.search, address),
   );
-  const shown = paginate(all.reverse(), request); // The newest first.
+  const shown = paginate(all.reverse(), request); // Newest first.
   const conflicts = await Promise.all(
     shown.rows.map(async ({ address, id, inUse }): Promise<Conflict[]> => {
       const came = await rowById(deps, id, rows);

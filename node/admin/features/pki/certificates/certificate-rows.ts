@@ -1,4 +1,4 @@
-/** How certificates and OpenPGP keys of the read models look in the admin server. */
+/** Builds the admin API's rows from the certificates and OpenPGP keys in the read models. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
@@ -13,13 +13,13 @@ export interface RowDeps {
   readonly judge: CertificateValidator;
   readonly nowMs: number;
   readonly isTrustedAuthority: (authority: KnownCertificate) => boolean;
-  /** A directory of the company has it for the mail program of one of ours. */
+  /** Whether a directory lists it for an internal user's mail client. */
   readonly isListed: (certificate: KnownCertificate) => boolean;
-  /** Ids of those that came with mail and wait for an operator's word, behind another one that is in use. */
+  /** IDs of those received by email that await an operator's decision while another is in use. */
   readonly undecided: ReadonlySet<string>;
-  /** How long a row waits for the servers of its CA; then it says that it is being checked. */
+  /** How long a row waits for its CA's servers before it is marked as being checked. */
   readonly timeoutMs?: number;
-  /** Of a past moment: no authority is asked. */
+  /** Set for a past view, in which no CA is contacted. */
   readonly isPast?: boolean;
 }
 
@@ -38,7 +38,7 @@ export async function certificateRow(
   const isToJudge = !isAuthority && trust !== 'distrusted' && status !== 'revoked' && inTime;
   const word = isToJudge ? await soon(wordOf(known, judge), timeoutMs) : null;
   const revoked = status === 'revoked' || word === 'revoked';
-  // An operator's word counts until the CA contradicts.
+  // An operator's trust holds until the CA revokes the certificate.
   const isGood = origin === 'directory' ? isListed(known) : word === 'good';
   const isTrusted = trust === 'trusted' || (isAuthority ? isTrustedAuthority(known) : isGood);
   const isBeingChecked = isToJudge && trust === 'by-path' && word === null;
@@ -65,7 +65,7 @@ export async function certificateRow(
   };
 }
 
-/** What its CA and ours say. While nobody can tell whether it is revoked, it is not used. */
+/** Validates the certificate. It is not used while its revocation status is unknown. */
 async function wordOf(
   known: KnownCertificate,
   judge: CertificateValidator,
@@ -74,7 +74,7 @@ async function wordOf(
   return (await judge.isRevoked(known)) ? 'revoked' : 'not-trusted';
 }
 
-/** Null when it takes longer. */
+/** Resolves to null on timeout. */
 async function soon<T>(answer: Promise<T>, timeoutMs: number | undefined): Promise<T | null> {
   if (timeoutMs === undefined) return answer;
   const { promise, resolve } = Promise.withResolvers<null>();
@@ -87,7 +87,7 @@ interface KeyDetails {
   readonly namedCurve?: string;
 }
 
-/** As the profiles and OpenPGP keys say it; OpenSSL has names of its own. */
+/** The curve names used by profiles and OpenPGP keys, by their OpenSSL name. */
 const NIST_NAMES: Readonly<Record<string, string>> = {
   prime256v1: 'P-256',
   secp384r1: 'P-384',
@@ -124,7 +124,7 @@ export async function partnerKeyRow(key: KnownPartnerKey, { nowMs }: RowDeps): P
   };
 }
 
-/** One of our OpenPGP keys; our S/MIME keys show by their certificates. */
+/** A row for one of our OpenPGP keys. Our S/MIME keys are listed by their certificates. */
 export async function ownKeyRow(key: OwnKey, { nowMs }: RowDeps): Promise<CertificateRow> {
   const { describeKey } = await openPgpKeys();
   const description = await describeKey(fromBase64Url(key.facts.publicKey), nowMs);
@@ -147,7 +147,7 @@ export async function ownKeyRow(key: OwnKey, { nowMs }: RowDeps): Promise<Certif
   };
 }
 
-/** Names from a certificate up to its root, as far as they are known here. */
+/** The issuer names from a certificate up to its root, as far as they are known. */
 export function chainOf(
   leaf: KnownCertificate,
   authorities: readonly KnownCertificate[],
@@ -162,7 +162,7 @@ export function chainOf(
   }
   return chain;
 }
-const CHAIN_MAX = 10; // Longer than any in use; a loop of names must end.
+const CHAIN_MAX = 10; // Longer than any real chain; guards against name loops.
 
 export function serialAndSubject(known: KnownCertificate): { serial: string; subject: string } {
   const certificate = readCertificate(fromBase64Url(known.facts.der));

@@ -1,4 +1,4 @@
-/** Procedures about keys and certificates: find, import, export, decide about trust, revoke. */
+/** Procedures for keys and certificates: search, import, export, trust and revocation. */
 
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
@@ -19,10 +19,10 @@ import {
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import type { ExportedFile } from './certificates-types.ts';
 
-const FILE_BYTES_MAX = 10 * 1024 * 1024; // 5,000 certificates in one file; more come in several.
+const FILE_BYTES_MAX = 10 * 1024 * 1024; // About 5,000 certificates; split larger imports.
 const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
 const FILE_NAME_CHARS_MAX = 255;
-const PASSWORD_CHARS_MAX = 1024; // Of a PKCS#12 file, made by whatever program.
+const PASSWORD_CHARS_MAX = 1024; // For PKCS#12 files from any program.
 
 const id = z.string().regex(/^(smime|openpgp)\/[0-9a-f]{32,128}$/, 'a certificate or key ID');
 
@@ -69,7 +69,7 @@ export const certificatesRouter = router({
       return found;
     }),
 
-  /** By POST, since the file is in it. */
+  /** A mutation only because the file must be sent by POST. */
   look: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing', storesResponse: true })
     .input(file)
     .mutation(({ ctx, input: { fileName, base64, password } }) => {
@@ -106,7 +106,7 @@ export const certificatesRouter = router({
     )
     .query(async ({ ctx, input }) => asBase64(await ctx.services.certificates.exportMany(input))),
 
-  /** A private key leaves: with a reason, and recorded. Without a password the consent is asked for that it may need. */
+  /** Exports a private key and records that with its reason. A call without a password requests approval, if needed. */
   exportPrivate: change({
     access: 'private-keys',
     scope: 'gateway',
@@ -212,7 +212,7 @@ export const certificatesRouter = router({
     .input(z.strictObject({ id, reason }))
     .mutation(forwardTo((services) => services.certificates.renewKey)),
 
-  /** A change: it is recorded who has it. */
+  /** A mutation, because the export is recorded. */
   exportRevocation: change({
     access: 'certificates',
     scope: 'gateway',

@@ -1,4 +1,4 @@
-/** Keys and certificates of the admin server: find, import, export, decide about trust, revoke, make. */
+/** Keys and certificates: search, import, export, trust, revocation and creation. */
 
 import { foldStream } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -86,24 +86,24 @@ export function certificatesService(deps: CertificatesDeps) {
     list: (request: CertificateListRequest) =>
       listCertificates(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
     get: (id: string) => detailOf(deps, id, rowParts()),
-    /** What `import` would find, without recording anything: to compare fingerprints before trust is given. */
+    /** Previews an import without recording anything, so that fingerprints can be compared first. */
     look: (request: { fileName: string; bytes: Uint8Array; password: string }) =>
       previewFile(deps, request, clockOf(deps)),
     /**
-     * Imports whatever is in the file (PEM, DER, P7B, PKCS#12, OpenPGP armoured or binary); found out by content.
-     * An entry that is refused does not stop the others. Rejects with `wrong-password` when a password is needed or
-     * wrong, `malformed` when nothing at all could be read. `fileName` is for messages only.
+     * Imports the file (PEM, DER, P7B, PKCS#12, armoured or binary OpenPGP), detecting the format by content. A
+     * rejected entry does not stop the others. Rejects with `wrong-password` if the password is missing or wrong, and
+     * with `malformed` if nothing could be read. `fileName` is used only in messages.
      */
     import: importFile.bind(null, deps),
     export: exportFile.bind(null, deps),
-    /** Public parts of all whose address has this text in it, a domain for example; what cannot be used now is left out. */
+    /** Exports the usable certificates and public keys whose address contains the search text, such as a domain. */
     exportMany: (request: { search: string; kind: 'own' | 'partner' }) =>
       exportMany(deps, request, clockOf(deps)),
-    /** With the private key, in the one format that its kind has. It is recorded, and may need a second person's consent. */
+    /** Exports a private key in its technology's format. The export is recorded and may require four-eyes approval. */
     exportPrivate: exportPrivateKey.bind(null, deps),
     conflicts: (request: PageRequest) =>
       listConflicts(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
-    /** What ends within so many days, or ended lately; the first to end first. `routine`: also what renews itself. */
+    /** Items that expire within `days` or expired recently, earliest first. `routine` includes those that renew automatically. */
     async endings({
       days,
       whose,
@@ -119,7 +119,7 @@ export function certificatesService(deps: CertificatesDeps) {
         ({ what, name, endsAtMs }) =>
           endsAtMs <= untilMs &&
           (routine || !isRoutine({ what, endsAtMs }, nowMs)) &&
-          !(deps.past && what === 'server-file') && // The file is today's.
+          !(deps.past && what === 'server-file') && // Files on disk have no history.
           (whose === 'all' || what.startsWith('partner-') === (whose === 'partners')) &&
           matches(search, name),
       );
@@ -134,13 +134,13 @@ export function certificatesService(deps: CertificatesDeps) {
       const command = { type: 'ChooseOwnerNotices' as const, wanted, at: by.atMs };
       await perform(deps, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, by);
     },
-    /** All keys that ever opened mail of an address, its own first. */
+    /** All keys that have ever been able to decrypt an address's mail, its own first. */
     async recoverable({ address }: { address: string }): Promise<readonly RecoverableKey[]> {
       return (await recoverableKeys(deps, addressOf(address))).map(({ row }) => row);
     },
-    /** These keys in one file. Like `exportPrivate`. */
+    /** Like `exportPrivate`, for several keys in one file. */
     recover: recoverKeys.bind(null, deps),
-    /** `publicly`: a trusted OpenPGP key carries the company's word for everybody who gets it; else only for our own people. */
+    /** With `publicly`, the company's certification of a trusted OpenPGP key is exportable; otherwise it is local. */
     async setTrust(
       { id, trust, publicly = false }: { id: string; trust: 'trusted' | 'distrusted'; publicly?: boolean },
       by: Actor,
@@ -160,25 +160,28 @@ export function certificatesService(deps: CertificatesDeps) {
       }
       return revokeOpenPgp(deps, fingerprintOf(id), reason, by);
     },
-    /** An OpenPGP key of ours: another subkey to encrypt to, and two more years if the gateway made it. The fingerprint stays. */
+    /**
+     * Adds a new encryption subkey to one of our OpenPGP keys, and two more years if the gateway generated it. The
+     * fingerprint is unchanged.
+     */
     renewKey: ({ id }: { id: string }, by: Actor) => renewOwnKey(deps, fingerprintOf(id), by),
-    /** Of an OpenPGP key of ours: what tells everybody that it is not to be used any more. It is not revoked by this. */
+    /** Exports a revocation certificate for one of our OpenPGP keys, without revoking the key. */
     exportRevocation: ({ id }: { id: string }, by: Actor) => exportRevocation(deps, fingerprintOf(id), by),
-    /** Algorithms for a partner: as announced, or a ready-made list whatever was announced. */
+    /** Chooses the algorithms for a recipient: those announced, or a fixed profile that overrides them. */
     chooseProfile: chooseProfile.bind(null, deps),
-    /** `to`: an address or a whole domain; the certificate or key need not name it. */
+    /** `to` is an address or a domain, which the certificate or key need not contain. */
     assign: (request: { id: string; to: string }, by: Actor) =>
       assignKey(deps, { ...request, type: 'AssignKey' }, by),
     unassign: (request: { id: string; to: string }, by: Actor) =>
       assignKey(deps, { ...request, type: 'UnassignKey' }, by),
-    /** Whether `name+tag@domain` is reached by the keys of `name@domain`. */
+    /** Sets whether `name+tag@domain` uses the keys of `name@domain`. */
     chooseTagMark: chooseTagMark.bind(null, deps),
-    /** Makes a person's keys now instead of at first need. Gives the new ids. */
+    /** Creates a user's keys now rather than on first use. Returns the new IDs. */
     createKeys: createKeys.bind(null, deps),
   };
 }
 
-/** What an authority issues after its revocation nobody would believe. */
+/** The current issuing CA cannot be revoked, because nobody would trust what it issues afterwards. */
 async function mustNotIssueNow({ models, ledger }: CertificatesDeps, sha256: string): Promise<void> {
   const authority = [...models.authorities.authorities()].find(({ facts }) => facts.sha256 === sha256);
   if (!authority) return;
@@ -256,7 +259,7 @@ function problemsOf(row: CertificateRow, { nowMs, undecided }: RowDeps): string[
   return [row.trust === 'distrusted' ? 'distrusted' : 'not-trusted'];
 }
 
-/** What was done with private keys, and when they left. */
+/** The streams that record private keys' life cycle and exports. */
 const streamsOfKeys = (keyIds: readonly string[]): string[] =>
   keyIds.flatMap((keyId) => [keyStream(keyId), exportStream(keyId)]);
 

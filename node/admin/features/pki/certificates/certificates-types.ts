@@ -7,7 +7,7 @@ export interface CertificateRow {
   /** `smime/<sha256 hex>` or `openpgp/<fingerprint hex>`. */
   readonly id: string;
   readonly technology: 'smime' | 'openpgp';
-  /** own: we hold the private key; partner: someone else's; authority: issues others (a CA, ours or not). */
+  /** `own`: we hold the private key. `partner`: an external user's. `authority`: a CA, ours or not. */
   readonly kind: 'own' | 'partner' | 'authority';
   readonly name: string;
   readonly addresses: readonly string[];
@@ -17,41 +17,44 @@ export interface CertificateRow {
   readonly algorithm: string;
   readonly usage: readonly ('sign' | 'encrypt' | 'certify')[];
   readonly notBeforeMs: number;
-  /** null: never expires (OpenPGP). */
+  /** Null for an OpenPGP key that never expires. */
   readonly notAfterMs: number | null;
-  /** What the operator decided, or what follows from where it came from. */
+  /** The operator's decision, or the trust implied by its origin. */
   readonly trust: 'trusted' | 'undecided' | 'distrusted';
   readonly revoked: boolean;
-  /** Whether the mail line would use it now, and if not why not (one word of RefusalCode-like texts). */
+  /** Whether the pipeline would use it now. */
   readonly usable: boolean;
-  /** Servers of its CA have not answered yet whether it is revoked: ask again in a moment. */
+  /** The revocation check is still running; request the row again shortly. */
   readonly isBeingChecked?: true;
-  /** Of a past moment: whether its own authority had revoked it then is not in the log. */
+  /** Set in a past view if its revocation status at that time is not in the event log. */
   readonly isRevocationUnknown?: true;
-  /** `ldap`, `dane`, `wkd`, `hkp`: found at a key server of this kind. */
+  /** `ldap`, `dane`, `wkd` and `hkp` name the kind of key server where it was found. */
   readonly origin: 'own-ca' | 'own-key' | 'operator' | 'mail' | 'ldap' | 'directory' | 'dane' | 'wkd' | 'hkp';
-  /** It came in the header of a mail; `origin` is `mail` then, as of one that was attached. */
+  /** Set if it came in an Autocrypt header. `origin` is then `mail`, as for an attached key. */
   readonly isAutocrypt?: true;
 }
 
-/** What is known of a partner's mail program, and what is sent because of it. */
+/** What an external user's mail client supports, and the algorithms used as a result. */
 export interface PartnerAbilities {
   readonly address: string;
-  /** SMIMECapabilities of its last mail with a valid signature, in words; empty: none known. */
+  /** The SMIMECapabilities of the last validly signed message, as text; empty if unknown. */
   readonly announced: readonly string[];
   readonly announcedAtMs: number | null;
-  /** `automatic`: as announced. */
+  /** `automatic` follows the announced capabilities. */
   readonly profile: ProfileName;
-  /** Chosen with the profile; what is absent is up to the rules. */
+  /** The message format chosen with the profile. The rules decide absent fields. */
   readonly form: MailForm;
-  /** Used for a mail to this partner alone: `AES-256-GCM`; `rsa-pkcs1`, `rsa-oaep-sha256`, `ecdh`, `ml-kem`. */
+  /**
+   * The cipher for a message to this recipient alone, such as `AES-256-GCM`. `keyTransport` is `rsa-pkcs1`,
+   * `rsa-oaep-sha256`, `ecdh` or `ml-kem`.
+   */
   readonly content: string;
   readonly keyTransport: string;
-  /** Padding of our RSA signatures; `ml-dsa`: of people who have such a key. */
+  /** The padding of our RSA signatures, or `ml-dsa` for users who have such a key. */
   readonly signature: 'ml-dsa' | 'pss' | 'pkcs1';
 }
 
-/** `rules`: what the rules say from now on; absent: as it was. */
+/** `rules` returns a field to the rules' control; an absent field is unchanged. */
 export interface ProfileChoice {
   readonly address: string;
   readonly profile: ProfileName;
@@ -59,11 +62,11 @@ export interface ProfileChoice {
   readonly headers?: MailForm['headers'] | 'rules';
 }
 
-/** Which addresses it is used for beside those that it names, and what tags mean in their domains. */
+/** The addresses it is used for besides its own, and how address tags are treated in their domains. */
 export interface CertificateReach {
-  /** Addresses and whole domains that an operator assigned it to. */
+  /** Addresses and domains that an operator assigned it to. */
   readonly assignedTo: readonly string[];
-  /** Of each domain that it is used for: whether `name+tag@` is `name@`. */
+  /** For each domain that it is used for, whether `name+tag@` is treated as `name@`. */
   readonly tags: readonly { readonly domain: string; readonly mark: TagMark }[];
 }
 
@@ -71,7 +74,7 @@ export interface CertificateDetail extends CertificateRow {
   readonly reach: CertificateReach;
   readonly serial: string;
   readonly subject: string;
-  /** From this one up to its anchor, as far as known. */
+  /** The issuer chain up to the trust anchor, as far as it is known. */
   readonly chain: readonly { id: string | null; name: string }[];
   /** Why it is not usable: `expired`, `revoked`, `not-yet-valid`, `distrusted`, `not-trusted`, `another-in-use`; empty when it is. */
   readonly problems: readonly string[];
@@ -79,9 +82,9 @@ export interface CertificateDetail extends CertificateRow {
   readonly revocationReason: string;
   readonly importedAtMs: number | null;
   readonly importedBy: string;
-  /** A partner's S/MIME certificate: for each address of it. */
+  /** For an external S/MIME certificate, the capabilities of each address. */
   readonly abilities: readonly PartnerAbilities[];
-  /** Formats `export` can give for it. */
+  /** The available export formats. */
   readonly exports: readonly (ExportFormat | PrivateExportFormat | RevocationFormat)[];
   /** The events about it and its private key, newest first. */
   readonly history: readonly {
@@ -94,52 +97,52 @@ export interface CertificateDetail extends CertificateRow {
 }
 
 export type ExportFormat = 'pem' | 'der' | 'p7b' | 'openpgp-armored' | 'openpgp-binary';
-/** With the private key, under a password. */
+/** Password-protected formats that include the private key. */
 export type PrivateExportFormat = 'p12' | 'openpgp-secret';
-/** What ends the use of an OpenPGP key of ours (`exportRevocation`). */
+/** A revocation certificate for one of our OpenPGP keys (`exportRevocation`). */
 type RevocationFormat = 'openpgp-revocation';
 
-/** What came for an address, beside what is used for it until an operator decides. */
+/** A newly received certificate or key for an address, and the one that stays in use until an operator decides. */
 export interface Conflict {
   readonly address: string;
   readonly came: CertificateRow;
   readonly inUse: CertificateRow | null;
 }
 
-/** A private key that opened mail of somebody. */
+/** A private key that can decrypt a user's mail. */
 export interface RecoverableKey {
   readonly keyId: string;
-  /** Its own, or that of its latest certificate. */
+  /** The ID of the key, or of its latest certificate. */
   readonly id: string;
   readonly name: string;
   readonly fromMs: number;
-  /** null: never ends (OpenPGP). */
+  /** Null for an OpenPGP key that never expires. */
   readonly untilMs: number | null;
   readonly state: 'active' | 'retired' | 'revoked';
-  /** `domain`: it opens the mail of everybody there; `address`: an operator assigned it. */
+  /** `domain`: it decrypts mail for the whole domain. `address`: an operator assigned it to this address. */
   readonly reach: 'person' | 'address' | 'domain';
-  /** Other addresses that it names. */
+  /** Other addresses that it contains. */
   readonly alsoFor: readonly string[];
 }
 
 export interface ImportEntry {
-  /** What it is: `certificate`, `private key`, `OpenPGP key`, … and whose. */
+  /** The kind of entry. */
   readonly what: 'certificate' | 'authority' | 'private-key' | 'openpgp-key' | 'unreadable';
   readonly name: string;
-  /** `new`: only looked at, and not known yet. */
+  /** `new` occurs only in a preview, for an entry that is not known yet. */
   readonly outcome: 'new' | 'imported' | 'already-known' | 'refused';
-  /** Why refused, or a warning on an imported one (expired, no address); empty otherwise. */
+  /** Why it was rejected, or a warning (expired, no address); otherwise empty. */
   readonly note: string;
   readonly id: string | null;
   /** An OpenPGP key that its owner has revoked. */
   readonly revoked?: true;
-  /** What to compare with what its owner says, before it is trusted; not for private keys. */
+  /** Details to verify with the owner before trusting it. Absent for private keys. */
   readonly about?: {
     readonly fingerprint: string;
     readonly addresses: readonly string[];
     readonly issuer: string;
     readonly notBeforeMs: number;
-    /** null: never ends (OpenPGP). */
+    /** Null for an OpenPGP key that never expires. */
     readonly notAfterMs: number | null;
   };
 }
@@ -161,4 +164,3 @@ export interface ExportedFile {
   readonly bytes: Uint8Array;
 }
 
-// ── People and mail domains ─────────────────────────────────────────────────────────────────────────────────────────

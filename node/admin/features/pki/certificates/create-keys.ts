@@ -1,6 +1,6 @@
 /**
- * Makes keys when an operator asks for them: of a person, or of a whole mail domain. Those of a domain sign for everybody
- * there and open their mail, for partners whose gateway talks to ours.
+ * Creates keys on an operator's request, for a user or a whole mail domain. Domain keys sign and decrypt for everyone
+ * in the domain, for gateway-to-gateway encryption with partners.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -19,7 +19,7 @@ import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import { oneOpenPgpRenewal, openPgpProvisioning } from './lazy-openpgp.ts';
 
-/** `address`: or a domain of ours. `isAnew`: a certificate also where there is a good one. */
+/** `address` may also be one of our domains. `isAnew` issues a certificate even if a valid one exists. */
 export async function createKeys(
   deps: ServiceDeps & { readonly authority: CertificateAuthority },
   request: { address: string; technology: 'smime' | 'openpgp'; isAnew?: boolean },
@@ -48,7 +48,7 @@ export async function createKeys(
       );
       if (done.kind === 'refused') throw refusal(done.refusal);
       const { signature, encryption } = done.smime;
-      // Of a domain, whose keys open first of all, that one comes first.
+      // Domain keys are mainly for decryption, so list that certificate first.
       const both = wholeDomain === null ? [signature, encryption] : [encryption, signature];
       ids = [...new Set(both.map(({ certificate }) => `smime/${certificate}`))];
     }
@@ -59,7 +59,7 @@ export async function createKeys(
   return ids;
 }
 
-/** Renews an OpenPGP key of ours because an operator wants it: partners encrypt to another subkey, and know the key as before. */
+/** Renews one of our OpenPGP keys on request. It gets a new encryption subkey and keeps its fingerprint. */
 export async function renewOwnKey(deps: ServiceDeps, fingerprint: string, by: Actor): Promise<void> {
   const records = deps.models.ownKeys.allOfFingerprint(fingerprint);
   if (records.length === 0) throw refusal('unknown');

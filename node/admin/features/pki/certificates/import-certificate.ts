@@ -1,4 +1,4 @@
-/** Imports one certificate, a partner's, our own or an authority's. */
+/** Imports one certificate: an external user's, our own or a CA's. */
 
 import {
   type CertificateFacts,
@@ -42,7 +42,7 @@ export async function importCertificate(
   return { ...base, outcome: 'imported', note: noteOn(deps, facts, by.atMs) };
 }
 
-/** What it is, for an operator who has not decided yet. */
+/** Describes a certificate without importing it. */
 export function previewCertificate(
   deps: ServiceDeps,
   certificate: X509Certificate,
@@ -63,7 +63,7 @@ function entryOf(facts: CertificateFacts): Omit<ImportEntry, 'outcome' | 'note'>
   };
 }
 
-/** The operator's word for a certificate that came by mail before; one that an operator distrusts stays so. */
+/** Importing a known certificate trusts it, unless an operator has distrusted it. */
 async function vouchFor(
   deps: ServiceDeps,
   { facts, status, trust, origin }: KnownCertificate,
@@ -85,7 +85,7 @@ async function vouchFor(
 
 function noteOn({ models }: ServiceDeps, facts: CertificateFacts, atMs: number): string {
   const { notAfter, addresses, usages, keyId } = facts;
-  if (keyId !== null) return ''; // What one of ours is for stands at its private key.
+  if (keyId !== null) return ''; // The note for one of our own is on its private key's entry.
   if (usages.includes('ca')) {
     if (addresses.length > 0) return AUTHORITY_WITH_ADDRESS;
     const authority = { status: 'known', trust: 'by-path', origin: 'operator', facts } as const;

@@ -1,10 +1,10 @@
-/** Words that the reports of an import share. */
+/** Texts shared by the import reports. */
 import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-capabilities.ts';
 
-/** The day in UTC, as all times of the command line are. */
+/** The date in UTC, like all times on the command line. */
 export const formatDate = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
-/** What one of our OpenPGP keys is good for, where that is not everything. */
+/** Describes the limitations of one of our OpenPGP keys, if any. */
 export function ownKeyNote({ sign, encrypt }: KeyAbilities): string {
   if (!sign.can && !encrypt.can) return `It is used only to decrypt messages. ${whyNot('sign', sign)}`;
   if (!sign.can) return `It can decrypt but not sign. ${whyNot('sign', sign)}`;
@@ -13,7 +13,7 @@ export function ownKeyNote({ sign, encrypt }: KeyAbilities): string {
   return '';
 }
 
-/** The same for a partner's key, with what to do. */
+/** Describes the limitations of an external user's key, and what to do about them. */
 export function partnerKeyNote({ sign, encrypt }: KeyAbilities): string {
   if (encrypt.can) return '';
   const use = sign.can
@@ -37,14 +37,14 @@ function whyNot(usage: 'sign' | 'encrypt', ability: Ability): string {
   }
 }
 
-/** Of a CA certificate that looks like a person's: many programs mark each self-signed certificate as a CA. */
+/** For a CA certificate that looks like a user's. Many programs mark every self-signed certificate as a CA. */
 export const AUTHORITY_WITH_ADDRESS =
   'It is marked as a CA certificate, so it is not used for encryption. If it belongs to a user, ask for a certificate without the CA flag.';
 
-/** Of an authority of somebody else: to import it is no word for everything that it issues. */
+/** For an external CA. Importing it does not make its certificates trusted. */
 export const UNTRUSTED_AUTHORITY =
   'Certificates from this CA are not trusted until you trust it or a CA above it.';
 
-/** Of a partner's certificate or key that binds nobody by itself. */
+/** For an external certificate or key that contains no address. */
 export const NO_ADDRESS =
   'It contains no email address, so it is not used yet. Assign it to the addresses or domains that it is for.';

@@ -1,4 +1,4 @@
-/** OpenPGP keys of a file, private and public ones, each judged alone. */
+/** Imports the OpenPGP private keys in a file, validating each separately. */
 
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -11,7 +11,7 @@ import { type Destination, newDestination, notOurs, recordOwnKey } from './impor
 import { refusedKey } from './import-smime-keys.ts';
 import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
-/** A private key that its passphrase opened. */
+/** A private key that has been decrypted with its passphrase. */
 export interface OpenedOpenPgpKey {
   readonly secretKey: Uint8Array;
   readonly passphrase: string;
@@ -82,7 +82,7 @@ export async function importOwnOpenPgp(
 
 const isElsewhere = (ability: Ability): boolean => !ability.can && ability.why === 'elsewhere';
 
-/** What the secrets that came with it are for; null: for nothing that a mail needs. */
+/** What the included secret keys can be used for; null if they can neither sign nor decrypt. */
 function usageOf({ sign, encrypt }: KeyAbilities): 'sign' | 'encrypt' | 'both' | null {
   if (isElsewhere(sign)) return isElsewhere(encrypt) ? null : 'encrypt';
   return isElsewhere(encrypt) ? 'sign' : 'both';

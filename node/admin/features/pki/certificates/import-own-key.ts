@@ -1,9 +1,9 @@
 /**
- * Records a private key of one of our people that came in a file, once for each of the addresses that it is for.
+ * Records a user's imported private key, once for each of its addresses.
  *
- * The key goes to the `keys` process as it is and comes back sealed; nothing of it is kept here. Whose it is stands in
- * what comes with it, which only `keys` can take out, so its secret has a subject of its own. Each person has a record of
- * the key: what happens to one of them (renewed, revoked) leaves the others alone.
+ * The key is passed unchanged to the `keys` process and comes back sealed; nothing of it is kept here. Its owner is
+ * named in data that only `keys` can extract, so the secret gets its own subject. Each user has a separate record of
+ * the key, so renewing or revoking one does not affect the others.
  */
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -35,13 +35,13 @@ export interface OwnKeySource {
   /** SubjectPublicKeyInfo (DER) or the binary OpenPGP public key. */
   readonly publicKey: Uint8Array;
   readonly fingerprint?: string;
-  /** OpenPGP: fingerprints of the parts whose secret is in the file. */
+  /** For OpenPGP, the fingerprints of the keys and subkeys whose secret is in the file. */
   readonly secretParts?: readonly string[];
-  /** The private key out of the file, sealed for one event. */
+  /** Extracts the private key from the file and seals it for one event. */
   seal(destination: Destination): Promise<{ readonly secret: SealedSecret }>;
 }
 
-/** Why nothing was recorded for an address; null when it is recorded, now or before. */
+/** `problem` says why nothing was recorded for an address. It is null if the key is recorded, now or earlier. */
 interface Recorded {
   readonly keyId: string | null;
   readonly isNew: boolean;
@@ -65,7 +65,7 @@ export async function recordOwnKey(
   const publicKey = toBase64Url(source.publicKey);
   const known = deps.models.ownKeys
     .ofAddress(addressKey(address))
-    // An OpenPGP key stays the same when it is prolonged or certified.
+    // Compare OpenPGP keys by fingerprint, which survives extension and certification.
     .filter(({ facts }) =>
       source.fingerprint === undefined
         ? facts.publicKey === publicKey
@@ -107,7 +107,7 @@ export async function recordOwnKey(
 const INCOMPLETE =
   'It has a new subkey, but lacks the private keys of some existing ones. Export the whole key (gpg --export-secret-keys).';
 
-/** What a file adds to an OpenPGP key that is here: its owner may have given it another subkey meanwhile. */
+/** What a file adds to a known OpenPGP key, whose owner may have added a subkey since. */
 function addedSecrets({ secretParts = [], usage }: OwnKeySource, known: KeyFacts): 'none' | 'some' | 'all' {
   if (secretParts.length === 0) return 'none';
   const present = fingerprintsOf(fromBase64Url(known.publicKey));
@@ -116,7 +116,7 @@ function addedSecrets({ secretParts = [], usage }: OwnKeySource, known: KeyFacts
   return present.every((part) => secretParts.includes(part)) ? 'all' : 'some';
 }
 
-/** Null when the address is (now) an enrolled person of ours; else why not. */
+/** Enrols the address as a user if necessary. Returns null on success, otherwise the reason. */
 async function ensurePerson(deps: ServiceDeps, address: string, by: Actor): Promise<string | null> {
   const domain = deps.models.people.domainOf(address);
   if (!domain) return notOurs([address]);

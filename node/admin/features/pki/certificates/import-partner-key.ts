@@ -1,4 +1,4 @@
-/** Imports one partner's OpenPGP key, or a revocation of a known one. */
+/** Imports an external user's OpenPGP key, or a revocation of a known one. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
@@ -13,7 +13,7 @@ import type { ImportEntry } from './certificates-types.ts';
 import { NO_ADDRESS, partnerKeyNote } from './import-notes.ts';
 import { openPgpAbilities, openPgpKeys, openPgpMerging } from './lazy-openpgp.ts';
 
-/** `brought`: one transferable public key, or a revocation. */
+/** `input` is one transferable public key or a revocation. */
 export async function importPartnerKey(
   deps: ServiceDeps,
   brought: Uint8Array | StandaloneRevocation,
@@ -45,7 +45,7 @@ export async function importPartnerKey(
   if (done.kind === 'refused') return { ...base, outcome: 'refused', note: refusal(done.refusal).message };
   const { status } = done.state;
   if (status === 'untrusted' && key.status === 'valid') {
-    // The operator's word for a key that came by mail before.
+    // Importing a key that previously arrived by email trusts it.
     const trust = { type: 'TrustPartnerKey' as const, at: by.atMs };
     const again = { ...meta, requestId: `${meta.requestId}|trust` };
     await execute(deps.ledger, partnerKeyDecider, partnerKeyStream(key.fingerprint), trust, again);
@@ -58,7 +58,7 @@ export async function importPartnerKey(
   return { ...base, outcome: 'imported', note: await noteOn(key, by.atMs) };
 }
 
-/** What it is, for an operator who has not decided yet. */
+/** Describes a key without importing it. */
 export async function previewPartnerKey(
   deps: ServiceDeps,
   brought: Uint8Array | StandaloneRevocation,
@@ -83,7 +83,7 @@ const OUR_OWN = 'It is the public part of one of your own keys.';
 const isOurs = ({ models }: ServiceDeps, { fingerprint }: OpenPgpKeyDescription): boolean =>
   models.ownKeys.ofFingerprint(fingerprint) !== null;
 
-/** A revocation, or a copy without user IDs as key servers give them, is merged into the known key. */
+/** A revocation, or a copy without user IDs as served by key servers, is merged into the known key. */
 async function keyToImport(
   deps: ServiceDeps,
   brought: Uint8Array | StandaloneRevocation,
@@ -116,7 +116,7 @@ async function revokedKey(
   return { what: 'openpgp-key', name: `Revocation of key ${keyId}`, outcome: 'refused', note, id: null };
 }
 
-/** The entry of a damaged one. */
+/** Returns an error entry if the key is damaged. */
 async function describedKey(
   publicKey: Uint8Array,
   atMs: number,

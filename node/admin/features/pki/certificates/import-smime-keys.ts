@@ -1,4 +1,4 @@
-/** Private keys for S/MIME out of PKCS#12 and PEM files, each with the certificates that belong to it. */
+/** Imports S/MIME private keys from PKCS#12 and PEM files, together with their certificates. */
 import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -10,9 +10,9 @@ import type { ImportEntry } from './certificates-types.ts';
 import { formatDate } from './import-notes.ts';
 import { newDestination, notOurs, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
 
-/** A private key that could be opened; whose it is, its certificates say. */
+/** A decrypted private key. Its certificates identify the owner. */
 export interface SmimeKey {
-  /** As the file calls it, for people; empty when it does not. */
+  /** The key's display name in the file; empty if it has none. */
   readonly name: string;
   readonly source: Pick<OwnKeySource, 'origin' | 'publicKey' | 'seal'>;
 }
@@ -62,14 +62,14 @@ export async function openPrivateKey(
 
 export interface ImportedSmimeKey {
   readonly entry: ImportEntry;
-  /** Hex SHA-256 of the public key, and our record of the key for it. */
+  /** Hex SHA-256 of the public key. `keyId` identifies our record of it. */
   readonly publicKeySha256: string;
   readonly keyId: string | null;
-  /** People who have the key. */
+  /** The users who have the key. */
   readonly people: readonly string[];
 }
 
-/** `certificates`: all of the same file. One that was imported before serves as well. */
+/** `certificates` are all those in the same file. A previously imported certificate is accepted too. */
 export async function importSmimeKey(
   deps: ServiceDeps,
   { name, source }: SmimeKey,

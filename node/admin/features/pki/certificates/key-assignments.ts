@@ -1,4 +1,4 @@
-/** Certificates and keys for addresses that they do not name, for the admin server. */
+/** Assigns certificates and keys to addresses that they do not contain. */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { reachDecider, reachStream, type TagMark } from '#domain/pki/partners/key-assignments.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -53,7 +53,7 @@ export async function chooseTagMark(
   await perform(deps, reachDecider, reachStream(target), command, by);
 }
 
-/** An address, or a domain with or without `@` before it. */
+/** Parses an address, or a domain with or without a leading `@`. */
 export function targetOf(text: string): string {
   const domain = canonicalDomain(text.replace(/^@/, ''));
   if (domain !== null) return domain;

@@ -1,6 +1,6 @@
 /**
- * Gives the keys back that read a person's old mail, in one file: PKCS#12 for S/MIME, an OpenPGP key ring, or a ZIP of both.
- * Each key that leaves is recorded, and the consent that the company demands covers exactly the chosen ones.
+ * Exports the keys that decrypt a user's old mail as one file: PKCS#12 for S/MIME, an OpenPGP keyring, or a ZIP of
+ * both. Each exported key is recorded, and any required approval covers exactly the selected keys.
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
@@ -100,7 +100,7 @@ async function filesOf(
   return files;
 }
 
-/** The same for all certificates of one subject, and for no others: NSS wants it so. */
+/** NSS requires one friendly name per subject, shared by all of its certificates and by no others. */
 const nameFor = ({ facts }: KnownCertificate): string => facts.addresses[0] ?? facts.subject;
 
 const MEDIA_TYPES = { p12: 'application/x-pkcs12', asc: 'application/pgp-keys' } as const;

@@ -1,6 +1,6 @@
 /**
- * Certificates as the admin server shows them: those of the log's certificate streams, and those of our own authorities,
- * which stand in the authorities' streams.
+ * All certificates that the admin server shows: those in certificate streams, and those of our own CAs, which are in
+ * the CA streams.
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -11,7 +11,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 export function ownAuthorities(models: ReadModels): KnownCertificate[] {
   const others = [...models.authorities.authorities()].filter(
-    ({ facts }) => !models.certificates.get(facts.sha256), // One below the root has a stream of its own.
+    ({ facts }) => !models.certificates.get(facts.sha256), // An issuing CA has its own certificate stream.
   );
   return others.map(({ facts }) => ({
     status: 'known',
@@ -32,14 +32,14 @@ export function findCertificate(models: ReadModels, sha256: string): KnownCertif
   );
 }
 
-/** Whether what an authority issues counts here: an operator trusts it, or one above it. */
+/** Whether an operator trusts this CA or one above it. */
 export function isTrustedAuthority(
   models: ReadModels,
   authority: Pick<KnownCertificate, 'status' | 'trust' | 'origin' | 'facts'>,
 ): boolean {
   const above = issuersAbove(models, readCertificate(fromBase64Url(authority.facts.der)));
   for (const item of [authority, ...above.map(({ sha256 }) => findCertificate(models, sha256))]) {
-    if (item === null) return true; // A trust anchor without a record of its own.
+    if (item === null) return true; // A trust anchor without its own record.
     if (item.status === 'revoked' || item.trust === 'distrusted') return false;
     if (item.trust === 'trusted' || item.origin === 'own-ca') return true;
   }

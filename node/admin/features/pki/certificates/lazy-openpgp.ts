@@ -1,4 +1,4 @@
-/** OpenPGP, loaded when it is first used: ten megabytes that a gateway can do without while nobody works on its keys. */
+/** Loads OpenPGP on first use, which saves ten megabytes until someone works with keys. */
 export const openPgpKeys = () => import('#node/formats/crypto/openpgp/public-key.ts');
 export const openPgpAbilities = () => import('#node/formats/crypto/openpgp/key-capabilities.ts');
 export const openPgpProvisioning = () => import('#node/pki/ca/openpgp-keys.ts');

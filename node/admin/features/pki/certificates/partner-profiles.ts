@@ -1,4 +1,4 @@
-/** What partners' mail programs read, for the admin server: as announced, or the profile an operator chose. */
+/** The capabilities of external users' mail clients: as announced, or from a profile that an operator chose. */
 
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
@@ -26,7 +26,7 @@ const identifierOf = ({ oid, parameters }: Capability): AlgorithmIdentifier => (
   parameters: parameters === null ? null : fromBase64Url(parameters),
 });
 
-/** For each address of a partner's certificate. */
+/** The capabilities for each address of an external certificate. */
 export function abilitiesOf(models: ReadModels, known: KnownCertificate): PartnerAbilities[] {
   if (known.facts.usages.includes('ca') || known.facts.keyId !== null) return [];
   return known.facts.addresses.map((address) => {

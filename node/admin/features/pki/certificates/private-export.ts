@@ -1,6 +1,6 @@
 /**
- * A private key of one of our people as a file for another program: PKCS#12, or an OpenPGP secret key. It leaves under a
- * password, with the consent that the company demands, and it is recorded before it is given.
+ * Exports a user's private key as PKCS#12 or an OpenPGP secret key. The file is password-protected, may require
+ * four-eyes approval, and the export is recorded before the file is returned.
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
@@ -17,9 +17,9 @@ import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import { exportName } from './certificate-export.ts';
 import type { ExportedFile } from './certificates-types.ts';
 
-const PASSWORD_CHARS_MIN = 8; // It protects private keys on their way to another program.
+const PASSWORD_CHARS_MIN = 8; // It protects private keys in transit to another program.
 
-/** The password of a file with private keys. Without one the consent is asked for, where one is needed, and nothing leaves. */
+/** Validates the export password. An empty one requests approval if that is needed, and exports nothing. */
 export async function passwordFor(
   deps: ServiceDeps,
   action: GuardedAction,
@@ -53,7 +53,7 @@ export function staysInHsm({ ownKeys }: ServiceDeps['models'], keyId: string): b
 
 interface PrivateKey {
   readonly keyId: string;
-  /** As the log names it; an OpenPGP key has none. */
+  /** The certificate's ID in the event log; empty for an OpenPGP key. */
   readonly certificate: string;
   readonly owner: string;
   file(password: string): Promise<ExportedFile>;

@@ -1,6 +1,6 @@
 /**
- * Every private key that ever opened mail of an address: of the person and the mail domain, retired and revoked ones too, and
- * what an operator assigned to either, also when that has ended. Keys that only sign are none of them.
+ * Finds every private key that has ever been able to decrypt an address's mail: the user's and the domain's, including
+ * retired and revoked ones, and any that an operator ever assigned to either. Signing-only keys are excluded.
  */
 import { fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { reachStream } from '#domain/pki/partners/key-assignments.ts';
@@ -15,7 +15,7 @@ import { openPgpKeys } from './lazy-openpgp.ts';
 export interface FoundKey {
   readonly row: RecoverableKey;
   readonly key: OwnKey;
-  /** S/MIME: the one that ends last first. */
+  /** For S/MIME; latest expiry first. */
   readonly certificates: readonly KnownCertificate[];
 }
 
@@ -53,7 +53,7 @@ export async function recoverableKeys(deps: ServiceDeps, address: string): Promi
 
 const opensOpenPgp = ({ facts }: OwnKey): boolean => facts.technology === 'openpgp' && facts.usage !== 'sign';
 
-/** A key that was certified again has several certificates. */
+/** A recertified key has several certificates. */
 function smimeKeys({ models }: ServiceDeps, address: string): Omit<FoundKey, 'row'>[] {
   const opening = certifiedKeys(models, address).filter(({ certificate }) =>
     certificate.facts.usages.includes('encrypt'),
@@ -67,7 +67,7 @@ function smimeKeys({ models }: ServiceDeps, address: string): Omit<FoundKey, 'ro
   }));
 }
 
-/** Ids of what was assigned to an address or a domain, then or now. */
+/** The IDs of all keys ever assigned to an address or domain. */
 async function everAssigned({ ledger }: ServiceDeps, target: string): Promise<Set<string>> {
   const events = await ledger.readStream(reachStream(target));
   return new Set(

@@ -1,4 +1,4 @@
-/** Revokes an OpenPGP key. One of ours says so itself from then on, wherever it is published or sent. */
+/** Revokes an OpenPGP key. One of our own keys then carries the revocation wherever it is published or sent. */
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
 import { type KeyRevocationReason, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
@@ -29,7 +29,7 @@ export async function revokeOpenPgp(
     await perform(deps, partnerKeyDecider, partnerKeyStream(fingerprint), command, by);
     return;
   }
-  // A key that serves several people has a record for each of them; those from before it was renewed say nothing any more.
+  // A key has one record per user. Records retired by a renewal are ignored.
   const own = deps.models.ownKeys.allOfFingerprint(fingerprint).filter(({ status }) => status !== 'retired');
   const [first] = own;
   if (!first) throw new AdminRefusal('unknown', 'There is no such certificate or key.');
@@ -39,7 +39,7 @@ export async function revokeOpenPgp(
   const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: deps.keys };
   const revoked = await revokedKey(signer, reason, by.atMs).catch((error: unknown) => {
     if (errorCode(error) !== 'no-such-key') throw error;
-    return null; // Its primary key is kept elsewhere: whoever has that tells the world.
+    return null; // The primary key is kept elsewhere, so its holder must publish the revocation.
   });
   for (const { facts } of own) {
     const command = { type: 'RevokeKey', reason, at: by.atMs } as const;
@@ -49,7 +49,7 @@ export async function revokeOpenPgp(
     if (revoked === null) await record({});
     else
       await record({ publicKey: toBase64Url(revoked) }).catch((error: unknown) => {
-        // A gateway that is not upgraded yet cannot read that. The revocation does not wait for it.
+        // A gateway that has not been upgraded cannot read that field. Revoke without it rather than wait.
         if (!(error instanceof AdminRefusal) || error.code !== 'not-writable') throw error;
         return record({});
       });
@@ -57,8 +57,8 @@ export async function revokeOpenPgp(
 }
 
 /**
- * The revocation of an OpenPGP key of ours as a file, for a safe: whoever has it can tell the world that the key is not to be
- * used any more, also when no gateway is left that could. It is what `revoke` puts into the key, and holds no secret.
+ * Exports a revocation certificate for one of our OpenPGP keys, for safekeeping. Its holder can revoke the key even if
+ * no gateway is left. It is the signature that `revoke` adds to the key, and contains no secret.
  */
 export async function exportRevocation(
   deps: ServiceDeps,

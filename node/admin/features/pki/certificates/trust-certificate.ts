@@ -1,4 +1,4 @@
-/** An operator's word on a certificate. */
+/** Records an operator's trust decision on a certificate or OpenPGP key. */
 
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
@@ -11,7 +11,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { openPgpCertification } from './lazy-openpgp.ts';
 
-/** An authority becomes (or ceases to be) a trust anchor; a leaf is trusted by an operator's word. */
+/** For a CA, this also adds or removes the trust anchor. */
 export async function trustCertificate(
   deps: ServiceDeps,
   known: KnownCertificate,
@@ -45,8 +45,8 @@ export async function trustCertificate(
 }
 
 /**
- * An operator's word about a partner's OpenPGP key. The company key certifies what is trusted, so that the word goes along where
- * the key is exported to: a local certification for our own people, a public one for everybody, if the operator wants that.
+ * The company key certifies a trusted key, so that the decision travels with exports. The certification is local unless
+ * the operator chooses a public one.
  */
 export async function trustPartnerKey(
   deps: ServiceDeps,

@@ -1,4 +1,4 @@
-/** Several files as one ZIP, in memory: some hundred kilobytes of keys, no mail. */
+/** Builds a ZIP in memory. Meant for a few hundred kilobytes of keys, not for messages. */
 import { buffer } from 'node:stream/consumers';
 import { ZipFile } from 'yazl';
 
@@ -7,7 +7,7 @@ export interface NamedFile {
   readonly bytes: Uint8Array;
 }
 
-/** Names are unique and without folders. */
+/** Names must be unique and contain no folders. */
 export function zipOf(files: readonly NamedFile[]): Promise<Buffer> {
   const zip = new ZipFile();
   for (const { name, bytes } of files) zip.addBuffer(Buffer.from(bytes), name, { mode: 0o100600 });

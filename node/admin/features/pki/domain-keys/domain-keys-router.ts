@@ -1,4 +1,4 @@
-/** Procedures about the keys of whole mail domains. */
+/** Procedures for domain keys. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 

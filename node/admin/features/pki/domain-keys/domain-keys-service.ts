@@ -1,4 +1,4 @@
-/** The keys of whole mail domains: recorded like those of a person with the name of RFC 3183. */
+/** Domain keys, which are recorded like the keys of a user with the RFC 3183 name. */
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { createKeys, renewOwnKey } from '#node/admin/features/pki/certificates/create-keys.ts';
@@ -9,17 +9,17 @@ import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts
 import type { ReadModels } from '#projections/read-models.ts';
 
 export interface SharedKey {
-  /** As certificates and keys have it: `smime/…` or `openpgp/…`. */
+  /** The certificate or key ID: `smime/…` or `openpgp/…`. */
   readonly id: string;
   readonly technology: 'smime' | 'openpgp';
-  /** Null: it does not end. */
+  /** Null if it never expires. */
   readonly endsAtMs: number | null;
 }
 
 export interface SharedKeys {
-  /** The OpenPGP key that certifies those of people; null: none was needed yet. */
+  /** The OpenPGP key that certifies users' keys; null if none has been needed yet. */
   readonly company: SharedKey | null;
-  /** Those in use. Earlier ones only open mail. */
+  /** The current keys of each domain. Earlier ones are used only for decryption. */
   readonly domains: readonly { readonly domain: string; readonly keys: readonly SharedKey[] }[];
 }
 
@@ -40,8 +40,8 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
       };
     },
     /**
-     * The first ones, or new ones: another certificate, or for the same OpenPGP key another subkey to encrypt to. Gives their
-     * ids.
+     * Creates or renews the domain's keys: a new certificate, or a new encryption subkey for the same OpenPGP key.
+     * Returns their IDs.
      */
     async renew(
       { domain, technology }: { domain: string; technology: 'smime' | 'openpgp' },
@@ -55,7 +55,7 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
       }
       return createKeys(deps, { address, technology, isAnew: true }, by);
     },
-    /** The domain does not sign any more, and partners are sent no keys of it. Mail that they encrypt to them is still opened. */
+    /** Stops signing with the domain's keys and distributing them. Mail encrypted to them is still decrypted. */
     async retire({ domain }: { domain: string }, by: Actor) {
       const stream = personStream(domainKeysAddress(domainOf(domain)));
       await perform(deps, personDecider, stream, { type: 'RemovePerson', at: by.atMs }, by);

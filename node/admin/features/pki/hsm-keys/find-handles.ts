@@ -1,11 +1,12 @@
 /**
- * Keeps this gateway's handles true to its security module. It records one for a key that was made on another gateway, where its module
- * has that, too: a device on the network, a group of devices, a copy of the token. It withdraws one when the module answers and no
- * longer has the key, or when the settings name none. A module that is away changes nothing. `keys` proves each by a signature.
+ * Keeps this gateway's recorded key handles in line with its HSM. It records a handle for a key created on another
+ * gateway if the local HSM has it too (a network HSM, a device group or a cloned token). It withdraws a handle if the
+ * HSM responds but no longer has the key, or if no HSM is configured. An unreachable HSM changes nothing. `keys` proves
+ * each handle with a signature.
  *
- * A key that the token lacks is looked for again, ever more seldom: devices of a group take a moment to copy a key, and most tokens
- * never get it. Of its own handles it tries the newest each minute, which another token or an older copy lacks; all of them when that
- * one is wrong, and once a day.
+ * A missing key is retried with backoff: devices in a group take a moment to replicate a key, and most tokens never get
+ * it. The newest of this gateway's own handles is checked every minute, since another token or an older copy would lack
+ * it. All are checked if that one fails, and once a day.
  */
 import { randomUUID } from 'node:crypto';
 import { type KeyCommand, keyRecordDecider, keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
@@ -17,9 +18,9 @@ import type { FoundHandles } from './hsm-keys-types.ts';
 const POLL_MS = 5_000;
 const RETRY_MS_MIN = 60_000;
 const AGAIN_MS_MAX = 24 * 3_600_000;
-/** For a key that no gateway reaches: mail waits for it. */
+/** The backoff limit for a key that no gateway can reach, because messages are waiting for it. */
 const UNREACHED_MS_MAX = 10 * 60_000;
-/** One key may be broken. So many in a row say that the module is away. */
+/** A single key may be broken; this many failures in a row mean that the HSM is unreachable. */
 const FAILURES_MAX = 3;
 
 interface HandleDeps {
@@ -35,8 +36,8 @@ interface Resident {
 
 export interface HandleSearch {
   /**
-   * The keys whose turn it is; `own`: each that this gateway has a handle of; `all`: each that lives in a module.
-   * Rejects with the errors of the log and of `keys`.
+   * Checks the keys that are `due`, those that this gateway has a handle for (`own`), or `all` HSM keys. Rejects with
+   * errors from the event log and `keys`.
    */
   look(which: 'due' | 'own' | 'all'): Promise<FoundHandles>;
 }
@@ -49,7 +50,7 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
   let allTriedMs = nowMs();
 
   async function record(keyId: string, command: KeyCommand & { gateway: string }, reason: string) {
-    // A handle may come and go many times; the decider records nothing that is so already.
+    // A random request ID, because a handle may come and go many times. The decider ignores no-op commands.
     const meta = { requestId: randomUUID(), actor: `node/${command.gateway}`, reason, atMs: command.at };
     await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta);
   }
@@ -78,7 +79,7 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
     return !last || nowMs() >= last.atMs + Math.min(last.waitMs, waitMsMax);
   }
 
-  /** Records nothing: the newest is settled last, so that a round which breaks off is begun again. */
+  /** Records nothing. The newest handle is reconciled last, so that an interrupted round starts over. */
   async function isInDoubt(newest: Resident | undefined, gateway: string): Promise<boolean> {
     if (!newest || nowMs() < newestTriedMs + RETRY_MS_MIN) return false;
     newestTriedMs = nowMs();

@@ -1,4 +1,4 @@
-/** Procedures about private keys in hardware security modules. */
+/** Procedures for private keys in HSMs. */
 import { z } from 'zod';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 

@@ -1,4 +1,4 @@
-/** Private keys in hardware security modules, for the admin server: by the read models and the choice in the log. */
+/** Private keys in HSMs, from the read models and the storage choice in the event log. */
 import { existsSync } from 'node:fs';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
 import {
@@ -25,7 +25,7 @@ import type { OwnKey } from '#projections/own-keys.ts';
 import { handleSearch } from './find-handles.ts';
 import type { FoundHandles, ResidentKeyRow, ResidentKeys } from './hsm-keys-types.ts';
 
-/** Whether this gateway's token can use the keys that an operator wants made there. One that it makes and cannot use stops mail. */
+/** The HSM operation that each key type needs. A key that the token can generate but not use would stop mail. */
 type Uses = Partial<Record<KeyAlgorithm['type'], HsmUse>>;
 const SIGNS: Uses = { rsa: 'rsa-sign', ec: 'ecdsa-sign' };
 const OPENS: Uses = { rsa: 'rsa-decrypt', ec: 'ecdh' };
@@ -35,7 +35,7 @@ export interface AlgorithmsInUse {
   readonly people: readonly KeyAlgorithm['type'][];
 }
 
-/** For the operator; null: it lacks nothing of that. */
+/** Describes the first mechanism that the token lacks for the chosen keys, or returns null. */
 export function missingCapability(
   lacks: HsmStatus['lacks'],
   wanted: KeyResidence,
@@ -76,14 +76,14 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
         use: use && { ...use, asked: requests ?? [] },
       };
     },
-    /** Looks for all these keys in this gateway's token now, as it does by itself from time to time. */
+    /** Searches this gateway's token for all HSM keys now, as the background job does periodically. */
     async find(): Promise<FoundHandles> {
       if (!hasHsm) throw new AdminRefusal('not-allowed', NO_HSM);
       const found = await handleSearch(deps, Date.now).look('all').catch(throwRefusal);
       await awaitReadModels(deps);
       return found;
     },
-    /** Keys that are there already stay where they are. */
+    /** Existing keys are not moved. */
     async choose({ authorities, signing, decryption, dkim }: KeyResidence, by: Actor) {
       const wantsAny = authorities || signing || decryption || dkim;
       if (wantsAny && !hasHsm && !existsSync(layout.clusterFile))
@@ -98,7 +98,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
   };
 }
 
-/** A token that does not answer now lacks nothing, as far as anybody knows. */
+/** A token that does not respond is assumed to lack nothing. */
 async function lackFor(deps: ServiceDeps, wanted: KeyResidence): Promise<string | null> {
   const hsm = hsmConsole(deps.layout);
   const status = await hsm.status({}).catch(() => null);
@@ -115,7 +115,7 @@ async function lackFor(deps: ServiceDeps, wanted: KeyResidence): Promise<string 
   });
 }
 
-/** `names`: of the gateways that are in the cluster now. */
+/** `names` maps the current cluster members to their names. */
 function rowsOf({ facts, status }: OwnKey, names: ReadonlyMap<string, string>): ResidentKeyRow[] {
   const { keyId, owner, usage, resident } = facts;
   if (!resident) return [];

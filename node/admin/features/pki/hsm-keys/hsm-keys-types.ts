@@ -1,35 +1,35 @@
-/** What the admin server may do about private keys in hardware security modules (HSM); shapes and errors as in `admin-request.ts`. */
+/** Private keys in hardware security modules (HSMs), as the admin API shows them. */
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
 import type { KeyResidence } from '#domain/pki/keys/key-storage-policy.ts';
 import type { ResidentUse } from '#node/pki/keys/port.ts';
 
 export interface ResidentKeyRow {
   readonly keyId: string;
-  /** A mail address, or the id of an authority. */
+  /** An email address or a CA's ID. */
   readonly owner: string;
   readonly usage: KeyUsage;
   readonly status: 'active' | 'retired' | 'revoked';
-  /** Names of those that reach it in their module. None: its gateways were removed, or have other tokens now. */
+  /** Names of the gateways whose HSM has the key. Empty if they were removed or now use other tokens. */
   readonly gateways: readonly string[];
-  /** How many different tokens these have. One: with that token the key is lost. */
+  /** Number of distinct tokens that hold the key. With only one, losing that token loses the key. */
   readonly tokens: number;
 }
 
 export interface ResidentKeys {
-  /** Which new keys are made in a module. */
+  /** Which kinds of new keys are generated in an HSM. */
   readonly residence: KeyResidence;
-  /** This gateway has one in its settings. */
+  /** Whether this gateway has an HSM configured. */
   readonly hasHsm: boolean;
   readonly keys: readonly ResidentKeyRow[];
-  /** Gateways by their names. Null while the process `keys` does not answer. */
+  /** Usage statistics, with gateways by name. Null while the `keys` process does not respond. */
   readonly use: ResidentUse | null;
 }
 
 export interface FoundHandles {
-  /** This gateway had no handle of them, or one of another token. */
+  /** Keys found for which this gateway had no handle, or a handle for another token. */
   readonly added: number;
-  /** It had no handle of them, and its token has not got them. */
+  /** Keys for which it had no handle and which its token does not have. */
   readonly lacking: number;
-  /** It had a handle of them, and its token no longer has them. */
+  /** Keys for which it had a handle but which its token no longer has. */
   readonly withdrawn: number;
 }

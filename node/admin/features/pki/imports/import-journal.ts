@@ -1,9 +1,9 @@
 /**
- * How far a mass import came, on disk: when the gateway was restarted in between and the same file is given again, it goes on
- * from there. Only what the report says is kept, never the file, which holds private keys, nor a password.
+ * Persists the progress of a bulk import, so that uploading the same file after a restart resumes it. Only the report
+ * is stored, never the file (which contains private keys) or a password.
  *
- * Shape:  `<folder>/<SHA-256 of the file>.jsonl`: a line about the import, then one for each file that is through. A line that
- *         a crash has cut off counts for nothing: its file is imported once more, and found as known.
+ * Format: `<folder>/<SHA-256 of the file>.jsonl` has a header line, then one line per completed file. A line truncated
+ * by a crash is ignored; its file is imported again and found to be known.
  */
 
 import { createHash } from 'node:crypto';
@@ -13,8 +13,8 @@ import { z } from 'zod';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { JobEntry } from './imports-types.ts';
 
-const JOURNALS_MAX = 10; // Of imports that nobody has gone on with; the latest ones.
-const KEPT_MS = 30 * 86_400_000; // Who has not come back by then has imported the file elsewhere.
+const JOURNALS_MAX = 10; // The most recent interrupted imports are kept.
+const KEPT_MS = 30 * 86_400_000; // After this long, the import is considered abandoned.
 
 const headSchema = z.object({ fileName: z.string(), startedAtMs: z.number() });
 
@@ -23,7 +23,7 @@ export interface InterruptedImport {
   readonly file: string;
   readonly fileName: string;
   readonly startedAtMs: number;
-  /** Files in it that are through. */
+  /** Number of completed files in the archive. */
   readonly files: number;
 }
 
@@ -49,10 +49,10 @@ const fileSchema = z.object({ at: z.number().int(), entries: z.array(entrySchema
 export interface ImportJournal {
   /** SHA-256 of the file. */
   readonly file: string;
-  /** What became of the file at this place of the ZIP; null: it is still to be imported, or was refused. */
+  /** The entries of the file at this index in the ZIP; null if it is still to be imported or was rejected. */
   done(at: number): readonly JobEntry[] | null;
   add(at: number, entries: readonly JobEntry[]): void;
-  /** The import is through. */
+  /** Call when the import is complete. */
   remove(): void;
 }
 
@@ -70,13 +70,13 @@ export function openJournal(
   if (files.size === 0) {
     rmSync(path, { force: true });
     append(head);
-  } else append({}); // Ends a line that was cut off.
+  } else append({}); // Terminates a truncated line.
   for (const old of namesIn(folder).slice(JOURNALS_MAX)) rmSync(join(folder, old), { force: true });
   return {
     file,
     done(at) {
       const entries = files.get(at);
-      // A password may be the right one now.
+      // Retry rejected files, since the password may be correct now.
       return entries && !entries.some(({ outcome }) => outcome === 'refused') ? entries : null;
     },
     add: (at, entries) => append({ at, entries }),
@@ -84,7 +84,7 @@ export function openJournal(
   };
 }
 
-/** Imports that have not come to their end, the latest first. */
+/** Unfinished imports, most recent first. */
 export function interruptedImports(folder: string, nowMs: number): InterruptedImport[] {
   return namesIn(folder).flatMap((name) => {
     const journal = readJournal(join(folder, name));
@@ -98,7 +98,7 @@ export function interruptedImports(folder: string, nowMs: number): InterruptedIm
   });
 }
 
-/** The latest first. */
+/** Most recent first. */
 function namesIn(folder: string): string[] {
   if (!existsSync(folder)) return [];
   const changedAt = (name: string): number => statSync(join(folder, name)).mtimeMs;

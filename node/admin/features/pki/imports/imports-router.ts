@@ -1,9 +1,9 @@
-/** Procedures of mass import: the file in parts, the job, its progress and its report. */
+/** Procedures for bulk import: chunked upload, the job, its progress and its report. */
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { actorOf, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 
-const PART_BASE64_MAX = 12 * 1024 * 1024; // 8 MB and a little; a request takes 15.
+const PART_BASE64_MAX = 12 * 1024 * 1024; // A little over 8 MB of data; a request may have 15 MB.
 const id = z.uuid();
 
 export const importsRouter = router({
@@ -20,7 +20,7 @@ export const importsRouter = router({
         fileName: line(255),
         password: z.string().max(1024).default(''),
         passwordsBase64: z.base64().max(PART_BASE64_MAX).default(''),
-        /** Only tells what the file holds, with the fingerprints. */
+        /** Preview only: reports the file's contents with their fingerprints. */
         look: z.boolean().default(false),
         reason: optionalReason,
       }),

@@ -1,7 +1,7 @@
 /**
- * Jobs of mass import. The file stays in memory, since it holds private keys, and is gone when its job is through.
+ * Bulk import jobs. The file contains private keys, so it is kept only in memory and only until its job finishes.
  *
- * After a restart the same file is sent again, and the import goes on where it was (import-journal.ts).
+ * After a restart, uploading the same file again resumes the import (import-journal.ts).
  */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
@@ -13,15 +13,15 @@ import { type ImportJournal, interruptedImports, openJournal } from './import-jo
 import type { ImportJob, JobEntry, UnfinishedImport } from './imports-types.ts';
 import { filesInZip, isZip, type ZipFile } from './zip-entries.ts';
 
-/** Tables beside a mass import: passwords by file name as people keep them, and the report for a spreadsheet. */
+/** Recognises the password column's heading in a table of passwords by file name. */
 const PASSWORD_TITLE = /^(?:password|passphrase|passwor[dt]|kennwort|wachtwoord|pin)$/i;
 
-/** macOS writes letters and their accents apart. */
+/** macOS stores names in decomposed Unicode form. */
 const pathOf = (text: string): string => text.trim().normalize('NFC').replaceAll('\\', '/').toLowerCase();
 
 /**
- * Files are found by their path, or by their name alone, whatever the case. The file stands first, unless a title says that
- * the password does. Gives the password as it stands there, and without the spaces around it that some tables have.
+ * Returns a lookup of passwords by path or base name, ignoring case. The file is the first column unless the heading
+ * says otherwise. Each password is returned both as written and trimmed, since some tables pad it.
  */
 export function passwordTable(bytes: Uint8Array): (file: string) => string[] {
   const rows = bytes.length === 0 ? [] : readTable(bytes);
@@ -38,7 +38,7 @@ export function passwordTable(bytes: Uint8Array): (file: string) => string[] {
   };
 }
 
-/** RFC 4180, with the mark that makes a spreadsheet read it as UTF-8. */
+/** RFC 4180, with a BOM so that spreadsheets read it as UTF-8. */
 function csvOf(entries: readonly JobEntry[]): Buffer {
   const rows = entries.map(({ file, what, name, outcome, note, id, about }) => [
     file,
@@ -56,13 +56,13 @@ function csvOf(entries: readonly JobEntry[]): Buffer {
   return Buffer.from(`\ufeff${lines.join('\r\n')}\r\n`);
 }
 
-/** A spreadsheet runs what begins like a formula, and names in certificates are strangers' text. */
+/** Prevents formula injection: names in certificates are untrusted input. */
 const cell = (text: string): string => `"${text.replace(/^(?=[=+\-@\t\r])/, "'").replaceAll('"', '""')}"`;
 
 const UPLOAD_BYTES_MAX = 64 * 1024 * 1024; // 15,000 PKCS#12 files.
-const JOBS_MAX = 4; // The last reports; one job runs at a time, the others wait.
+const JOBS_MAX = 4; // Keeps the latest reports. One job runs at a time and the others wait.
 const ENTRIES_PER_BATCH = 500;
-const IDLE_MS = 10 * 60_000; // Whoever sends no part for so long has gone, and leaves private keys in memory.
+const IDLE_MS = 10 * 60_000; // An upload idle for this long is abandoned and must not leave private keys in memory.
 
 interface Job {
   state: 'receiving' | 'running' | 'done';
@@ -70,10 +70,10 @@ interface Job {
   pieces: Uint8Array[];
   receivedBytes: number;
   files: number;
-  /** Of these, how many were through before a restart. */
+  /** How many of these were completed before a restart. */
   filesBefore: number;
   readonly entries: JobEntry[];
-  /** Ends an upload that does not go on. */
+  /** Discards a stalled upload. */
   abandoned: NodeJS.Timeout | null;
 }
 
@@ -82,7 +82,7 @@ export type ImportsService = ReturnType<typeof importsService>;
 export function importsService(deps: ServiceDeps) {
   const jobs = new Map<string, Job>();
   const folder = join(deps.layout.web, 'imports');
-  const running = new Set<string>(); // SHA-256 of their files.
+  const running = new Set<string>(); // SHA-256 of each running import's file.
   let turn: Promise<void> = Promise.resolve();
 
   const jobOf = (id: string): Job => {
@@ -95,7 +95,7 @@ export function importsService(deps: ServiceDeps) {
   };
 
   return {
-    /** `offset` has to be what was received so far; 0 begins. */
+    /** `offset` must equal the number of bytes received so far; 0 starts an upload. */
     async upload(
       { id, offset, bytes }: { id: string; offset: number; bytes: Uint8Array },
       by: Actor,
@@ -115,7 +115,7 @@ export function importsService(deps: ServiceDeps) {
       const job = jobOf(id);
       if (job.state !== 'receiving' || job.owner !== by.actor)
         throw new AdminRefusal('conflict', 'This import has already started.');
-      if (offset !== job.receivedBytes) return { receivedBytes: job.receivedBytes }; // Came twice, or one is missing.
+      if (offset !== job.receivedBytes) return { receivedBytes: job.receivedBytes }; // A duplicate or out-of-order chunk.
       if (offset + bytes.length > UPLOAD_BYTES_MAX) {
         jobs.delete(id);
         throw new AdminRefusal('malformed', 'The file is larger than 64 MB: import it in several parts.');
@@ -126,7 +126,7 @@ export function importsService(deps: ServiceDeps) {
       job.receivedBytes += bytes.length;
       return { receivedBytes: job.receivedBytes };
     },
-    /** `passwords`: text of a table with a file name and its password in each line. `look`: nothing is recorded. */
+    /** `passwords` is a table with a file name and its password on each line. With `look`, nothing is recorded. */
     async start(
       {
         id,
@@ -140,7 +140,7 @@ export function importsService(deps: ServiceDeps) {
       const job = jobOf(id);
       if (job.owner !== by.actor)
         throw new AdminRefusal('conflict', 'This import belongs to another operator.');
-      if (job.state !== 'receiving') return; // Asked twice.
+      if (job.state !== 'receiving') return; // A repeated request.
       const table = passwordTable(passwords);
       const bytes = Buffer.concat(job.pieces);
       job.pieces = [];
@@ -189,15 +189,15 @@ export function importsService(deps: ServiceDeps) {
         entries: entries.slice(from, from + ENTRIES_PER_BATCH),
       };
     },
-    /** The latest first. */
+    /** Most recent first. */
     unfinished: async (): Promise<readonly UnfinishedImport[]> =>
       interruptedImports(folder, Date.now()).filter(({ file }) => !running.has(file)),
-    /** All entries as a table for a spreadsheet. */
+    /** All entries as CSV. */
     report: async ({ id }: { id: string }) => csvOf(jobOf(id).entries),
   };
 }
 
-/** The oldest that does not run goes; when all run, somebody has to wait. */
+/** Evicts the oldest job that is not running. Throws if all are running. */
 function makeRoom(jobs: Map<string, Job>): void {
   for (const [id, { state }] of jobs) {
     if (jobs.size < JOBS_MAX) return;
@@ -221,7 +221,7 @@ const refused = (file: string, note: string): JobEntry => ({
   id: null,
 });
 
-/** With the first password that opens it. `look`: nothing is recorded. */
+/** Imports a file with the first password that works. With `isPreview`, nothing is recorded. */
 async function takeOne(
   deps: ServiceDeps,
   { name, bytes, problem }: ZipFile,
@@ -242,7 +242,7 @@ async function takeOne(
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;
       if (error.code !== 'wrong-password') return [refused(name, error.message)];
-      why ||= error.message; // The last try is without a password, and would say that none was given.
+      why ||= error.message; // Keep the first error: the last attempt has no password and would report that instead.
     }
   }
   return [refused(name, why)];

@@ -1,31 +1,31 @@
-/** Thousands of keys and certificates at once: a file that comes in parts, and a job that the page and the command follow. */
+/** Bulk import of keys and certificates: a file uploaded in chunks, and a job that the UI or the command line polls. */
 
 import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
 
-/** What became of one entry of one file. */
+/** The result for one entry of one file. */
 export interface JobEntry extends Pick<ImportEntry, 'what' | 'name' | 'outcome' | 'note' | 'id' | 'about'> {
   readonly file: string;
 }
 
 export interface ImportJob {
-  /** `gone`: it is not known here: the gateway was restarted. Send the same file again: it goes on where it was. */
+  /** `gone`: the job is unknown because the gateway was restarted. Upload the same file again to resume. */
   readonly state: 'gone' | 'receiving' | 'running' | 'done';
-  /** Octets that have come: where to go on. */
+  /** Bytes received so far, which is the offset of the next chunk. */
   readonly receivedBytes: number;
-  /** Files that are through. */
+  /** Number of completed files. */
   readonly files: number;
-  /** Of these, how many were through before a restart. */
+  /** How many of these were completed before a restart. */
   readonly filesBefore: number;
-  /** `new`: of a job that only looks. */
+  /** Number of entries by outcome. `new` occurs only in a preview. */
   readonly counts: Readonly<Record<JobEntry['outcome'], number>>;
-  /** Entries from `from` on, some at a time. */
+  /** A batch of entries, starting at `from`. */
   readonly entries: readonly JobEntry[];
 }
 
-/** An import that a restart broke off. */
+/** An import that was interrupted by a restart. */
 export interface UnfinishedImport {
   readonly fileName: string;
   readonly startedAtMs: number;
-  /** Files in it that are through. */
+  /** Number of completed files in the archive. */
   readonly files: number;
 }

@@ -1,19 +1,20 @@
 /**
- * The files in a ZIP, one at a time, those of a ZIP in it too. Nothing of it reaches the disk, so that no name in it can.
+ * Iterates over the files in a ZIP, including a nested one. Nothing is written to disk, so entry names cannot cause
+ * path traversal.
  *
- * Limits: a bomb of a few kilobytes unpacks to gigabytes, so what counts is what comes out, of one file and of all.
+ * To guard against ZIP bombs, the limits apply to the uncompressed size, per file and in total.
  */
 import { type Entry, fromBufferPromise, getFileNameLowLevel } from 'yauzl';
 
-const FILE_BYTES_MAX = 10 * 1024 * 1024; // As of a file that is imported by itself.
+const FILE_BYTES_MAX = 10 * 1024 * 1024; // The same limit as for a single imported file.
 const ALL_BYTES_MAX = 256 * 1024 * 1024; // 50,000 PKCS#12 files.
 const FILES_MAX = 50_000;
-const DEPTH_MAX = 2; // A ZIP of a ZIP for each department.
+const DEPTH_MAX = 2; // Allows a ZIP that contains one ZIP per department.
 
 export interface ZipFile {
-  /** With its folders; for people only. */
+  /** Includes folders; for display only. */
   readonly name: string;
-  /** Null: it could not be read; `problem` says why. */
+  /** Null if it could not be read; `problem` says why. */
   readonly bytes: Buffer | null;
   readonly problem: string;
 }
@@ -26,7 +27,7 @@ interface Budget {
 export const isZip = (bytes: Uint8Array): boolean =>
   bytes[0] === 0x50 && bytes[1] === 0x4b && (bytes[2] === 3 || bytes[2] === 5);
 
-/** Folders, and what Windows and macOS put in by themselves. */
+/** Folders, and metadata files added by Windows and macOS. */
 const NO_FILE = /\/$|(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$|Thumbs\.db$|desktop\.ini$)/i;
 
 export function filesInZip(zip: Uint8Array): AsyncGenerator<ZipFile> {
@@ -72,7 +73,7 @@ async function* filesOf(
   }
 }
 
-/** Its octets, or why there are none. */
+/** Returns the content, or an error text. */
 async function contentOf(stream: AsyncIterable<Buffer>, budget: Budget): Promise<Buffer | string> {
   const pieces: Buffer[] = [];
   let length = 0;
@@ -90,7 +91,7 @@ async function contentOf(stream: AsyncIterable<Buffer>, budget: Budget): Promise
   }
 }
 
-/** Programs that write UTF-8 often do not say so; what is none is in the code page of DOS, as the format has it. */
+/** Programs that write UTF-8 names often omit the flag. Other names use the DOS code page, as the format specifies. */
 function nameOf({ generalPurposeBitFlag, fileNameRaw, extraFields }: Entry): string {
   const bytes = fileNameRaw;
   try {

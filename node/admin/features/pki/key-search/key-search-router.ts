@@ -1,4 +1,4 @@
-/** Procedures about key servers: which are asked, and a search by hand. */
+/** Procedures for key servers: which ones are queried, and manual search. */
 import { z } from 'zod';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
@@ -12,7 +12,7 @@ export const keySearchRouter = router({
     .input(z.strictObject({ search: keySearchSchema, reason }))
     .mutation(forwardTo((services) => services.keySearch.set)),
 
-  /** It changes nothing here, but tells others whom somebody wants to write to. */
+  /** Changes nothing, but is a mutation because it reveals an intended recipient to third parties. */
   find: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ address: line(320).min(3) }))
     .mutation(({ ctx, input }) => ctx.services.keySearch.find(input)),

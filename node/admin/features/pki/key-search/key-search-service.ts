@@ -1,4 +1,4 @@
-/** The search for partners' keys in the admin server: its settings from the read models, and questions to the same servers. */
+/** Key search for external users: its settings from the read models, and manual queries to the configured servers. */
 
 import {
   KEY_SEARCH_STREAM,
@@ -21,7 +21,7 @@ import type { FoundKeys } from '#node/pki/key-search/lookup-result.ts';
 import { isKeyServer, querySource } from '#node/pki/key-search/sources.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 
-/** A key as a server has it: what it is, and the file to import. */
+/** A key found on a server: its description and the file to import. */
 export interface FoundKey {
   readonly entry: ImportEntry;
   readonly base64: string;
@@ -29,22 +29,22 @@ export interface FoundKey {
 
 export interface SourceFindings {
   readonly source: string;
-  /** Why it gave no answer; empty when it did. */
+  /** Why the server did not respond; empty if it did. */
   readonly problem: string;
   readonly keys: readonly FoundKey[];
 }
 
 export interface KeySearchState {
-  /** Passwords of users are left out. */
+  /** Passwords are omitted. */
   readonly search: KeySearch;
-  /** Keys in DNS can be asked for: a resolver that validates is set. */
+  /** Whether a validating resolver is configured, which key lookups in DNS require. */
   readonly hasResolver: boolean;
 }
 
-const KEYS_MAX = 50; // Of one server; a person looks at them.
-const KNOWN_MAX = 5;
+const KEYS_MAX = 50; // Per server; an operator reviews them.
+const KNOWN_MAX = 5; // Each costs a request.
 
-export type KeySearchService = ReturnType<typeof keySearchService>; // Each costs a request.
+export type KeySearchService = ReturnType<typeof keySearchService>;
 
 export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort }) {
   const { models, keys, settings } = deps;
@@ -59,7 +59,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     return { ...source, user: { dn, password: token } };
   }
 
-  /** A password is never sent to another server than the one that it was typed for. */
+  /** A stored password is never sent to a server other than the one it was entered for. */
   function passwordOf({ name, server }: Extract<KeySource, { kind: 'ldap' }>): string {
     const before = current().sources.find((item) => item.name === name);
     if (before?.kind === 'ldap' && before.server === server && before.user) return before.user.password;
@@ -112,13 +112,13 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
       );
       return { search: { ...search, sources }, hasResolver: settings.fetch.resolver !== undefined };
     },
-    /** Passwords in clear; an empty one leaves that of the source with this name and server as it is. */
+    /** Passwords are in plaintext. An empty one keeps the password of the source with the same name and server. */
     async set({ search }: { search: KeySearch }, by: Actor) {
       const sources = await Promise.all(search.sources.map(sealed)).catch(throwRefusal);
       const command = { type: 'SetKeySearch', search: { ...search, sources }, at: by.atMs } as const;
       await perform(deps, keySearchDecider, KEY_SEARCH_STREAM, command, by);
     },
-    /** Asks all that may be asked about the address, now; nothing is recorded. */
+    /** Queries all sources that apply to the address. Nothing is recorded. */
     async find({ address: written }: { address: string }): Promise<readonly SourceFindings[]> {
       const address = addressOf(written);
       const sources = sourcesFor(current(), address, ['smime', 'openpgp']);
@@ -127,7 +127,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
   };
 }
 
-/** Each certificate, key and revocation as a file of its own; what cannot be read is left out. */
+/** Splits the results into one file per certificate, key and revocation, omitting unreadable ones. */
 function single({ certificates, openPgp }: FoundKeys): Uint8Array[] {
   const ders = readableCertificates(certificates).map(({ der }) => der);
   const keys = openPgp.flatMap((file) => {

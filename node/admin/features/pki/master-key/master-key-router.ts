@@ -1,4 +1,4 @@
-/** Procedures about the place of the cluster key. */
+/** Procedures for the master key store. */
 import { z } from 'zod';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 

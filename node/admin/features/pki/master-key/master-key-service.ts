@@ -19,35 +19,41 @@ import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 
 export interface MasterKeyStatus {
   readonly home: KeyStoreKind;
-  /** Under way; null: nothing is. */
+  /** The move in progress, if any. */
   readonly move: {
     readonly to: KeyStoreKind;
     readonly sinceMs: number;
     readonly by: string;
     readonly reason: string;
-    /** Values wrapped anew by this gateway; null: another one does it, or it has not begun. */
+    /** Values re-wrapped by this gateway; null if another gateway is doing it or it has not started. */
     readonly progress: { readonly done: number; readonly of: number } | null;
-    /** What keeps this gateway from going on; empty: nothing. */
+    /** What is blocking this gateway; empty if nothing is. */
     readonly problem: string;
   } | null;
   readonly gateways: readonly {
     readonly node: string;
     readonly name: string;
-    /** `pkcs11:` URI; null: none reported. */
+    /** The token's `pkcs11:` URI; null if none was reported. */
     readonly token: string | null;
-    /** Of the token's wrapping key, as `sealgate hsm key` shows it. */
+    /** Fingerprint of the token's wrapping key, as shown by `sealgate hsm key`. */
     readonly sha256: string | null;
   }[];
-  /** Tokens of removed gateways that the token of `gateway` would still give the cluster key to. */
+  /** Tokens of removed gateways to which the token of `gateway` would still export the master key. */
   readonly surplus: readonly { readonly gateway: string; readonly sha256: string }[];
   readonly missing: readonly {
-    /** Name of the gateway where it is to be done. */
+    /** The gateway on which action is needed. */
     readonly gateway: string;
-    /** What its security officer marks as trusted: the key of another gateway's token. Null: the gateway has no token that will do. */
+    /**
+     * The key of another gateway's token, which the security officer must mark as trusted. Null if the gateway has no
+     * suitable token.
+     */
     readonly trust: { readonly gateway: string; readonly key: string } | null;
     /** The mechanism that its token lacks. */
     readonly lacks?: string;
-    /** `lacks` is a guard that the token ignores: whoever has its PIN could take the cluster key out. */
+    /**
+     * Whether `lacks` is a protection attribute that the token ignores, so that anyone with its PIN could extract the
+     * master key.
+     */
     readonly givesKeyAway?: boolean;
   }[];
 }
@@ -75,7 +81,7 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
             by: started?.actor ?? '',
             reason: started?.reason ?? '',
           },
-          // Without its token `keys` does not answer, and the rest is to be seen all the same.
+          // `keys` does not respond without its token, but the rest of the status must still be shown.
           progress: past ? null : await keys.replacementProgress({}).catch(() => null),
           problem: past ? '' : await keys.masterKeyProblem({}).catch(() => ''),
         },

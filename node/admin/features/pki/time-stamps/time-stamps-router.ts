@@ -1,9 +1,9 @@
-/** Procedures about the servers that stamp signatures with the time. */
+/** Procedures for time stamp servers. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
 const url = line(500).min(1);
-const FILE_BASE64_MAX = 500_000; // Some certificates.
+const FILE_BASE64_MAX = 500_000; // A few certificates.
 
 export const timeStampsRouter = router({
   servers: read({

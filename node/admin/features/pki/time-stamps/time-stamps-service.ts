@@ -1,4 +1,4 @@
-/** The servers of time stamps for the admin server: from the read models; changes by their decider, passwords by way of `keys`. */
+/** Reads time stamp servers from the read models and changes them through their decider. Passwords are encrypted by `keys`. */
 
 import { randomBytes } from 'node:crypto';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -20,7 +20,7 @@ export interface TimeStampServerRow {
   readonly url: string;
   readonly user: string | null;
   readonly policy: string | null;
-  /** Whose stamps count, beside those below a trust anchor. */
+  /** Certificates trusted for time stamps, in addition to those under a trust anchor. */
   readonly trusted: readonly {
     readonly name: string;
     /** SHA-256, hex. */
@@ -29,7 +29,7 @@ export interface TimeStampServerRow {
   }[];
 }
 
-/** What is absent stays as it is; null: none. */
+/** An absent field is unchanged; null clears it. */
 export interface TimeStampServerChange {
   readonly url: string;
   readonly user?: string | null | undefined;
@@ -56,7 +56,7 @@ export function timeStampsService(deps: Deps) {
   const serverOf = (url: string): TimeStampServer | null =>
     models.timeStamps.servers.find((server) => server.url === url) ?? null;
 
-  /** What is not given stays; a user has a password. */
+  /** Absent fields are unchanged. A user name requires a password. */
   async function userOf(
     { user, password }: TimeStampServerChange,
     known: TimeStampServer['user'],
@@ -75,7 +75,7 @@ export function timeStampsService(deps: Deps) {
   }
 
   return {
-    /** In the order in which they are asked. */
+    /** In the order in which they are tried. */
     servers: async (): Promise<readonly TimeStampServerRow[]> => models.timeStamps.servers.map(rowOf),
     async set(change: TimeStampServerChange, by: Actor) {
       const url = addressOf(change.url);
@@ -94,7 +94,7 @@ export function timeStampsService(deps: Deps) {
       const command = { type: 'RemoveTimeStampServer', url, at: by.atMs } as const;
       await perform(deps, timeStampDecider, TIME_STAMP_STREAM, command, by);
     },
-    /** Asks a server that is set for a time stamp, as for a mail; it is thrown away. */
+    /** Requests a time stamp from a configured server, as for a message, and discards it. */
     async try({ url }: { url: string }): Promise<TimeStampTrial> {
       const server = serverOf(url);
       if (!server) throw new AdminRefusal('unknown', 'There is no such time stamp server.');
@@ -107,7 +107,7 @@ export function timeStampsService(deps: Deps) {
   };
 }
 
-/** As a request goes there, so that one server does not stand there twice. */
+/** Normalises the URL, so that a server cannot be listed twice. */
 function addressOf(text: string): string {
   const parsed = URL.parse(text.trim());
   if (parsed && /^https?:$/.test(parsed.protocol) && !parsed.username && !parsed.password) return parsed.href;

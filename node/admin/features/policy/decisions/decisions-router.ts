@@ -1,4 +1,4 @@
-/** Procedures about decisions of before: the replay of one, and the draft of the rules tried on the newest ones. */
+/** Procedures for past decisions: replaying one, and testing the draft rules against recent ones. */
 import { z } from 'zod';
 import { actorOf, read, router } from '#node/admin/server/api/trpc.ts';
 import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
@@ -8,7 +8,7 @@ const MAILS_MAX = 100_000;
 const DAYS_USUAL = 90;
 
 export const decisionsRouter = router({
-  /** Not a query: it is written down who looked. */
+  /** A mutation, because the access is recorded. */
   replay: read({ access: 'rules', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .mutation(({ ctx, input }) => ctx.services.decisions.replay(input, actorOf(ctx, ''))),

@@ -1,4 +1,7 @@
-/** Replays of decisions, and the draft tried on old mail: from the records of all gateways, and the rule books in the log. */
+/**
+ * Replays decisions and tests the draft against past messages, using all gateways' decision records and the rule sets
+ * in the event log.
+ */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { parseDecision } from '#domain/policy/decision-record.ts';
@@ -19,20 +22,20 @@ import type { Journal } from '#node/storage/trace/journal.ts';
 export interface Replay {
   readonly spoolId: string;
   readonly recipients: readonly (ReplayedDecision & {
-    /** Where its record lies; empty on a gateway on its own. */
+    /** The gateway that holds the record; empty on a standalone gateway. */
     readonly gateway: string;
   })[];
-  /** Nothing is recorded of the decision about them. */
+  /** Recipients whose decision was not recorded. */
   readonly missing: readonly string[];
-  /** Gateways that gave no answer: what is missing may lie there. */
+  /** Gateways that did not respond, and may hold the missing records. */
   readonly silent: readonly string[];
 }
 
 export interface ComparedGroup extends Change {
   readonly recipients: number;
-  /** Of them, for whom a key would have been looked for first; what would have been found is not known. */
+  /** How many of these recipients would first have needed a key lookup, whose result is unknown. */
   readonly looksForKey: number;
-  /** The newest ones. */
+  /** The most recent examples. */
   readonly examples: readonly {
     readonly spoolId: string;
     readonly atMs: number;
@@ -41,26 +44,26 @@ export interface ComparedGroup extends Change {
 }
 
 export interface DraftComparison {
-  /** What was looked at. */
+  /** Number of messages examined. */
   readonly mails: number;
   readonly recipients: number;
-  /** When the oldest of them was decided; null: there are none. */
+  /** When the oldest of them was decided; null if there are none. */
   readonly sinceMs: number | null;
   readonly changed: number;
-  /** What matters most comes first. */
+  /** Most important first. */
   readonly groups: readonly ComparedGroup[];
-  /** Recipients about whom the draft asks for what was not recorded, as `UnknownRecipient` says it. */
+  /** Recipients for whom the draft needs a fact that was not recorded, grouped by that fact. */
   readonly unknown: readonly { readonly asked: string; readonly recipients: number }[];
-  /** Gateways that gave no answer: their mails are missing. */
+  /** Gateways that did not respond, and whose messages are missing. */
   readonly silent: readonly string[];
   /** `protect.decisionsKeptDays` of this gateway. */
   readonly keptDays: number;
 }
 
 const EXAMPLES_MAX = 5;
-const GROUPS_MAX = 200; // More is not read by a person; the counts are of all.
+const GROUPS_MAX = 200; // More than anyone reads; the totals still cover all groups.
 
-/** What the gateways of a cluster found when they tried a draft, put together: the newest mails of all of them. Pure. */
+/** Merges the gateways' results of testing a draft, keeping the newest messages overall. Pure. */
 export function mergeTrials(
   tried: readonly TriedMails[],
   mailsMax: number,
@@ -108,7 +111,7 @@ const newest = (examples: ComparedGroup['examples']): ComparedGroup['examples'] 
 const byWeight = (a: ComparedGroup, b: ComparedGroup): number =>
   EFFECTS.indexOf(a.effect) - EFFECTS.indexOf(b.effect) || b.recipients - a.recipients;
 
-const FIND_MS = 10_000; // A few files are opened.
+const FIND_MS = 10_000; // Only a few files are opened.
 const COMPARE_MS = 60_000;
 
 interface DecisionsDeps extends Pick<ServiceDeps, 'ledger' | 'models' | 'settings'> {
@@ -123,7 +126,7 @@ export type DecisionsService = ReturnType<typeof decisionsService>;
 
 export function decisionsService(deps: DecisionsDeps) {
   return {
-    /** That somebody looked is written into the trace of the mail. */
+    /** The access is recorded in the message's trace. */
     async replay({ spoolId }: { spoolId: string }, by: Actor): Promise<Replay> {
       const { mail } = await deps.traces.get(spoolId);
       if (!mail) throw new AdminRefusal('unknown', 'There is no message with this ID.');
@@ -174,7 +177,7 @@ export function decisionsService(deps: DecisionsDeps) {
 interface FoundRecord {
   readonly record: string;
   readonly atMs: number;
-  /** Of its rule books. */
+  /** Event log positions of its rule sets. */
   readonly positions: readonly string[];
   readonly gateway: string;
   readonly recipients: readonly string[];
@@ -184,7 +187,7 @@ async function recordsOf(
   { spoolId, atMs, decision }: MailTrace,
   ask: QueryGateways,
 ): Promise<{ found: FoundRecord[]; silent: string[] }> {
-  // What was held is decided again when somebody releases it.
+  // A quarantined message is decided again on release.
   const acts = decision?.recipients.flatMap((recipient) => recipient.acts.map((act) => act.atMs)) ?? [];
   const aroundMs = [...new Set([atMs, decision?.atMs ?? atMs, ...acts])].slice(0, MOMENTS_MAX);
   const answers = await ask({ ask: 'decisions', spoolId, aroundMs }, FIND_MS);
@@ -203,7 +206,7 @@ async function recordsOf(
   return { found, silent: answers.filter(({ sources }) => sources === null).map(({ name }) => name) };
 }
 
-/** Each recipient with the newest decision about him, as the trace has it. */
+/** Assigns each recipient to their newest decision, as the trace does. */
 function latest(found: readonly FoundRecord[]): FoundRecord[] {
   const taken = new Set<string>();
   return found

@@ -1,4 +1,4 @@
-/** Procedures about the texts of notices. */
+/** Procedures for notice templates. */
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { NOTICE_KINDS, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';

@@ -1,4 +1,4 @@
-/** Texts of notices for the admin server: from the read models; changes by their decider. */
+/** Reads notice templates from the read models and changes them through their decider. */
 
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';
@@ -42,7 +42,7 @@ const SIGNED: Verdict = {
 };
 const NO_HEADER = parseHeader(new Uint8Array(0), 0);
 
-/** A notice about a sample mail, written by the same code as the real ones. Pure. */
+/** Renders a notice for a sample message, with the same code as real notices. Pure. */
 export function noticePreview(
   { domain, template, language, kind }: NoticePreviewRequest,
   nowMs: number,
@@ -92,7 +92,7 @@ export type NoticesService = ReturnType<typeof noticesService>;
 export function noticesService(deps: ServiceDeps & { readonly nowMs: () => number }) {
   const { notices, people } = deps.models;
   return {
-    /** By mail domain, `*` for all others; `words`: what may stand in braces, first what must. */
+    /** Templates by mail domain; `*` is the default. `words` lists the placeholders, required ones first. */
     async templates(): Promise<{
       readonly templates: readonly { readonly domain: string; readonly template: NoticeTemplate }[];
       readonly words: Readonly<Record<NoticeKind, readonly string[]>>;
@@ -100,7 +100,7 @@ export function noticesService(deps: ServiceDeps & { readonly nowMs: () => numbe
       const templates = [...notices.templates()].map(([domain, template]) => ({ domain, template }));
       return { templates, words: NOTICE_PLACEHOLDERS };
     },
-    /** As people would read it, saved or not; `problems`: why it would not be saved. */
+    /** Renders a template, which need not be saved. `problems` says why saving it would fail. */
     async preview(
       request: NoticePreviewRequest,
     ): Promise<NoticeText & { readonly fromName?: string; readonly problems: readonly NoticeProblem[] }> {

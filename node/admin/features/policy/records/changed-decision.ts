@@ -1,11 +1,11 @@
-/** What another rule book changes for one recipient of a mail that was decided: in words, and how much it matters. Pure. */
+/** Describes and ranks how another rule set would change a past decision for one recipient. Pure. */
 
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
-/** In the order in which a person should look at them. `details`: the copies differ in what the result does not name. */
+/** Most important first. `details`: the copies differ in a way that the result text does not show. */
 export const EFFECTS = [
   'in-clear',
   'back-to-sender',
@@ -19,11 +19,11 @@ export const EFFECTS = [
 ] as const;
 export type Effect = (typeof EFFECTS)[number];
 
-/** Facts about those whom rules name. */
+/** Facts about other addresses that the rules mention. */
 type Others = readonly RecipientFacts[];
 
 interface DecisionSummary extends PlanResult {
-  /** Null: none fits. */
+  /** Null if no rule matches. */
   readonly rule: string | null;
 }
 
@@ -33,7 +33,7 @@ export interface Change {
   readonly to: DecisionSummary;
 }
 
-/** Null: nothing changes. */
+/** Returns null if nothing changes. */
 export function changeBetween(
   before: RecipientPlan,
   after: RecipientPlan,
@@ -81,7 +81,7 @@ function effectOf(
   return isSameResult ? 'details' : 'protection';
 }
 
-/** An archive of the own house is no leak. */
+/** An unencrypted copy to an internal address, such as an archive, is not a leak. */
 function isInside(address: string, mail: MailFacts, recipient: RecipientFacts, others: Others): boolean {
   const known = [recipient, ...others].find((item) => item.address === address);
   if (known) return known.isOurs;

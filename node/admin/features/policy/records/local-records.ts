@@ -1,15 +1,15 @@
-/** The records of decisions that lie on this gateway: for its own operators, and for those of other gateways of the cluster. */
+/** The decision records stored on this gateway, for local operators and other gateways of the cluster. */
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { RecordReader } from './record-reader.ts';
 import type { TriedMails } from './try-draft.ts';
 
-const DRAFT_WAIT_MS = 2000; // A draft that was saved on another gateway just now.
+const DRAFT_WAIT_MS = 2000; // For a draft just saved on another gateway.
 const POLL_MS = 50;
 
 export interface LocalRecords {
   of(mail: { readonly spoolId: string; readonly aroundMs: readonly number[] }): Promise<string[]>;
-  /** Undefined: the draft of this version has not come here. */
+  /** Resolves to undefined if this version of the draft has not arrived. */
   tryDraft(trial: {
     readonly version: number;
     readonly mailsMax: number;

@@ -1,6 +1,6 @@
 /**
- * What the thread does that reads records of decisions (record-reader.ts): it finds those of one mail, replays them, and tries a
- * draft of the rules on the newest ones. The only place where a record is open.
+ * The jobs of the thread that reads decision records (record-reader.ts): find a message's records, replay them, and
+ * test a draft against the newest ones. Records are decrypted only here.
  */
 import { parseDecision } from '#domain/policy/decision-record.ts';
 import { decisionKeysClient } from '#node/pki/keys/client.ts';
@@ -14,13 +14,13 @@ import {
 } from './replay-decision.ts';
 import { type DraftTrial, draftEvaluator, type TriedMails } from './try-draft.ts';
 
-/** A record is written some moments after its decision, and both may wait for a busy disk. */
+/** A record is written shortly after its decision, and a busy disk may delay both. */
 const AROUND_MS = 300_000;
 
 export type ReadLayout = Pick<Layout, 'decisions' | 'keysDecisionsSocket'>;
 
 export interface RecordJobs {
-  /** Records of one mail, as texts. `aroundMs`: when it may have been decided. */
+  /** Finds a message's records, as text. `aroundMs` lists the approximate decision times. */
   find: [{ readonly spoolId: string; readonly aroundMs: readonly number[] }, readonly string[]];
   replay: [ReplayRequest, readonly ReplayedDecision[]];
   try: [DraftTrial, TriedMails];
@@ -28,7 +28,7 @@ export interface RecordJobs {
 
 export interface ReplayRequest {
   readonly books: BooksByPosition;
-  /** Records, each with the recipients that it counts for. */
+  /** Records, each with the recipients that it applies to. */
   readonly decisions: readonly {
     readonly record: string;
     readonly traced: readonly TracedDecision[];

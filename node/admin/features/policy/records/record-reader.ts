@@ -1,15 +1,15 @@
-/** Records of decisions for the admin server: each question in a thread of its own, so that the page is answered meanwhile. */
+/** Reads decision records in a separate thread per request, so that the admin server stays responsive. */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
 
-const MEMORY_MB = 1024; // A hundred thousand mails that a draft decides otherwise.
-const TIMEOUT_MS = 60_000; // Ten thousand mails take some seconds.
+const MEMORY_MB = 1024; // Enough for a draft that changes 100,000 decisions.
+const TIMEOUT_MS = 60_000; // Ten thousand messages take a few seconds.
 
 export interface RecordReader {
-  /** Rejects with `AdminRefusal` when the records cannot be read now. */
+  /** Rejects with `AdminRefusal` if the records cannot be read now. */
   ask<Name extends keyof RecordJobs>(name: Name, params: RecordJobs[Name][0]): Promise<RecordJobs[Name][1]>;
   stop(): Promise<void>;
 }
@@ -17,14 +17,14 @@ export interface RecordReader {
 export function recordReader({ decisions, keysDecisionsSocket }: Layout): RecordReader {
   const pool = workerPool<RecordJob, unknown>({
     entry: new URL('./records-worker.ts', import.meta.url),
-    workers: 0, // None waits for work.
+    workers: 0, // No idle workers.
     perWorkerMax: 1,
     memoryMb: MEMORY_MB,
     timeoutMs: TIMEOUT_MS,
     workerData: { decisions, keysDecisionsSocket } satisfies ReadLayout,
     answer: async () => null,
   });
-  let last: Promise<unknown> = Promise.resolve(); // One after the other: each may need much memory.
+  let last: Promise<unknown> = Promise.resolve(); // One at a time, because each may need a lot of memory.
   return {
     async ask(name, params) {
       const turn = last.then(() => pool.run({ do: name, params } as RecordJob, 'alone'));
